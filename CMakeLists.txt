@@ -32,11 +32,11 @@ endfunction()
 
 add_floor(base PkgConfig::UV PkgConfig::OPENSSL Threads::Threads)
 add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
-          PkgConfig::JANSSON)
+          PkgConfig::JANSSON PkgConfig::CJOSE)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
-add_floor(cluster replication)
-add_floor(admin cluster PkgConfig::YAML)
-add_floor(node admin PkgConfig::SYSTEMD)
+add_floor(cluster replication PkgConfig::CURL)
+add_floor(admin cluster PkgConfig::YAML PkgConfig::LDAP PkgConfig::CARES)
+add_floor(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 
 function(add_program name floor)

@@ -57,7 +57,7 @@ add_dependencies(quickdisk blankstate)
 
 # tests/unit/test_X.c tests the file X.c or X.h and links that file's floor and what lies
 # below, so that an upward call cannot link. The floor is found by where X stands.
-file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
+file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
 file(GLOB test_support CONFIGURE_DEPENDS tests/support/*.c)
 foreach(test ${unit_tests})
     string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" name ${test})
@@ -91,7 +91,7 @@ if(NOT PRESENCED_FUZZ)
     file(GLOB fuzzers CONFIGURE_DEPENDS tests/fuzz/fuzz_*.c)
     add_library(fuzzers OBJECT EXCLUDE_FROM_ALL ${fuzzers})
     target_compile_options(fuzzers PRIVATE ${our_warnings})
-    target_link_libraries(fuzzers PRIVATE admin load)
+    target_link_libraries(fuzzers PRIVATE node load)
 endif()
 
 include(tests/blackbox/blackbox.cmake)
@@ -113,6 +113,8 @@ add_test(NAME tidy.names COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_names.sh
          ${EXPAT_LINK_LIBRARIES} ${NGHTTP2_LINK_LIBRARIES} ${PROTOBUF_C_LINK_LIBRARIES}
          ${JANSSON_LINK_LIBRARIES} ${IDN_LINK_LIBRARIES} ${RAFT_LINK_LIBRARIES}
          ${ROCKSDB_LINK_LIBRARIES} ${YAML_LINK_LIBRARIES} ${SYSTEMD_LINK_LIBRARIES}
+         ${LDAP_LINK_LIBRARIES} ${CJOSE_LINK_LIBRARIES} ${CURL_LINK_LIBRARIES}
+         ${CARES_LINK_LIBRARIES} ${SQLITE_LINK_LIBRARIES}
          COMMAND_EXPAND_LISTS)
 set_tests_properties(tidy.layers tidy.names PROPERTIES LABELS tidy)
 

@@ -359,7 +359,7 @@ def part_bench(names):
 
 def names_of(part):
     if part == "unit":
-        return sorted(p.stem[len("test_"):] for p in (ROOT / "tests/unit").glob("test_*.c"))
+        return sorted(p.stem[len("test_"):] for p in (ROOT / "tests/unit").rglob("test_*.c"))
     if part == "sim":
         return [MODEL.stem, *SIM_WHOLE, *sorted(p.stem[len("test_sim_"):]
                                     for p in (ROOT / "tests/sim").glob("test_*.c"))]

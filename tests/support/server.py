@@ -25,7 +25,7 @@ STOP_LIMIT_S = 60
 SANITIZER_CODES = (23, 66)  # exit statuses of the environment below
 ADMIN_PORT = 9443
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
-PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500)
+PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500, 8443, 6972)
 
 
 def free_address():
