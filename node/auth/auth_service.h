@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Authentication service: checks passwords and tokens for SASL, HTTP and SOAP.
+ *
+ * An end user's password is checked by an LDAP bind when the user was synced from a directory
+ * and LDAP authentication is on, else against the stored verifier. Tokens are verified locally
+ * with the replicated keys, so they need neither a quorum nor the directory.
+ *
+ * Failed passwords are throttled by one table per node (guessing.h), whichever interface they
+ * come through. Empty passwords and disabled users are always refused.
+ *
+ * Threads: one service per loop; call everything on that loop. The callback never runs inside
+ * auth_service_check(). */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include "base/span.h"
+
+struct auth_check;
+struct auth_service;
+struct credentials;
+struct loop;
+
+enum { AUTH_SERVICE_SECRET_MAX = 8192 }; /* bytes of a token or an Authorization header */
+
+enum auth_method {
+    AUTH_PASSWORD,    /* name and password of an end user */
+    AUTH_BEARER,      /* an OAuth access token */
+    AUTH_ONE_TIME,    /* a one-time password from EPASSoap */
+    AUTH_APPLICATION, /* name and password of an application user */
+};
+
+struct auth_request { /* copied by auth_service_check() */
+    enum auth_method method;
+    /* User ID, directory URI, mail or IM address. Optional with a token; if given, it must name
+     * the token's user. */
+    struct span name;
+    struct span secret;                  /* password or token */
+    const struct sockaddr_storage *peer; /* NULL: the caller does the throttling */
+    bool needs_im;                       /* refuse users who are not enabled for IM */
+    bool is_address; /* name is a prepared bare IM address; try no other interpretation */
+};
+
+enum auth_verdict {
+    AUTH_ACCEPTED,
+    AUTH_REFUSED,     /* wrong password, unknown user, invalid or revoked token: HTTP 401 */
+    AUTH_EXPIRED,     /* a genuine token past its lifetime: HTTP 401 */
+    AUTH_DISABLED,    /* correct secret, but disabled or not enabled for IM: HTTP 401 */
+    AUTH_THROTTLED,   /* too many failures from this address: HTTP 429 */
+    AUTH_UNAVAILABLE, /* the directory or the store did not answer: HTTP 503 */
+};
+
+struct auth_result { /* borrowed for the callback */
+    enum auth_verdict verdict;
+    const char *reason; /* a constant sentence that may be shown to the client; never NULL */
+    /* If accepted: the end user's bare IM address, or the application user's name. */
+    const char *user;
+    uint64_t credentials_index; /* of an end user; changes with the password */
+};
+
+typedef void (*auth_service_done_fn)(const struct auth_result *result, void *arg);
+
+/* On the loop, or before it runs. Both arguments are borrowed. */
+struct auth_service *auth_service_new(struct credentials *credentials, struct loop *loop);
+
+/* After the loop has ended. NULL is allowed. */
+void auth_service_free(struct auth_service *service);
+
+/* Starts a check. done is called exactly once, unless the check is cancelled first. The handle
+ * is invalid from the start of that call. */
+struct auth_check *auth_service_check(struct auth_service *service,
+                                      const struct auth_request *request,
+                                      auth_service_done_fn done, void *arg);
+
+/* The same for the value of an HTTP Authorization header. request->method says whose Basic
+ * credentials are expected: AUTH_PASSWORD also accepts Bearer, AUTH_APPLICATION does not. The
+ * request's name and secret are ignored. A missing or malformed header is AUTH_REFUSED. */
+struct auth_check *auth_service_check_header(struct auth_service *service,
+                                             const struct auth_request *request,
+                                             struct span authorization,
+                                             auth_service_done_fn done, void *arg);
+
+/* NULL is allowed. */
+void auth_service_cancel(struct auth_check *check);
+
+/* 200, 401, 429 or 503. */
+static inline unsigned auth_service_http_status(enum auth_verdict verdict)
+{
+    if (verdict == AUTH_ACCEPTED)
+        return 200;
+    if (verdict == AUTH_THROTTLED)
+        return 429;
+    return verdict == AUTH_UNAVAILABLE ? 503 : 401;
+}
