@@ -23,9 +23,9 @@ static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 #define LISTENER_FIRST "the first of addresses"
 #define LISTENER_HERE  "127.0.0.1"
 
-#define LISTENER_KEYS(which, port_, what, home)                                                \
+#define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
     SETTINGS_BOOL(struct node_config, listeners.which.is_enabled,                              \
-                  "listeners." #which ".enabled", "true", "Whether to listen for " what "."),  \
+                  "listeners." #which ".enabled", enabled, "Whether to listen for " what "."), \
         SETTINGS_TEXT(struct node_config, listeners.which.address,                             \
                       "listeners." #which ".address", "",                                      \
                       "IP address of " what "; default " home "."),                            \
@@ -36,7 +36,8 @@ static const struct settings_key node_keys[] = {
     SETTINGS_TEXT(struct node_config, name, "name", "",
                   "Name of this node, unique in the cluster; required."),
     SETTINGS_CHOICE(struct node_config, kind, "kind", "central", kinds,
-                    "Kind of the cluster that this node belongs to."),
+                    "Kind of the cluster that this node belongs to. A telephony node opens no "
+                    "xmpp, xmpps, web or component listener."),
     SETTINGS_CHOICE(struct node_config, role, "role", "full", roles,
                     "Whether this node serves clients or only votes."),
     SETTINGS_TEXT(struct node_config, domain, "domain", "",
@@ -53,12 +54,18 @@ static const struct settings_key node_keys[] = {
                   "PEM file of the CA that signs users' certificates (SASL EXTERNAL)."),
     SETTINGS_TEXT(struct node_config, tls.admin_ca, "tls.admin_ca", "",
                   "PEM file of the CA that signs administrators' certificates."),
-    LISTENER_KEYS(xmpp, "5222", "XMPP with STARTTLS", LISTENER_FIRST),
-    LISTENER_KEYS(xmpps, "5223", "XMPP with direct TLS", LISTENER_FIRST),
-    LISTENER_KEYS(web, "5443", "HTTPS: WebSocket, BOSH, uploaded files", LISTENER_FIRST),
-    LISTENER_KEYS(component, "5275", "external components, in the clear", LISTENER_HERE),
-    LISTENER_KEYS(admin, "9443", "administration, metrics and health", LISTENER_HERE),
-    LISTENER_KEYS(link, "7500", "links between nodes", LISTENER_FIRST),
+    LISTENER_KEYS(xmpp, "true", "5222", "XMPP with STARTTLS", LISTENER_FIRST),
+    LISTENER_KEYS(xmpps, "true", "5223", "XMPP with direct TLS", LISTENER_FIRST),
+    LISTENER_KEYS(web, "true", "5443", "HTTPS: WebSocket, BOSH, uploaded files",
+                  LISTENER_FIRST),
+    LISTENER_KEYS(component, "true", "5275", "external components, in the clear",
+                  LISTENER_HERE),
+    LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
+    LISTENER_KEYS(link, "true", "7500", "links between nodes", LISTENER_FIRST),
+    LISTENER_KEYS(services, "true", "8443", "HTTPS: AXL, UDS, OAuth, EPASSoap", LISTENER_FIRST),
+    LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
+    LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
+                  LISTENER_FIRST),
     SETTINGS_CHOICE(struct node_config, log.level, "log.level", "info", levels,
                     "The least that is logged."),
     SETTINGS_CHOICE(struct node_config, log.format, "log.format", "auto", formats,
@@ -120,7 +127,7 @@ static const char *config_add_address(void *arg, struct span text)
 /* A value that its type allows. Returns NULL, or what is wrong with it. */
 static const char *config_judge(void *arg, const char *key, const char *value)
 {
-    (void)arg;
+    struct node_config *config = arg;
     const size_t size = strlen(key);
     struct address_part part;
     struct span domain;
@@ -130,7 +137,23 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         return "is not a domain";
     if (size > 8 && strcmp(key + size - 8, ".address") == 0 && !is_ip_address(value))
         return "is not an IP address";
+    if (span_has_prefix(span_text(key), SPAN("listeners.services.")))
+        config->listeners.services.is_optional = false;
+    if (span_has_prefix(span_text(key), SPAN("listeners.profiles.")))
+        config->listeners.profiles.is_optional = false;
     return NULL;
+}
+
+/* A telephony node provisions users and serves no IM. */
+static void config_apply_kind(struct node_config *config)
+{
+    if (config->kind != NODE_CONFIG_TELEPHONY)
+        return;
+    config->listeners.xmpp.is_enabled = config->listeners.xmpps.is_enabled = false;
+    config->listeners.web.is_enabled = config->listeners.component.is_enabled = false;
+    config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;
+    if (config->limits.workers == 0)
+        config->limits.workers = 1;
 }
 
 static void config_default_path(char *path, const char *above, const char *name)
@@ -141,8 +164,12 @@ static void config_default_path(char *path, const char *above, const char *name)
 
 static void config_complete(struct node_config *config)
 {
-    struct node_config_listener *public[] = {&config->listeners.xmpp, &config->listeners.xmpps,
-                                             &config->listeners.web, &config->listeners.link};
+    struct node_config_listener *public[] = {
+        &config->listeners.xmpp,         &config->listeners.xmpps,
+        &config->listeners.web,          &config->listeners.link,
+        &config->listeners.services,     &config->listeners.profiles,
+        &config->listeners.profiles_http};
+    config_apply_kind(config);
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);
     for (size_t i = 0; i < sizeof(public) / sizeof(public[0]); i++)
@@ -170,6 +197,8 @@ int node_config_parse(const char *file, struct span text, struct node_config **r
     CLEANUP(config_release) struct node_config *config = mem_zeroed(1, sizeof(*config));
     settings_reset(&node_table, config);
     (void)snprintf(config->file, sizeof(config->file), "%s", file);
+    /* A file that does not mention these ports must keep working where they are taken. */
+    config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
     const struct node_yaml schema = {
@@ -318,6 +347,8 @@ const char *node_config_client_address(const struct node_config *config)
 {
     const struct node_config_listener *listener =
         config->listeners.xmpp.is_enabled ? &config->listeners.xmpp : &config->listeners.xmpps;
+    if (config->kind == NODE_CONFIG_TELEPHONY)
+        listener = &config->listeners.services;
     if (config->role == NODE_CONFIG_WITNESS || !listener->is_enabled)
         return "";
     return is_any_address(listener->address) ? config->addresses[0] : listener->address;

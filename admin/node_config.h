@@ -37,7 +37,8 @@ enum {
 
 struct node_config_listener {
     bool is_enabled;
-    uint32_t port;                          /* 1..65535, or 0: the kernel's choice (tests) */
+    bool is_optional; /* the node starts without it if the port is taken */
+    uint32_t port;    /* 1..65535, or 0: the kernel's choice (tests) */
     char address[NODE_CONFIG_ADDRESS_SIZE]; /* never empty once read */
 };
 
@@ -65,6 +66,9 @@ struct node_config {
         struct node_config_listener admin; /* gRPC, /metrics, health: 9443; loopback: the first
                                             * of addresses if it is one, else 127.0.0.1 */
         struct node_config_listener link;  /* other nodes, 7500; first of addresses */
+        struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
+        struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
+        struct node_config_listener profiles_http; /* the same without TLS: 6970; off */
     } listeners;
     struct {
         uint32_t level;  /* enum log_level */
@@ -104,7 +108,8 @@ size_t node_config_link_addresses(const struct node_config *config,
                                   const char *ret_addresses[NODE_CONFIG_ADDRESSES_MAX]);
 
 /* Where clients reach it: the address of the listener, or the first of the node's where that
- * listens on all; "" for a witness and where no port for them is open. Borrowed. */
+ * listens on all; "" for a witness and where no port for them is open. The clients of a
+ * telephony node use the services listener. Borrowed. */
 const char *node_config_client_address(const struct node_config *config);
 
 /* Adds the path of the admin socket. */

@@ -29,7 +29,7 @@ struct node_watch_events {
     void *arg;
 };
 
-enum { NODE_WATCH_LOOPS_MAX = 80, NODE_WATCH_CONTEXTS_MAX = 4 };
+enum { NODE_WATCH_LOOPS_MAX = 80, NODE_WATCH_CONTEXTS_MAX = 8 };
 
 /* Starts watching on the (main) loop. */
 int node_watch_open(struct loop *loop, const struct node_watch_events *events,

@@ -29,6 +29,7 @@
 #include "node/node_portable.h"
 #include "node/node_ports.h"
 #include "node/node_watch.h"
+#include "node/web/web_server.h"
 #include "node/xmpp/c2s.h"
 #include "replication/read.h"
 #include "replication/replica.h"
@@ -55,7 +56,8 @@ struct presence_node {
     struct cell phase;    /* enum node_phase; set on the main thread, read by the admin's */
     struct cell still_ms; /* the watch's, read by the cluster's */
     enum presence_node_exit exit;
-    bool is_waiting_told; /* that `cluster init` is missing */
+    bool is_waiting_told;                      /* that `cluster init` is missing */
+    char status[NODE_CONFIG_DOMAIN_SIZE + 64]; /* as last reported to systemd */
     uint64_t started_ms;
 
     struct loop *main;
@@ -71,7 +73,9 @@ struct presence_node {
 
     struct credentials *credentials;
     struct crew *crew;
-    struct node_jobs *jobs; /* while it serves */
+    struct web_server *web;
+    unsigned front_end_count; /* of crew and web, those that are still closing */
+    struct node_jobs *jobs;   /* while it serves */
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
@@ -82,6 +86,41 @@ static enum node_phase node_phase_of(const struct presence_node *node)
 }
 
 /* ---- Serving ----------------------------------------------------------------------------- */
+
+static void node_describe(const struct presence_node *node, struct strbuf *out)
+{
+    struct replica_status status;
+    Store__ClusterRow *cluster = NULL;
+    replica_status(node->replica, &status);
+    const bool has_cluster = read_cluster(replica_view(node->replica), &cluster) > 0;
+    store__cluster_row__free_unpacked(cluster, NULL);
+
+    if (node_phase_of(node) == NODE_SERVING)
+        strbuf_printf(out, "serving %s%s", crew_domain(node->crew),
+                      status.is_ready ? "" : ", no quorum");
+    else if (node_phase_of(node) == NODE_VOTING)
+        strbuf_printf(out, "witness%s", status.is_ready ? "" : ", no quorum");
+    else if (has_cluster)
+        strbuf_add_text(out, status.is_ready ? "starting" : "waiting for a quorum");
+    else if (status.last_index > 0 && !status.is_ready)
+        strbuf_add_text(out, "waiting for a quorum");
+    else
+        strbuf_add_text(out, "waiting for presencectl cluster init or node join");
+}
+
+/* For systemd the node is ready once it can be administered: a cluster or a quorum may take an
+ * administrator to appear. STATUS says what it is waiting for. */
+static void node_notify(struct presence_node *node)
+{
+    CLEANUP(strbuf_done) struct strbuf status = {0};
+    if (node_phase_of(node) == NODE_STOPPING)
+        return;
+    node_describe(node, &status);
+    if (strcmp(node->status, status.data) == 0)
+        return;
+    (void)snprintf(node->status, sizeof(node->status), "%s", status.data);
+    (void)sd_notifyf(0, "READY=1\nSTATUS=%s", node->status);
+}
 
 static void node_crew_opened(int rc, const char *why, void *arg)
 {
@@ -95,7 +134,7 @@ static void node_crew_opened(int rc, const char *why, void *arg)
     }
     cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
-    (void)sd_notifyf(0, "READY=1\nSTATUS=serving %s", crew_domain(node->crew));
+    node_notify(node);
     log_info("node: ready", LOG_STR("domain", crew_domain(node->crew)),
              LOG_MS("after", loop_now_ms(node->main) - node->started_ms));
 }
@@ -107,6 +146,7 @@ static void node_try_serving(void *arg)
     struct replica_status status;
     Store__ClusterRow *cluster = NULL;
 
+    node_notify(node);
     replica_status(node->replica, &status);
     if (node_phase_of(node) != NODE_WAITING || !status.is_ready)
         return;
@@ -115,7 +155,6 @@ static void node_try_serving(void *arg)
         return;
     if (found <= 0) {
         node->is_waiting_told = true;
-        (void)sd_notify(0, "READY=1\nSTATUS=waiting for presencectl cluster init");
         log_info("node: waiting for presencectl cluster init",
                  LOG_STR("node", node->config->name));
         return;
@@ -123,7 +162,7 @@ static void node_try_serving(void *arg)
     if (node->config->role == NODE_CONFIG_WITNESS) {
         store__cluster_row__free_unpacked(cluster, NULL);
         cell_set(&node->phase, NODE_VOTING);
-        (void)sd_notify(0, "READY=1\nSTATUS=witness");
+        node_notify(node);
         log_info("node: ready, as a witness");
         return;
     }
@@ -211,6 +250,8 @@ static void node_reload_certificates(void *arg)
     for (size_t i = 0; i < C2S_DOORS; i++)
         if (tlsctx_reload(node->tls[i], &why) < 0)
             rc = ERR_TLS;
+    if (web_server_reload(node->web, &why) < 0)
+        rc = ERR_TLS;
     const int admin = admin_server_reload(node->admin, &why);
     if (rc < 0 || admin < 0)
         log_error("tls: certificate refused, the former stays in force",
@@ -289,7 +330,7 @@ static void node_signalled(enum node_watch_signal signal, void *arg)
     }
 }
 
-/* ---- Stopping: workers, admin server, cluster, replica, main loop, in this order --------- */
+/* ---- Stopping: front ends, admin server, cluster, replica, main loop, in this order ------ */
 
 static void node_replica_closed(void *arg)
 {
@@ -347,9 +388,11 @@ static void node_jobs_closed(void *arg)
     admin_server_close(node->admin);
 }
 
-static void node_crew_closed(void *arg)
+static void node_front_end_closed(void *arg)
 {
     struct presence_node *node = arg;
+    if (--node->front_end_count > 0)
+        return;
     wheel_cancel(loop_wheel(node->main), &node->farewell_end);
     node_jobs_close(node->jobs, node_jobs_closed, node);
     node->jobs = NULL;
@@ -390,6 +433,8 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
               loop_now_ms(node->main) + NODE_STOP_MS);
     wheel_set(loop_wheel(node->main), &node->farewell_end,
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
+    node->front_end_count = 2;
+    web_server_close(node->web, node->main, node_front_end_closed, node);
     crew_close(node->crew);
 }
 
@@ -493,9 +538,21 @@ static int node_make_crew(struct presence_node *node)
                                        .replica = node->replica,
                                        .cluster = node->cluster,
                                        .opened = node_crew_opened,
-                                       .closed = node_crew_closed,
+                                       .closed = node_front_end_closed,
                                        .arg = node};
     return crew_new(&config, &node->crew);
+}
+
+static int node_open_web(struct presence_node *node, struct strbuf *why)
+{
+    const struct web_context context = {.node = node->config,
+                                        .replica = node->replica,
+                                        .cluster = node->cluster,
+                                        .admin = node->admin,
+                                        .pool = node->pool,
+                                        .credentials = node->credentials,
+                                        .version = node->version};
+    return web_server_open(&context, &node->web, why);
 }
 
 static int node_open_watch(struct presence_node *node)
@@ -511,6 +568,7 @@ static int node_open_watch(struct presence_node *node)
     node_watch_add_loop(node->watch, admin_server_loop(node->admin));
     for (size_t i = 0; i < C2S_DOORS; i++)
         node_watch_add_context(node->watch, node->tls[i]);
+    web_server_watch(node->web, node->watch);
     return 0;
 }
 
@@ -532,6 +590,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_make_crew(node);
     if (rc == 0)
+        rc = node_open_web(node, why);
+    if (rc == 0)
         rc = node_open_watch(node);
     return rc;
 }
@@ -539,12 +599,14 @@ static int node_open(struct presence_node *node, struct strbuf *why)
 /* Everything that is left, after the main loop has ended or has never run. */
 static void node_done(struct presence_node *node)
 {
+    web_server_halt(node->web);
     admin_server_free(node->admin);
     cluster_halt(node->cluster);
     replica_free(node->replica);
     cluster_free(node->cluster);
     pool_free(node->pool);
     crew_free(node->crew);
+    web_server_free(node->web);
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_DOORS; i++)
         tlsctx_free(node->tls[i]);

@@ -114,7 +114,10 @@ const char *httpmsg_reason(int status)
     } reasons[] = {
         {101, "Switching Protocols"},
         {200, "OK"},
+        {201, "Created"},
         {204, "No Content"},
+        {302, "Found"},
+        {303, "See Other"},
         {400, "Bad Request"},
         {401, "Unauthorized"},
         {403, "Forbidden"},

@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The EPASSoap endpoints on port 8443. */
+#pragma once
+
+#include "node/soap/web_context.h"
+
+extern const struct web_service epas_routes_service;

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the web services of a node (OAuth, EPASSoap, AXL, UDS, service profiles) work with.
+ *
+ * All services of port 8443 run on one loop, the profile service on another. They start with
+ * the node, before `cluster init` and without a quorum, so a handler may find an empty store.
+ *
+ * Threads: the context's loop. */
+#pragma once
+
+#include "cluster/web/httpd.h"
+
+struct admin_server;
+struct auth_service;
+struct cluster;
+struct credentials;
+struct node_config;
+struct pool;
+struct replica;
+
+/* All borrowed for the life of the service. */
+struct web_context {
+    struct loop *loop;
+    const struct node_config *node;
+    struct replica *replica;
+    struct cluster *cluster;    /* NULL: a node without links */
+    struct admin_server *admin; /* for admin_inquiry_ask() */
+    struct pool *pool;          /* for work that would hold up the loop */
+    struct credentials *credentials;
+    struct auth_service *auth;
+    const char *version; /* of presenced */
+};
+
+struct web_service {
+    const char *name; /* the `service` label of the metrics */
+    const struct httpd_route *routes;
+    bool is_central_only; /* not served by a telephony cluster */
+    /* Returns the service's state, which handlers find in request->context. Called before the
+     * loop runs. NULL: request->context is the struct web_context. */
+    void *(*open)(struct web_context *context);
+    /* Frees the state, on the loop, after the last request was replied to. May be NULL. */
+    void (*close)(void *state);
+};

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/web/web_server.h"
+
+#include "admin/node_config.h"
+#include "base/err.h"
+#include "base/listener.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/mem.h"
+#include "base/tlsctx.h"
+#include "node/errand.h"
+#include "node/node_watch.h"
+#include "node/soap/epas/epas_routes.h"
+#include "node/soap/oauth/oauth_routes.h"
+
+enum {
+    WEB_MAILBOX_MAX = 16384,
+    WEB_IDLE_MS = 120000,
+    WEB_THREADS = 2,
+    WEB_SERVICES_MAX = 8, /* of one thread */
+    WEB_PORTS_MAX = 2,    /* of one thread */
+};
+
+/* Both end with NULL. */
+static const struct web_service *const web_main_services[] = {
+    &oauth_routes_service,
+    &epas_routes_service,
+    NULL,
+};
+static const struct web_service *const web_profile_services[] = {
+    NULL,
+};
+
+struct web_thread {
+    struct web_server *server;
+    struct web_context context;
+    const struct web_service *services[WEB_SERVICES_MAX];
+    struct httpd_mount mounts[WEB_SERVICES_MAX];
+    size_t service_count;
+    struct httpd *ports[WEB_PORTS_MAX];
+    size_t port_count, closing_count;
+    bool is_started;
+};
+
+struct web_server {
+    struct tlsctx *tls;
+    struct web_thread threads[WEB_THREADS];
+    size_t thread_count, closing_count;
+    struct strbuf warning;
+    bool is_closing;
+    struct loop *home;
+    void (*closed)(void *arg);
+    void *arg;
+};
+
+/* ---- Opening ---------------------------------------------------------------------------- */
+
+static int web_add_thread(struct web_server *server, const struct web_context *context,
+                          const char *name, const struct web_service *const *services)
+{
+    struct web_thread *thread = &server->threads[server->thread_count];
+    *thread = (struct web_thread){.server = server, .context = *context};
+    const int rc = loop_new(name, WEB_MAILBOX_MAX, &thread->context.loop);
+    if (rc < 0)
+        return rc;
+    server->thread_count++;
+    for (; *services; services++) {
+        const struct web_service *s = *services;
+        if (s->is_central_only && context->node->kind != NODE_CONFIG_CENTRAL)
+            continue;
+        thread->services[thread->service_count] = s;
+        thread->mounts[thread->service_count++] = (struct httpd_mount){
+            s->name, s->routes, s->open ? s->open(&thread->context) : &thread->context};
+    }
+    return 0;
+}
+
+static int web_listen(struct web_thread *thread, const char *key,
+                      const struct node_config_listener *listener, struct tlsctx *tls,
+                      struct strbuf *why)
+{
+    const struct node_config *node = thread->context.node;
+    const struct httpd_config config = {.loop = thread->context.loop,
+                                        .address = listener->address,
+                                        .port = (uint16_t)listener->port,
+                                        .tls = tls,
+                                        .mounts = thread->mounts,
+                                        .mount_count = thread->service_count,
+                                        .connections_max = node->limits.connections_max,
+                                        .connections_per_address_max =
+                                            node->limits.connections_per_address_max,
+                                        .request_ms = node->limits.header_seconds * 1000,
+                                        .idle_ms = WEB_IDLE_MS};
+    if (!listener->is_enabled)
+        return 0;
+    int rc = listener_probe(config.address, config.port);
+    if (rc == 0)
+        rc = httpd_open(&config, &thread->ports[thread->port_count]);
+    if (rc == 0) {
+        thread->port_count++;
+        return 0;
+    }
+    struct strbuf *text = listener->is_optional ? &thread->server->warning : why;
+    strbuf_printf(text, "%scannot listen on %s port %u (listeners.%s): %s",
+                  text->size ? "; " : "", config.address, (unsigned)config.port, key,
+                  err_name(rc));
+    if (!listener->is_optional)
+        return rc;
+    log_warn("web: cannot open a default port, starting without it", LOG_STR("listener", key),
+             LOG_STR("address", config.address), LOG_U64("port", config.port), LOG_RC(rc));
+    return 0;
+}
+
+int web_server_open(const struct web_context *context, struct web_server **ret_server,
+                    struct strbuf *why)
+{
+    const struct node_config *node = context->node;
+    struct web_server *server = mem_zeroed(1, sizeof(*server));
+    struct web_thread *services = &server->threads[0], *profiles = &server->threads[1];
+    const struct tlsctx_config tls = {.cert_file = node->tls.cert,
+                                      .key_file = node->tls.key,
+                                      .alpn = {"http/1.1"},
+                                      .session_id_context = "web-services"};
+    *ret_server = server;
+    if (node->role == NODE_CONFIG_WITNESS)
+        return 0;
+    int rc = tlsctx_new(&tls, &server->tls, why);
+    if (rc == 0)
+        rc = web_add_thread(server, context, "services", web_main_services);
+    if (rc == 0)
+        rc = web_add_thread(server, context, "profiles", web_profile_services);
+    if (rc == 0)
+        rc = web_listen(services, "services", &node->listeners.services, server->tls, why);
+    if (rc == 0)
+        rc = web_listen(profiles, "profiles", &node->listeners.profiles, server->tls, why);
+    if (rc == 0)
+        rc = web_listen(profiles, "profiles_http", &node->listeners.profiles_http, NULL, why);
+    for (size_t i = 0; i < server->thread_count && rc == 0; i++) {
+        rc = loop_start(server->threads[i].context.loop);
+        server->threads[i].is_started = rc == 0;
+    }
+    return rc;
+}
+
+void web_server_watch(struct web_server *server, struct node_watch *watch)
+{
+    for (size_t i = 0; i < server->thread_count; i++)
+        node_watch_add_loop(watch, server->threads[i].context.loop);
+    if (server->tls)
+        node_watch_add_context(watch, server->tls);
+}
+
+int web_server_reload(struct web_server *server, struct strbuf *why)
+{
+    return server->tls ? tlsctx_reload(server->tls, why) : 0;
+}
+
+const char *web_server_warning(const struct web_server *server)
+{
+    return strbuf_span(&server->warning).ptr;
+}
+
+/* ---- Closing ---------------------------------------------------------------------------- */
+
+/* On the home loop. */
+static void web_thread_closed(void *arg)
+{
+    struct web_server *server = arg;
+    if (--server->closing_count == 0)
+        server->closed(server->arg);
+}
+
+static void web_close_services(void *arg)
+{
+    struct web_thread *thread = arg;
+    for (size_t i = 0; i < thread->service_count; i++)
+        if (thread->services[i]->close)
+            thread->services[i]->close(thread->mounts[i].context);
+    loop_stop(thread->context.loop);
+    if (thread->server->home)
+        errand_send(thread->server->home, web_thread_closed, thread->server);
+}
+
+/* The services close on a later turn: this may run inside the last handler's reply. */
+static void web_port_closed(void *arg)
+{
+    struct web_thread *thread = arg;
+    if (--thread->closing_count == 0)
+        errand_send(thread->context.loop, web_close_services, thread);
+}
+
+static void web_close_ports(void *arg)
+{
+    struct web_thread *thread = arg;
+    thread->closing_count = thread->port_count + 1;
+    for (size_t i = 0; i < thread->port_count; i++)
+        httpd_close(thread->ports[i], web_port_closed, thread);
+    web_port_closed(thread);
+}
+
+void web_server_close(struct web_server *server, struct loop *home, void (*closed)(void *arg),
+                      void *arg)
+{
+    server->is_closing = true;
+    server->home = home;
+    server->closed = closed;
+    server->arg = arg;
+    server->closing_count = server->thread_count;
+    for (size_t i = 0; i < server->thread_count; i++)
+        errand_send(server->threads[i].context.loop, web_close_ports, &server->threads[i]);
+    if (server->thread_count == 0 && closed)
+        closed(arg);
+}
+
+void web_server_halt(struct web_server *server)
+{
+    if (!server)
+        return;
+    if (!server->is_closing)
+        web_server_close(server, NULL, NULL, NULL);
+    for (size_t i = 0; i < server->thread_count; i++) {
+        if (server->threads[i].is_started)
+            loop_join(server->threads[i].context.loop);
+        else
+            loop_run(server->threads[i].context.loop);
+    }
+}
+
+void web_server_free(struct web_server *server)
+{
+    if (!server)
+        return;
+    for (size_t i = 0; i < server->thread_count; i++)
+        loop_free(server->threads[i].context.loop);
+    tlsctx_free(server->tls);
+    strbuf_done(&server->warning);
+    free(server);
+}

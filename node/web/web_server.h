@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The web services of a node: port 8443 on one thread, the profile ports on another. They are
+ * separate from the workers, so no request to them delays chat. A witness has none.
+ *
+ * Threads: the main thread, unless stated. */
+#pragma once
+
+#include "node/soap/web_context.h"
+
+struct node_watch;
+struct web_server;
+
+/* Opens the listeners and starts the threads. context is copied; its loop and auth are ignored.
+ * An optional listener whose port is taken is left out with a warning. On failure a sentence is
+ * added to why, and *ret_server must still be halted and freed. */
+int web_server_open(const struct web_context *context, struct web_server **ret_server,
+                    struct strbuf *why);
+
+/* Registers the loops and the TLS context for supervision. */
+void web_server_watch(struct web_server *server, struct node_watch *watch);
+
+/* Reads the certificate again. On failure the old one stays in force. */
+int web_server_reload(struct web_server *server, struct strbuf *why);
+
+/* The listeners that were left out, as a sentence; "" if there are none. Any thread. */
+const char *web_server_warning(const struct web_server *server);
+
+/* Closes the listeners and waits for open requests; then calls closed on the loop home. */
+void web_server_close(struct web_server *server, struct loop *home, void (*closed)(void *arg),
+                      void *arg);
+
+/* Waits for the threads, closing first if necessary. NULL is allowed. */
+void web_server_halt(struct web_server *server);
+
+/* After the halt, once nothing posts to the loops any more. NULL is allowed. */
+void web_server_free(struct web_server *server);
