@@ -308,6 +308,7 @@ static void sign_in_follow(struct sign_in *s, enum sasl_exchange_action action)
     case SASL_EXCHANGE_NEED_PLAIN_CHECK:
     case SASL_EXCHANGE_NEED_EXTERNAL:
     case SASL_EXCHANGE_NEED_TOKEN:
+    case SASL_EXCHANGE_NEED_BEARER:
         sign_in_serve(s, action);
         return;
     case SASL_EXCHANGE_CHALLENGE:

@@ -9,9 +9,10 @@
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/utf8.h"
+#include "proto/auth/sasl_bearer.h"
 #include "proto/auth/saslprep.h"
 
-enum mechanism_family { FAMILY_EXTERNAL, FAMILY_SCRAM, FAMILY_PLAIN };
+enum mechanism_family { FAMILY_EXTERNAL, FAMILY_SCRAM, FAMILY_PLAIN, FAMILY_OAUTH, FAMILY_VTG };
 
 struct sasl_mechanism {
     const char *name;
@@ -30,6 +31,9 @@ static const struct sasl_mechanism sasl_mechanisms[] = {
     {"SCRAM-SHA-256", FAMILY_SCRAM, SCRAM_VERIFIER_SHA_256, false},
     {"SCRAM-SHA-1", FAMILY_SCRAM, SCRAM_VERIFIER_SHA_1, false},
     {"PLAIN", FAMILY_PLAIN, 0, false},
+    /* Last, because a client that has only a password cannot use them. */
+    {"OAUTHBEARER", FAMILY_OAUTH, 0, false},
+    {"CISCO-VTG-TOKEN", FAMILY_VTG, 0, false},
 };
 enum { SASL_MECHANISMS = sizeof(sasl_mechanisms) / sizeof(sasl_mechanisms[0]) };
 
@@ -64,6 +68,10 @@ static bool is_mechanism_offered(const struct sasl_exchange *x, const struct sas
         return exchange_has_identity(x);
     case FAMILY_PLAIN:
         return x->offer.has_plain;
+    case FAMILY_OAUTH:
+        return x->offer.has_oauth;
+    case FAMILY_VTG:
+        return x->offer.has_vtg;
     case FAMILY_SCRAM:
         break;
     }
@@ -306,6 +314,21 @@ static enum sasl_exchange_action begin_hashed(struct sasl_exchange *x, struct sp
     return exchange_asks(x, SASL_EXCHANGE_NEED_TOKEN);
 }
 
+static enum sasl_exchange_action begin_bearer(struct sasl_exchange *x, bool is_vtg,
+                                              struct span message)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    struct span token = SPAN_NONE;
+    if ((is_vtg ? sasl_bearer_vtg_parse : sasl_bearer_oauth_parse)(message, &name, &token) < 0)
+        return exchange_failed(x, SASL_CONDITION_MALFORMED_REQUEST, "Malformed token message");
+    enum sasl_exchange_action failure = SASL_EXCHANGE_FAILURE;
+    if (name.size > 0 && !take_identities(x, strbuf_span(&name), SPAN(""), &failure))
+        return failure;
+    x->is_vtg = is_vtg;
+    strbuf_add(&x->password, token);
+    return exchange_asks(x, SASL_EXCHANGE_NEED_BEARER);
+}
+
 /* The first bytes of a try, wherever they came from. */
 static enum sasl_exchange_action begin_with(struct sasl_exchange *x, struct span text)
 {
@@ -320,6 +343,8 @@ static enum sasl_exchange_action begin_with(struct sasl_exchange *x, struct span
         action = begin_external(x, strbuf_span(&bytes));
     else if (m->family == FAMILY_PLAIN)
         action = begin_plain(x, strbuf_span(&bytes));
+    else if (m->family == FAMILY_OAUTH || m->family == FAMILY_VTG)
+        action = begin_bearer(x, m->family == FAMILY_VTG, strbuf_span(&bytes));
     else
         action = begin_scram(x, m, strbuf_span(&bytes));
     if (bytes.data)
@@ -393,6 +418,16 @@ static enum sasl_exchange_action finish_scram(struct sasl_exchange *x, struct sp
     return exchange_succeeded(x);
 }
 
+static enum sasl_exchange_action exchange_judged(struct sasl_exchange *x,
+                                                 enum sasl_exchange_verdict verdict);
+
+static enum sasl_exchange_action exchange_refuse_bearer(struct sasl_exchange *x)
+{
+    const enum sasl_exchange_action action = exchange_judged(x, x->refusal);
+    x->why = x->refusal_reason;
+    return action;
+}
+
 enum sasl_exchange_action sasl_exchange_respond(struct sasl_exchange *x, struct span text)
 {
     exchange_clear(x);
@@ -401,6 +436,8 @@ enum sasl_exchange_action sasl_exchange_respond(struct sasl_exchange *x, struct 
         return begin_with(x, text);
     case SASL_EXCHANGE_AWAITS_FINAL:
         return finish_scram(x, text);
+    case SASL_EXCHANGE_AWAITS_ACK:
+        return exchange_refuse_bearer(x);
     case SASL_EXCHANGE_DONE:
         return exchange_is_over(x);
     case SASL_EXCHANGE_IDLE:
@@ -472,10 +509,38 @@ enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_
                                                 enum sasl_exchange_verdict verdict)
 {
     if (!is_question_open(x, question) || x->asked == SASL_EXCHANGE_NEED_CREDENTIALS ||
-        x->asked == SASL_EXCHANGE_NEED_TOKEN)
+        x->asked == SASL_EXCHANGE_NEED_TOKEN || x->asked == SASL_EXCHANGE_NEED_BEARER)
         return SASL_EXCHANGE_WAIT;
     exchange_clear(x);
     return exchange_judged(x, verdict);
+}
+
+enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t question,
+                                               enum sasl_exchange_verdict verdict,
+                                               struct span user, const char *why)
+{
+    if (!is_question_open(x, question) || x->asked != SASL_EXCHANGE_NEED_BEARER)
+        return SASL_EXCHANGE_WAIT;
+    exchange_clear(x);
+    if (verdict == SASL_EXCHANGE_RIGHT) {
+        enum sasl_exchange_action failure = SASL_EXCHANGE_FAILURE;
+        if (!span_equal(address_domain_of(user), x->offer.domain))
+            return exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED,
+                                   "The token's user is in another domain than the stream");
+        if (x->user.size > 0 && !is_own_authzid(x, user))
+            return exchange_failed(x, SASL_CONDITION_INVALID_AUTHZID,
+                                   "The token belongs to another user");
+        return take_identities(x, user, SPAN(""), &failure) ? exchange_succeeded(x) : failure;
+    }
+    x->refusal = verdict;
+    x->refusal_reason = why;
+    if (x->is_vtg || verdict == SASL_EXCHANGE_UNAVAILABLE)
+        return exchange_refuse_bearer(x);
+    /* RFC 7628, 3.2.2: the error goes out as a challenge, and the failure follows the reply. */
+    exchange_reset(x);
+    base64_encode(&x->output, SPAN("{\"status\":\"invalid_token\"}"));
+    x->state = SASL_EXCHANGE_AWAITS_ACK;
+    return SASL_EXCHANGE_CHALLENGE;
 }
 
 bool sasl_exchange_proves(const struct sasl_exchange *x,

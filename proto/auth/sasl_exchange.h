@@ -30,7 +30,7 @@
 #include "proto/auth/scram.h"
 
 #define SASL_EXCHANGE_TRIES_MAX      16 /* slixmpp needs 7, a second password doubles that */
-#define SASL_EXCHANGE_MECHANISMS_MAX 8
+#define SASL_EXCHANGE_MECHANISMS_MAX 10
 #define SASL_EXCHANGE_NONCE_SIZE     18 /* random bytes */
 
 /* What this stream can be offered. Without TLS nothing is. */
@@ -39,6 +39,8 @@ struct sasl_exchange_offer {
     bool is_tls;        /* PLAIN and all else only under TLS */
     unsigned kinds;     /* SCRAM_VERIFIER_BIT()s that every account of the domain has */
     bool has_plain;     /* policy */
+    bool has_oauth;     /* OAUTHBEARER */
+    bool has_vtg;       /* CISCO-VTG-TOKEN */
     struct channel_binding_set bindings;            /* of this connection */
     const struct certificate_identity *certificate; /* NULL: none; borrowed to done() */
 };
@@ -50,6 +52,7 @@ enum sasl_exchange_action {
     SASL_EXCHANGE_NEED_PLAIN_CHECK, /* check user's password: _verdict() */
     SASL_EXCHANGE_NEED_EXTERNAL,    /* is there such an account? _verdict() */
     SASL_EXCHANGE_NEED_TOKEN,       /* whose token has this proof? _token() */
+    SASL_EXCHANGE_NEED_BEARER,      /* verify the token in `password`: _bearer() */
     SASL_EXCHANGE_SUCCESS,          /* user signed in; send output, which may be empty */
     SASL_EXCHANGE_FAILURE,          /* send condition and why; see is_exhausted */
 };
@@ -67,6 +70,7 @@ enum sasl_exchange_state {
     SASL_EXCHANGE_AWAITS_INITIAL, /* begun without an initial response */
     SASL_EXCHANGE_AWAITS_ANSWER,  /* the caller's */
     SASL_EXCHANGE_AWAITS_FINAL,   /* SCRAM's last message */
+    SASL_EXCHANGE_AWAITS_ACK,     /* of OAUTHBEARER's error report */
     SASL_EXCHANGE_DONE,           /* signed in */
 };
 
@@ -96,7 +100,10 @@ struct sasl_exchange {
     enum sasl_condition condition;
     bool is_guess;     /* this FAILURE was a wrong password or proof: count it */
     bool is_exhausted; /* this FAILURE was the last try: close the stream, policy-violation */
+    bool is_vtg;       /* with NEED_BEARER: the token may be a one-time password */
 
+    enum sasl_exchange_verdict refusal; /* to send once the error report is acknowledged */
+    const char *refusal_reason;
     bool is_account_disabled;
     struct scram scram;
     struct address_part domain;
@@ -134,6 +141,13 @@ enum sasl_exchange_action sasl_exchange_credentials(
 /* Answers NEED_PLAIN_CHECK or NEED_EXTERNAL number `question`. */
 enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t question,
                                                 enum sasl_exchange_verdict verdict);
+
+/* Answers NEED_BEARER number `question`. With that action x->user is empty if the client gave
+ * no name. user: the token's bare address if the verdict is RIGHT. why: a constant sentence for
+ * the client otherwise, or NULL. */
+enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t question,
+                                               enum sasl_exchange_verdict verdict,
+                                               struct span user, const char *why);
 
 /* With NEED_TOKEN: whether the proof is that of a token with this key. */
 bool sasl_exchange_proves(const struct sasl_exchange *x,

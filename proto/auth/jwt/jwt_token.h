@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tokens: claims (RFC 7519) that are signed (RFC 7515), encrypted (RFC 7516) or both.
+ *
+ *     access token     RS256 JWS of {"private": JWE}; the JWE is dir with A128CBC-HS256
+ *     refresh token    RS256 JWS of the claims
+ *     all other types  the JWE alone; only the issuing cluster has the key
+ *
+ * Any other algorithm is refused before a key is used. The claim "ctyp" holds the type, so a
+ * token of one type is never accepted as another.
+ *
+ * Pure: keys and time are passed in. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "proto/auth/jwt/jwt_key.h"
+
+enum { JWT_TOKEN_SIZE_MAX = 8192 };
+
+enum jwt_token_type {
+    JWT_TOKEN_ACCESS,
+    JWT_TOKEN_REFRESH,
+    JWT_TOKEN_CODE,        /* OAuth authorization code */
+    JWT_TOKEN_SESSION,     /* EPASSoap session key of an end user */
+    JWT_TOKEN_APP_SESSION, /* the same of an application user */
+    JWT_TOKEN_ONE_TIME,    /* one-time password for CISCO-VTG-TOKEN */
+};
+
+/* Texts are UTF-8. NULL and "" are not written; after parsing, an absent text is "". */
+struct jwt_claims {
+    const char *issuer;        /* iss; always the issuer of the key, so ignored when writing */
+    const char *subject;       /* sub: IM address at the issuer, or application user */
+    const char *user_id;       /* uid */
+    const char *directory_uri; /* uri */
+    const char *client_id;     /* ccid */
+    const char *id;            /* tid: shared by a code and the tokens that come from it */
+    const char *parent_id;     /* pid: tid of the session or token used to obtain this one */
+    const char *application;   /* app: application user who logged this user in */
+    const char *scope;
+    const char *redirect_uri;
+    const char *code_challenge;
+    uint64_t issued_s;          /* iat */
+    uint64_t expires_s;         /* exp */
+    uint64_t login_ms;          /* auth_ms: when the user authenticated */
+    uint64_t credentials_index; /* cred: version of the subject's credentials then */
+};
+
+/* Appends a token. A key that the type does not need may be NULL. Returns 0, ERR_TOO_BIG, or
+ * ERR_INVALID if a key is unfit or a claim is not UTF-8. */
+int jwt_token_write(enum jwt_token_type type, const struct jwt_claims *claims,
+                    const struct jwt_key *signing, const struct jwt_key *encryption,
+                    struct strbuf *out);
+
+struct jwt_token_reader {
+    /* Returns the key with this ID, or NULL. The key is borrowed until the next call. */
+    const struct jwt_key *(*find_key)(const char *id, void *arg);
+    void *arg;
+    uint64_t now_s;
+    struct arena *arena; /* receives the texts of the claims */
+};
+
+/* Verifies a token of the given type. Returns 0; ERR_TIMEOUT if it is genuine but expired (the
+ * claims are filled in); ERR_NOT_FOUND if a key is unknown; or ERR_INVALID. */
+int jwt_token_parse(struct span token, enum jwt_token_type type,
+                    const struct jwt_token_reader *reader, struct jwt_claims *ret_claims);
+
+/* Whether the text has the three parts of a JWS: an access or refresh token. */
+bool jwt_token_is_signed(struct span token);
+
+/* Whether a PKCE code verifier matches an S256 code challenge (RFC 7636, 4.6). */
+bool jwt_token_matches_challenge(struct span verifier, struct span challenge);
