@@ -80,8 +80,7 @@ static const struct signpost_node *signpost_any(const struct signpost *s, struct
 bool signpost_is_away(const struct signpost *s)
 {
     const struct placement_node *self = signpost_standing(s, s->self);
-    if (!self || (self->state != FAILOVER_FAILING_OVER && self->state != FAILOVER_IDLE &&
-                  self->state != FAILOVER_FAILED_OVER))
+    if (!self || (self->state != FAILOVER_FAILING_OVER && self->state != FAILOVER_IDLE))
         return false;
     for (size_t i = 0; i < s->placement.count; i++)
         if (failover_is_serving(s->placement.nodes[i].state))

@@ -42,8 +42,9 @@ struct signpost {
 int signpost_read(const struct statedb_view *view, uint64_t self,
                   struct signpost *ret_signpost);
 
-/* Whether an administrator has sent the users of this node away, or they are away since it
- * failed, and another node serves: new clients had better go there. */
+/* Whether new clients should be redirected: an administrator has drained this node or failed it
+ * over, and another node serves. A node that is healthy again after a failure redirects nobody,
+ * even while it waits for the fallback. */
 bool signpost_is_away(const struct signpost *s);
 
 /* A node but this one that serves the user and has such a port; NULL when there is none. key:

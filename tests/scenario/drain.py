@@ -142,6 +142,27 @@ def who_cannot_resume_is_told():
 
 
 @case
+def restarted_node_serves_every_client():
+    """A node that is healthy again redirects nobody while it waits for the fallback."""
+    made = cluster()
+    node, backup = made.nodes[:2]
+    backup.ctl("group", "add", "pair", node.name, backup.name)
+
+    def state(seen_by):
+        return next(n for n in made.status(seen_by)["nodes"] if n["name"] == node.name)["state"]
+    node.kill()
+    wait_for("failover", lambda: state(backup) == "Down", 60)
+    node.start()
+    wait_for("Failed Over", lambda: state(node) == "Failed Over", 60)
+    for attempt in range(6):
+        expect(sent_on(node, is_direct=attempt % 2 == 1) is None, "redirected", attempt)
+        signed_in(node, "carol", is_direct=False).leave()
+    expect(state(node) == "Failed Over", "the fallback came too early for this test")
+    fall_back(made, node)
+    backup.ctl("group", "remove", "pair", "--yes")
+
+
+@case
 def zone_for_the_dns():
     """presencectl prints what the DNS should say."""
     made = cluster()
