@@ -156,6 +156,13 @@ static bool admission_check(struct rpc_call *call, const Link__JoinRequest *requ
         admission_refuse(call, fault);
         return false;
     }
+    if (!linkhello_kinds_match(peerservice_of(call)->kind, request->kind)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "give all nodes of a cluster the same `kind` in node.yaml",
+                      "a %.16s node cannot join a %s cluster", request->kind,
+                      peerservice_of(call)->kind);
+        return false;
+    }
     if (request->version_max < LINKHELLO_VERSION_MIN ||
         request->version_min > LINKHELLO_VERSION_MAX) {
         rpc_call_fail(

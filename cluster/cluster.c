@@ -440,11 +440,13 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->files = (struct filedesk){
         .pulls = {.loop = c->loop, .links = &c->links, .data_dir = config->data_dir},
         .view = &c->view};
-    c->service = (struct peerservice){.loop = c->loop, .replica = replica, .files = &c->files};
+    c->service = (struct peerservice){
+        .loop = c->loop, .replica = replica, .files = &c->files, .kind = config->kind};
     const struct links_config links = {.loop = c->loop,
                                        .address = config->address,
                                        .port = config->port,
                                        .product = config->version,
+                                       .kind = config->kind,
                                        .addresses = config->addresses,
                                        .address_count = config->address_count,
                                        .table = &peerservice_table,
@@ -467,6 +469,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                     .port = c->port,
                                     .clients = config->clients,
                                     .is_witness = config->is_witness,
+                                    .kind = config->kind,
                                     .version = config->version};
     c->view.self = config->node_id;
     c->pull = (struct checkpointpull){

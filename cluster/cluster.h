@@ -73,6 +73,7 @@ struct cluster_config {
     uint16_t port; /* 0: the kernel's choice */
     struct cluster_clients clients;
     bool is_witness;
+    const char *kind; /* static: "central" or "telephony"; other kinds are refused */
     const char *version;
     /* Adds what the upper floors know (sessions, trouble, threads that stand still); on the
      * cluster's thread. */

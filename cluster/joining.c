@@ -94,6 +94,8 @@ void joining_start(const struct joining_self *self, struct cluster_join *join,
     ask.n_addresses = self->address_count;
     ask.port = self->port;
     ask.product = (char *)(uintptr_t)self->version;
+    if (self->kind)
+        ask.kind = (char *)(uintptr_t)self->kind;
     ask.request = request.data;
     ask.now_us = monoclock_wall_us();
     ask.version_min = LINKHELLO_VERSION_MIN;

@@ -19,6 +19,7 @@ struct joining_self {
     uint16_t port;
     struct cluster_clients clients;
     bool is_witness;
+    const char *kind; /* may be NULL */
     const char *version;
 };
 

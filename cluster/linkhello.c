@@ -3,6 +3,11 @@
 
 #include "base/err.h"
 
+bool linkhello_kinds_match(const char *ours, const char *theirs)
+{
+    return !ours || !theirs || !ours[0] || !theirs[0] || strcmp(ours, theirs) == 0;
+}
+
 void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello)
 {
     link__hello__init(ret_hello);
@@ -13,6 +18,8 @@ void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello)
     ret_hello->version_min = LINKHELLO_VERSION_MIN;
     ret_hello->version_max = LINKHELLO_VERSION_MAX;
     ret_hello->product = (char *)(uintptr_t)self->product;
+    if (self->kind)
+        ret_hello->kind = (char *)(uintptr_t)self->kind;
     ret_hello->addresses = (char **)(uintptr_t)self->addresses;
     ret_hello->n_addresses = self->address_count;
     ret_hello->port = self->port;
@@ -34,6 +41,12 @@ int linkhello_check(const struct linkhello_self *self, const struct peername *na
     }
     if (hello->node_id == self->name.node_id) {
         strbuf_printf(ret_why, "%s has the id of %s itself", name->name, self->name.name);
+        return ERR_DENIED;
+    }
+    if (!linkhello_kinds_match(self->kind, hello->kind)) {
+        strbuf_printf(ret_why,
+                      "%s is a %.16s node and %s is a %s node: correct `kind` in node.yaml",
+                      name->name, hello->kind, self->name.name, self->kind);
         return ERR_DENIED;
     }
     if (hello->version_min > LINKHELLO_VERSION_MAX ||

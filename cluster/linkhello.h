@@ -22,10 +22,14 @@ struct linkhello_self {
     struct peername name;
     uint64_t epoch;               /* of this life of the node; 0: none yet */
     const char *product;          /* "presenced 1.2.3" */
+    const char *kind;             /* "central" or "telephony"; NULL: not stated */
     const char *const *addresses; /* where others reach us */
     size_t address_count;
     uint16_t port;
 };
+
+/* Whether nodes of these kinds may be in one cluster. A kind that is NULL or empty fits any. */
+bool linkhello_kinds_match(const char *ours, const char *theirs);
 
 /* Ours, for sending; borrows self. */
 void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello);

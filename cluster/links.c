@@ -115,6 +115,7 @@ int links_open(const struct links_config *config, struct links **ret_links)
     prng_seed(&l->prng, seed);
     l->config = *config;
     l->self.product = config->product;
+    l->self.kind = config->kind;
     l->self.addresses = config->addresses;
     l->self.address_count = config->address_count;
     l->home = (struct link_home){.loop = config->loop,

@@ -52,6 +52,7 @@ struct links_config {
     const char *address;          /* IP literal to listen on */
     uint16_t port;                /* 0: the kernel's choice */
     const char *product;          /* "presenced 1.2.3"; borrowed until closed() */
+    const char *kind;             /* as in linkhello_self; likewise */
     const char *const *addresses; /* where other nodes reach this one; likewise */
     size_t address_count;
     /* What upper floors serve to the other nodes, with LINKSERVER_ROLE_NODE, or to one that

@@ -15,6 +15,7 @@ struct peerservice {
     struct loop *loop;
     struct replica *replica;
     struct filedesk *files;
+    const char *kind; /* of this node; may be NULL */
 };
 
 extern const struct rpc_table peerservice_table;

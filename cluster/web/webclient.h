@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* HTTPS client on an event loop (libcurl's multi interface).
+ *
+ * HTTP/1.1 over TLS 1.2 or later only. The server's certificate and name are always verified.
+ * Redirects are not followed and proxy variables of the environment are ignored. Every request
+ * has a deadline and a limit on the size of the response.
+ *
+ * Threads: the loop's own thread. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/span.h"
+
+struct loop;
+struct webclient;
+
+enum webclient_outcome {
+    WEBCLIENT_ANSWERED,    /* there is an HTTP response, of any status */
+    WEBCLIENT_UNREACHABLE, /* name resolution, connection or protocol failure */
+    WEBCLIENT_TIMEOUT,
+    WEBCLIENT_UNTRUSTED, /* the certificate or the given CA was not accepted */
+    WEBCLIENT_TOO_LARGE,
+    WEBCLIENT_CANCELLED, /* by webclient_free() */
+};
+
+/* Copied by webclient_send(). */
+struct webclient_request {
+    const char *url;
+    const char *const *headers;  /* "Name: value", ended by NULL; may be NULL */
+    struct span body;            /* SPAN_NONE: GET, otherwise POST */
+    const char *user, *password; /* HTTP Basic; user NULL: none */
+    struct span ca;              /* PEM, trusted instead of the system's CAs; may be empty */
+    uint32_t timeout_ms;         /* for the whole request, name resolution included */
+    size_t response_max;         /* bytes of the body */
+};
+
+/* Borrowed for the callback. */
+struct webclient_response {
+    enum webclient_outcome outcome;
+    int status;
+    struct span body;
+    const char *error; /* unless answered: the cause */
+};
+
+typedef void (*webclient_done_fn)(const struct webclient_response *response, void *arg);
+
+struct webclient *webclient_new(struct loop *loop);
+
+/* Ends open requests with WEBCLIENT_CANCELLED; their callbacks must not send new ones. Not from
+ * inside a callback. The loop has to run once more to close sockets. NULL is allowed. */
+void webclient_free(struct webclient *client);
+
+/* Starts a request. done is called exactly once, never from inside this call. */
+void webclient_send(struct webclient *client, const struct webclient_request *request,
+                    webclient_done_fn done, void *arg);
