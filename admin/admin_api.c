@@ -26,6 +26,8 @@
 #include "admin/admin_team.h"
 #include "admin/admin_trace.h"
 #include "admin/admin_users.h"
+#include "admin/directory/directory_domain.h"
+#include "admin/directory/directory_user.h"
 #include "admin/node_config.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
@@ -77,7 +79,7 @@ static const struct rpc_method methods[] = {
     METHOD("BackupService", "BeginRestore", backup, restore_state, ADMIN, admin_restore_begin),
     METHOD_PIECE("BackupService", "ContinueRestore", restore_piece, restore_state, ADMIN,
                  admin_restore_go_on),
-    METHOD("NodeService", "CreateToken", create_node_token_request, node_token, OPERATOR,
+    METHOD("NodeService", "CreateToken", create_node_token_request, node_token, ADMIN,
            admin_node_create_token),
     METHOD("NodeService", "Join", join_node_request, join_node_response, ADMIN,
            admin_node_join),
@@ -175,6 +177,17 @@ struct admin_api *admin_api_of(const struct rpc_call *call)
     return call->host->context;
 }
 
+void admin_api_hold(struct admin_api *api)
+{
+    api->hold_count++;
+}
+
+void admin_api_release(struct admin_api *api)
+{
+    if (--api->hold_count == 0 && api->released)
+        api->released(api);
+}
+
 bool admin_api_is_initialised(const struct admin_api *api)
 {
     Store__ClusterRow *row = NULL;
@@ -185,12 +198,7 @@ bool admin_api_is_initialised(const struct admin_api *api)
 
 const char *admin_api_domain(struct rpc_call *call)
 {
-    Store__ClusterRow *row = NULL;
-    if (read_cluster(replica_view(admin_api_of(call)->replica), &row) != 1)
-        return NULL;
-    const struct span domain = arena_copy(&call->arena, span_text(row->domain));
-    store__cluster_row__free_unpacked(row, NULL);
-    return domain.ptr;
+    return directory_domain_default(replica_view(admin_api_of(call)->replica), &call->arena);
 }
 
 const char *admin_api_user_in(struct arena *arena, const char *domain, const char *text,
@@ -230,19 +238,41 @@ bool admin_api_has_people(struct rpc_call *call)
     return false;
 }
 
-const char *admin_api_user(struct rpc_call *call, const char *text)
+bool admin_api_has_directory(struct rpc_call *call)
 {
     if (!admin_api_has_people(call))
+        return false;
+    if (admin_api_is_initialised(admin_api_of(call)))
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "presencectl cluster init --domain DOMAIN", "the cluster is not initialised");
+    return false;
+}
+
+const char *admin_api_user_of(const struct statedb_view *view, struct arena *arena,
+                              const char *text, const char **ret_wrong)
+{
+    const char *domain = directory_domain_default(view, arena);
+    Presenced__Admin__V1__EndUser *entry = NULL;
+    struct address address;
+
+    if (address_parse_in(span_text(text), arena, &address) == 0 &&
+        !span_is_none(address.local) && directory_domain_is_served(view, address.domain))
+        domain = arena_text(arena, address.domain);
+    const char *user = admin_api_user_in(arena, domain ? domain : "", text, ret_wrong);
+    if (user && directory_user_by_address(view, span_text(user), arena, &entry) != 0)
+        return user;
+    return directory_user_by_id(view, span_text(text), arena, &entry) == 1 ? entry->address
+                                                                           : user;
+}
+
+const char *admin_api_user(struct rpc_call *call, const char *text)
+{
+    if (!admin_api_has_directory(call))
         return NULL;
-    const char *domain = admin_api_domain(call);
-    if (!domain) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "presencectl cluster init --domain DOMAIN",
-                      "the cluster is not initialised");
-        return NULL;
-    }
     const char *wrong = NULL;
-    const char *user = admin_api_user_in(&call->arena, domain, text, &wrong);
+    const char *user = admin_api_user_of(replica_view(admin_api_of(call)->replica),
+                                         &call->arena, text, &wrong);
     if (!user)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", wrong);
     return user;

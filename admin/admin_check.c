@@ -18,6 +18,7 @@
 #include "admin/admin_api.h"
 #include "admin/admin_dns.h"
 #include "admin/admin_hooks.h"
+#include "admin/admin_module.h"
 #include "admin/admin_status.h"
 #include "admin/clusterhealth.h"
 #include "admin/node_config.h"
@@ -27,12 +28,13 @@
 #include "base/monoclock.h"
 #include "base/pool.h"
 #include "base/strbuf.h"
+#include "base/utf8.h"
 #include "cluster/cluster.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/replica.h"
 
 enum {
-    FINDINGS_MAX = 64,
+    FINDINGS_MAX = 512,
     CONNECT_MS = 1000, /* to our own ports */
     DAY_SECONDS = 24 * 3600,
     FSYNC_SLOW_MS = 100, /* a synced write: a commit costs as much */
@@ -41,11 +43,11 @@ enum {
     FILES_MIN = 4096, /* open files that a server should be allowed */
 };
 
-#define PASS PRESENCED__ADMIN__V1__FINDING__STATE__PASS
-#define WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
-#define FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
+#define PASS ADMIN_CHECK_PASS
+#define WARN ADMIN_CHECK_WARN
+#define FAIL ADMIN_CHECK_FAIL
 
-struct check {
+struct admin_check {
     struct pool_job job; /* must stay first */
     struct rpc_call *call;
     struct admin_api *api;
@@ -57,14 +59,20 @@ struct check {
     size_t count;
 };
 
-/* fix may be NULL. Runs where the check has the call on loan, so its arena is ours. */
-static void check_found(struct check *c, const char *id,
-                        Presenced__Admin__V1__Finding__State state, const char *fix,
-                        const char *format, ...) __attribute__((format(printf, 5, 6)));
+struct admin_api *admin_check_api(const struct admin_check *c)
+{
+    return c->api;
+}
 
-static void check_found(struct check *c, const char *id,
-                        Presenced__Admin__V1__Finding__State state, const char *fix,
-                        const char *format, ...)
+const Presenced__Admin__V1__RunChecksRequest *admin_check_request(const struct admin_check *c)
+{
+    return c->ask;
+}
+
+/* Runs where the check has the call on loan, so its arena is ours. */
+void admin_check_found(struct admin_check *c, const char *id,
+                       Presenced__Admin__V1__Finding__State state, const char *fix,
+                       const char *format, ...)
 {
     if (c->count == FINDINGS_MAX)
         return;
@@ -74,6 +82,7 @@ static void check_found(struct check *c, const char *id,
     va_start(args, format);
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
+    utf8_repair(text);
     Presenced__Admin__V1__Finding *finding = arena_zeroed(arena, sizeof(*finding));
     presenced__admin__v1__finding__init(finding);
     finding->id = (char *)(uintptr_t)id;
@@ -82,40 +91,41 @@ static void check_found(struct check *c, const char *id,
     finding->node = (char *)(uintptr_t)c->api->node->name;
     finding->seen = arena_text(arena, span_text(text));
     if (state != PASS && fix)
-        finding->fix = (char *)(uintptr_t)fix;
+        finding->fix = arena_text(arena, span_text(fix));
     c->findings[c->count++] = finding;
 }
 
 /* ---- config --------------------------------------------------------------------------- */
 
-static void check_config(struct check *c)
+static void check_config(struct admin_check *c)
 {
     const struct node_config *node = c->api->node;
     struct node_config *fresh = NULL;
     CLEANUP(strbuf_done) struct strbuf faults = {0};
     if (node_config_read(node->file, &fresh, &faults) < 0) {
-        check_found(c, "config.file", FAIL, "mend the file before the next start", "%.*s",
-                    (int)strcspn(faults.data ? faults.data : "", "\n"),
-                    faults.data ? faults.data : "");
+        admin_check_found(c, "config.file", FAIL, "mend the file before the next start", "%.*s",
+                          (int)strcspn(faults.data ? faults.data : "", "\n"),
+                          faults.data ? faults.data : "");
     } else {
         CLEANUP(strbuf_done) struct strbuf then = {0};
         CLEANUP(strbuf_done) struct strbuf now = {0};
         node_config_print(node, &then);
         node_config_print(fresh, &now);
         if (span_equal(strbuf_span(&then), strbuf_span(&now)))
-            check_found(c, "config.file", PASS, NULL, "%s is what is in force", node->file);
+            admin_check_found(c, "config.file", PASS, NULL, "%s is what is in force",
+                              node->file);
         else
-            check_found(c, "config.file", WARN, "restart the node when it suits you",
-                        "%s has changed since the start", node->file);
+            admin_check_found(c, "config.file", WARN, "restart the node when it suits you",
+                              "%s has changed since the start", node->file);
     }
     node_config_free(fresh);
 
     struct stat info;
     if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
-        check_found(c, "config.key_mode", WARN, "chmod o-rwx the key file",
-                    "%s can be read by everybody", node->tls.key);
+        admin_check_found(c, "config.key_mode", WARN, "chmod o-rwx the key file",
+                          "%s can be read by everybody", node->tls.key);
     else
-        check_found(c, "config.key_mode", PASS, NULL, "the private key is not public");
+        admin_check_found(c, "config.key_mode", PASS, NULL, "the private key is not public");
 }
 
 /* ---- certs ---------------------------------------------------------------------------- */
@@ -148,47 +158,51 @@ static EVP_PKEY *key_read(const char *path)
     return key;
 }
 
-static void check_expiry(struct check *c, const X509 *certificate)
+static void check_expiry(struct admin_check *c, const X509 *certificate)
 {
     int days = 0, seconds = 0;
     if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
-        check_found(c, "certs.not_before", FAIL, "set the clock, or make a new certificate",
-                    "the certificate is not valid yet");
+        admin_check_found(c, "certs.not_before", FAIL,
+                          "set the clock, or make a new certificate",
+                          "the certificate is not valid yet");
         return;
     }
     (void)ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate));
     const char *fix = "renew the certificate; it is taken up without a restart";
     if (days < 0 || seconds < 0)
-        check_found(c, "certs.expiry", FAIL, fix, "the certificate has expired");
+        admin_check_found(c, "certs.expiry", FAIL, fix, "the certificate has expired");
     else if (days < 1)
-        check_found(c, "certs.expiry", FAIL, fix, "the certificate expires within a day");
+        admin_check_found(c, "certs.expiry", FAIL, fix, "the certificate expires within a day");
     else if (days < 7)
-        check_found(c, "certs.expiry", WARN, fix, "the certificate expires in %d days", days);
+        admin_check_found(c, "certs.expiry", WARN, fix, "the certificate expires in %d days",
+                          days);
     else
-        check_found(c, "certs.expiry", PASS, NULL, "valid for %d days more", days);
+        admin_check_found(c, "certs.expiry", PASS, NULL, "valid for %d days more", days);
 }
 
-static void check_certs(struct check *c)
+static void check_certs(struct admin_check *c)
 {
     const struct node_config *node = c->api->node;
     CLEANUP(certificate_free) X509 *certificate = certificate_read(node->tls.cert);
     CLEANUP(key_free) EVP_PKEY *key = key_read(node->tls.key);
     if (!certificate || !key) {
-        check_found(c, "certs.files", FAIL, "see tls.cert and tls.key in node.yaml",
-                    "%s cannot be read as PEM", certificate ? node->tls.key : node->tls.cert);
+        admin_check_found(c, "certs.files", FAIL, "see tls.cert and tls.key in node.yaml",
+                          "%s cannot be read as PEM",
+                          certificate ? node->tls.key : node->tls.cert);
         return;
     }
     if (X509_check_private_key(certificate, key) == 1)
-        check_found(c, "certs.key", PASS, NULL, "the key belongs to the certificate");
+        admin_check_found(c, "certs.key", PASS, NULL, "the key belongs to the certificate");
     else
-        check_found(c, "certs.key", FAIL, "see tls.cert and tls.key in node.yaml",
-                    "the key is another certificate's");
+        admin_check_found(c, "certs.key", FAIL, "see tls.cert and tls.key in node.yaml",
+                          "the key is another certificate's");
     check_expiry(c, certificate);
     if (c->domain) {
         const bool covers = X509_check_host(certificate, c->domain, 0, 0, NULL) == 1;
-        check_found(c, "certs.domain", covers ? PASS : FAIL,
-                    "make a certificate with the domain in subjectAltName",
-                    "the certificate %s %s", covers ? "covers" : "does not cover", c->domain);
+        admin_check_found(c, "certs.domain", covers ? PASS : FAIL,
+                          "make a certificate with the domain in subjectAltName",
+                          "the certificate %s %s", covers ? "covers" : "does not cover",
+                          c->domain);
     }
 }
 
@@ -243,22 +257,23 @@ static int port_try(const char *address, uint16_t port)
     return result;
 }
 
-static void check_port(struct check *c, const char *id, const char *what,
+static void check_port(struct admin_check *c, const char *id, const char *what,
                        const struct node_config_listener *listener, uint16_t port)
 {
     if (!listener->is_enabled || port == 0)
         return;
     const int rc = port_try(listener->address, port);
     if (rc == 0)
-        check_found(c, id, PASS, NULL, "%s answers on %s port %u", what, listener->address,
-                    port);
+        admin_check_found(c, id, PASS, NULL, "%s answers on %s port %u", what,
+                          listener->address, port);
     else
-        check_found(c, id, FAIL, "look for it in the log; ss -ltnp shows who holds the port",
-                    "%s does not answer on %s port %u: %s", what, listener->address, port,
-                    strerror(rc));
+        admin_check_found(c, id, FAIL,
+                          "look for it in the log; ss -ltnp shows who holds the port",
+                          "%s does not answer on %s port %u: %s", what, listener->address, port,
+                          strerror(rc));
 }
 
-static void check_ports(struct check *c)
+static void check_ports(struct admin_check *c)
 {
     const struct node_config *node = c->api->node;
     if (node->role == NODE_CONFIG_FULL) {
@@ -290,7 +305,7 @@ static bool domain_is_private(const char *domain)
 }
 
 /* With one node clients need no more than its address. */
-static void check_dns(struct check *c)
+static void check_dns(struct admin_check *c)
 {
     size_t nodes = 0, count = 0;
     for (size_t i = 0; i < c->all.count; i++)
@@ -298,32 +313,33 @@ static void check_dns(struct check *c)
     if (!c->domain || nodes < 2)
         return;
     if (domain_is_private(c->domain)) {
-        check_found(c, "dns.clients", PASS, NULL, "%s is no name of the public DNS", c->domain);
+        admin_check_found(c, "dns.clients", PASS, NULL, "%s is no name of the public DNS",
+                          c->domain);
         return;
     }
     const int rc = admin_dns_count("_xmpp-client._tcp", c->domain, &count);
     if (rc == ERR_TIMEOUT)
-        check_found(c, "dns.clients", PASS, NULL, "not looked at: no DNS server answers");
+        admin_check_found(c, "dns.clients", PASS, NULL, "not looked at: no DNS server answers");
     else
-        check_found(c, "dns.clients", count < nodes ? WARN : PASS,
-                    "add what presencectl dns prints to the zone",
-                    "_xmpp-client._tcp.%s names %zu of %zu nodes", c->domain,
-                    count < nodes ? count : nodes, nodes);
+        admin_check_found(c, "dns.clients", count < nodes ? WARN : PASS,
+                          "add what presencectl dns prints to the zone",
+                          "_xmpp-client._tcp.%s names %zu of %zu nodes", c->domain,
+                          count < nodes ? count : nodes, nodes);
 }
 
 /* ---- clock, disk, limits -------------------------------------------------------------- */
 
-static void check_clock(struct check *c)
+static void check_clock(struct admin_check *c)
 {
     const int64_t wall_ms = (int64_t)(wallclock_us() - c->api->started_us) / 1000;
     const int64_t boot_ms = (int64_t)(monoclock_ms() - c->api->started_ms);
     const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
-    check_found(c, "clock.jump",
-                jump_ms > CLOCK_FAIL_MS   ? FAIL
-                : jump_ms > CLOCK_WARN_MS ? WARN
-                                          : PASS,
-                "run a time service such as chrony",
-                "the clock has jumped by %lld ms since the start", (long long)jump_ms);
+    admin_check_found(c, "clock.jump",
+                      jump_ms > CLOCK_FAIL_MS   ? FAIL
+                      : jump_ms > CLOCK_WARN_MS ? WARN
+                                                : PASS,
+                      "run a time service such as chrony",
+                      "the clock has jumped by %lld ms since the start", (long long)jump_ms);
 
     const struct cluster_node *worst = &c->all.nodes[0];
     for (size_t i = 1; i < c->all.count; i++)
@@ -331,12 +347,13 @@ static void check_clock(struct check *c)
             worst = &c->all.nodes[i];
     const long long apart_ms = llabs(worst->clock_ahead_ms);
     if (c->all.count > 1)
-        check_found(c, "clock.nodes",
-                    apart_ms > CLOCK_FAIL_MS   ? FAIL
-                    : apart_ms > CLOCK_WARN_MS ? WARN
-                                               : PASS,
-                    "run a time service such as chrony on every node",
-                    "the nodes' clocks are %lld ms apart at most (%s)", apart_ms, worst->name);
+        admin_check_found(c, "clock.nodes",
+                          apart_ms > CLOCK_FAIL_MS   ? FAIL
+                          : apart_ms > CLOCK_WARN_MS ? WARN
+                                                     : PASS,
+                          "run a time service such as chrony on every node",
+                          "the nodes' clocks are %lld ms apart at most (%s)", apart_ms,
+                          worst->name);
 }
 
 static int64_t synced_write_ms(const char *directory)
@@ -356,88 +373,89 @@ static int64_t synced_write_ms(const char *directory)
     return result < 0 ? result : (int64_t)(monoclock_ms() - before_ms);
 }
 
-static void check_disk(struct check *c)
+static void check_disk(struct admin_check *c)
 {
     const char *directory = c->api->node->data_dir;
     struct replica_status status;
     replica_status(c->api->replica, &status);
     const bool is_low = status.disk_free < status.free_space_min;
     const bool is_near = status.disk_free < status.free_space_min * 2;
-    check_found(c, "disk.free",
-                is_low    ? FAIL
-                : is_near ? WARN
-                          : PASS,
-                "free space below data_dir", "%llu MiB free, changes stop below %llu MiB",
-                (unsigned long long)status.disk_free >> 20,
-                (unsigned long long)status.free_space_min >> 20);
+    admin_check_found(c, "disk.free",
+                      is_low    ? FAIL
+                      : is_near ? WARN
+                                : PASS,
+                      "free space below data_dir", "%llu MiB free, changes stop below %llu MiB",
+                      (unsigned long long)status.disk_free >> 20,
+                      (unsigned long long)status.free_space_min >> 20);
 
     const int64_t took_ms = synced_write_ms(directory);
     if (took_ms < 0)
-        check_found(c, "disk.write", FAIL, "see the owner and mode of data_dir",
-                    "%s cannot be written: %s", directory, strerror((int)-took_ms));
+        admin_check_found(c, "disk.write", FAIL, "see the owner and mode of data_dir",
+                          "%s cannot be written: %s", directory, strerror((int)-took_ms));
     else
-        check_found(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
-                    "each change waits so long: use a faster disk",
-                    "a synced write takes %lld ms", (long long)took_ms);
+        admin_check_found(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
+                          "each change waits so long: use a faster disk",
+                          "a synced write takes %lld ms", (long long)took_ms);
 
     struct statfs fs;
     const bool is_known = statfs(directory, &fs) == 0;
     if (is_known && (fs.f_type == TMPFS_MAGIC || fs.f_type == NFS_SUPER_MAGIC))
-        check_found(c, "disk.kind", WARN, "put data_dir on a local disk", "data_dir is on %s",
-                    fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
+        admin_check_found(c, "disk.kind", WARN, "put data_dir on a local disk",
+                          "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
     else
-        check_found(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
+        admin_check_found(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
 }
 
-static void check_limits(struct check *c)
+static void check_limits(struct admin_check *c)
 {
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);
-    check_found(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
-                "raise LimitNOFILE in the unit", "%llu open files allowed",
-                (unsigned long long)files.rlim_cur);
+    admin_check_found(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
+                      "raise LimitNOFILE in the unit", "%llu open files allowed",
+                      (unsigned long long)files.rlim_cur);
 }
 
 /* ---- raft, node: on the admin loop ---------------------------------------------------- */
 
 /* Whether changes can be made, and still could after one failure more. */
-static void check_quorum(struct check *c)
+static void check_quorum(struct admin_check *c)
 {
     const size_t voters = c->health.voter_count, up = c->health.voters_up;
     if (!c->domain || voters == 0)
         return;
     const size_t needed = voters / 2 + 1;
-    check_found(c, "raft.quorum",
-                up < needed                  ? FAIL
-                : up == needed && voters > 2 ? WARN
-                                             : PASS,
-                up < needed ? "start the others again: presencectl cluster status"
-                            : "one failure more stops all changes: start the others again",
-                "%zu of %zu voters are up, %zu are needed", up, voters, needed);
+    admin_check_found(c, "raft.quorum",
+                      up < needed                  ? FAIL
+                      : up == needed && voters > 2 ? WARN
+                                                   : PASS,
+                      up < needed
+                          ? "start the others again: presencectl cluster status"
+                          : "one failure more stops all changes: start the others again",
+                      "%zu of %zu voters are up, %zu are needed", up, voters, needed);
     if (c->all.count == 2)
-        check_found(c, "raft.failover", WARN,
-                    "add a third node, or a witness: presencectl node token",
-                    "two nodes: failover is not automatic");
+        admin_check_found(c, "raft.failover", WARN,
+                          "add a third node, or a witness: presencectl node token",
+                          "two nodes: failover is not automatic");
 }
 
-static void check_raft(struct check *c)
+static void check_raft(struct admin_check *c)
 {
     struct replica_status status;
     replica_status(c->api->replica, &status);
     if (status.is_failed)
-        check_found(c, "raft.store", FAIL, "look at the log, mend the disk, start again",
-                    "the store has failed");
-    check_found(c, "raft.leader", status.is_ready ? PASS : FAIL,
-                "wait a moment; then look at the log", "%s",
-                status.is_ready ? "there is a leader" : "no leader: changes are refused");
-    check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
-                "presencectl cluster init --domain DOMAIN", "%s%s",
-                c->domain ? "the cluster serves " : "the cluster is not initialised",
-                c->domain ? c->domain : "");
+        admin_check_found(c, "raft.store", FAIL, "look at the log, mend the disk, start again",
+                          "the store has failed");
+    admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL,
+                      "wait a moment; then look at the log", "%s",
+                      status.is_ready ? "there is a leader" : "no leader: changes are refused");
+    admin_check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
+                      "presencectl cluster init --domain DOMAIN", "%s%s",
+                      c->domain ? "the cluster serves " : "the cluster is not initialised",
+                      c->domain ? c->domain : "");
     check_quorum(c);
 }
 
-static void check_others(struct check *c)
+static void check_others(struct admin_check *c)
 {
     const char *version = c->api->version;
     size_t well = 0;
@@ -447,23 +465,24 @@ static void check_others(struct check *c)
         if (health->state == CLUSTERHEALTH_OK)
             well++;
         else if (!node->is_self)
-            check_found(c, "node.others", health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
-                        health->why.hint, "%s: %s", node->name, health->why.text);
+            admin_check_found(c, "node.others",
+                              health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
+                              health->why.hint, "%s: %s", node->name, health->why.text);
         if (node->report.version[0] && strcmp(node->report.version, version) != 0)
             version = node->report.version;
     }
     if (c->all.count < 2)
         return;
     if (well == c->all.count)
-        check_found(c, "node.others", PASS, NULL, "all %zu nodes are well", well);
+        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are well", well);
     if (version == c->api->version)
-        check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
+        admin_check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
     else
-        check_found(c, "node.versions", WARN, "end the upgrade: one version on all nodes",
-                    "%s runs here, %s elsewhere", c->api->version, version);
+        admin_check_found(c, "node.versions", WARN, "end the upgrade: one version on all nodes",
+                          "%s runs here, %s elsewhere", c->api->version, version);
 }
 
-static void check_node(struct check *c)
+static void check_node(struct admin_check *c)
 {
     check_others(c);
     static const char *const fix = "look at the log; restart the node if it stays so";
@@ -472,17 +491,13 @@ static void check_node(struct check *c)
     const size_t count =
         hooks->checks ? hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
     for (size_t i = 0; i < count; i++)
-        check_found(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s", rows[i].name,
-                    rows[i].text[0] ? rows[i].text : "ok");
+        admin_check_found(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s",
+                          rows[i].name, rows[i].text[0] ? rows[i].text : "ok");
 }
 
 /* ---- Running -------------------------------------------------------------------------- */
 
-static const struct check_family {
-    const char *name;
-    void (*run)(struct check *c);
-    bool is_on_loop; /* asks the node; the others may block */
-} families[] = {
+static const struct admin_check_family families[] = {
     {"raft", check_raft, true},      {"node", check_node, true},
     {"config", check_config, false}, {"certs", check_certs, false},
     {"ports", check_ports, false},   {"dns", check_dns, false},
@@ -491,7 +506,21 @@ static const struct check_family {
 };
 enum { FAMILY_COUNT = sizeof(families) / sizeof(families[0]) };
 
-static bool check_is_wanted(const struct check *c, const char *family)
+/* The nth family, those of the modules last; NULL after the last. */
+static const struct admin_check_family *check_family_at(size_t n)
+{
+    if (n < FAMILY_COUNT)
+        return &families[n];
+    n -= FAMILY_COUNT;
+    for (size_t i = 0; admin_module_at(i); i++) {
+        if (n < admin_module_at(i)->check_count)
+            return &admin_module_at(i)->checks[n];
+        n -= admin_module_at(i)->check_count;
+    }
+    return NULL;
+}
+
+static bool check_is_wanted(const struct admin_check *c, const char *family)
 {
     for (size_t i = 0; i < c->ask->n_families; i++)
         if (strcmp(c->ask->families[i], family) == 0)
@@ -499,21 +528,24 @@ static bool check_is_wanted(const struct check *c, const char *family)
     return c->ask->n_families == 0;
 }
 
-static void check_run_those(struct check *c, bool is_on_loop)
+static void check_run_those(struct admin_check *c, bool is_on_loop)
 {
-    for (size_t i = 0; i < FAMILY_COUNT; i++)
-        if (families[i].is_on_loop == is_on_loop && check_is_wanted(c, families[i].name))
-            families[i].run(c);
+    const bool has_directory = c->domain && c->api->node->role == NODE_CONFIG_FULL;
+    const struct admin_check_family *family = NULL;
+    for (size_t i = 0; (family = check_family_at(i)) && (i < FAMILY_COUNT || has_directory);
+         i++)
+        if (family->is_on_loop == is_on_loop && check_is_wanted(c, family->name))
+            family->run(c);
 }
 
 static void check_work(struct pool_job *job)
 {
-    check_run_those((struct check *)(void *)job, false);
+    check_run_those((struct admin_check *)(void *)job, false);
 }
 
 static void check_worked(struct message *message, void *owner)
 {
-    struct check *c = (struct check *)(void *)message;
+    struct admin_check *c = (struct admin_check *)(void *)message;
     (void)owner;
     Presenced__Admin__V1__RunChecksResponse answer =
         PRESENCED__ADMIN__V1__RUN_CHECKS_RESPONSE__INIT;
@@ -532,18 +564,22 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RunChecksRequest *ask = (const void *)request;
     for (size_t i = 0; i < ask->n_families; i++) {
+        CLEANUP(strbuf_done) struct strbuf names = {0};
         bool is_known = false;
-        for (size_t k = 0; k < FAMILY_COUNT; k++)
-            is_known = is_known || strcmp(ask->families[i], families[k].name) == 0;
+        for (size_t k = 0; check_family_at(k); k++) {
+            const char *name = check_family_at(k)->name;
+            is_known = is_known || strcmp(ask->families[i], name) == 0;
+            if (!names.data || !strstr(names.data, name))
+                strbuf_printf(&names, "%s%s", k ? " " : "", name);
+        }
         if (!is_known) {
-            rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
-                          "raft node config certs ports dns clock disk limits",
+            rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data,
                           "there is no check \"%.40s\"", ask->families[i]);
             return;
         }
     }
     struct admin_api *api = admin_api_of(call);
-    struct check *c = mem_zeroed(1, sizeof(*c));
+    struct admin_check *c = mem_zeroed(1, sizeof(*c));
     c->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
     c->job.work = check_work;
     c->job.home = api->loop;

@@ -2,13 +2,22 @@
 #include "admin/admin_propose.h"
 
 #include "admin/admin_api.h"
+#include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "replication/command.h"
 #include "replication/proposal.h"
+#include "replication/read_node.h"
 #include "replication/replica.h"
 
 struct admin_errand {
     struct proposal proposal; /* must stay first */
+    struct admin_api *api;
+    admin_propose_fn done;
+    void *arg;
+};
+
+struct errand_of_call {
     struct rpc_call *call;
     void (*done)(struct rpc_call *call, const Store__Result *result);
 };
@@ -42,35 +51,75 @@ static void errand_fail(struct rpc_call *call, int rc)
     }
 }
 
+static bool errand_name_old_node(const Store__NodeRow *row, void *arg)
+{
+    struct strbuf *names = arg;
+    if (!row->is_removed && row->epoch > 0 && row->level < COMMAND_LEVEL)
+        strbuf_printf(names, "%s%s", names->size ? ", " : "", row->name);
+    return true;
+}
+
+bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result)
+{
+    CLEANUP(strbuf_done) struct strbuf old = {0};
+
+    if (rc < 0) {
+        errand_fail(call, rc);
+        return false;
+    }
+    if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
+        return true;
+    (void)read_node_table(replica_view(admin_api_of(call)->replica), errand_name_old_node,
+                          &old);
+    if (old.size > 0)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then repeat",
+                      "this needs the new version on every node; not upgraded yet: %s",
+                      old.data);
+    else
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the store takes no such command");
+    return false;
+}
+
 static void errand_answered(struct proposal *p, void *owner)
 {
     struct admin_errand *errand = (struct admin_errand *)(void *)p;
-    struct rpc_call *call = errand->call;
+    struct admin_api *api = errand->api;
     (void)owner;
-    if (p->rc < 0)
-        errand_fail(call, p->rc);
-    else if (p->result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
-        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the store takes no such command");
-    else
-        errand->done(call, p->result);
+    errand->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, errand->arg);
     proposal_release(p);
     free(errand);
+    admin_api_release(api);
+}
+
+void admin_propose_for(struct admin_api *api, const Store__Command *command,
+                       admin_propose_fn done, void *arg)
+{
+    struct admin_errand *errand = mem_zeroed(1, sizeof(*errand));
+    errand->api = api;
+    errand->done = done;
+    errand->arg = arg;
+    errand->proposal.home = api->loop;
+    errand->proposal.answered = errand_answered;
+    proposal_fill(&errand->proposal, command);
+    admin_api_hold(api);
+    const int rc = replica_propose(api->replica, &errand->proposal);
+    if (rc < 0) {
+        errand->proposal.rc = rc;
+        errand_answered(&errand->proposal, NULL);
+    }
+}
+
+static void errand_answer_call(int rc, const Store__Result *result, void *arg)
+{
+    const struct errand_of_call *errand = arg;
+    if (admin_propose_succeeded(errand->call, rc, result))
+        errand->done(errand->call, result);
 }
 
 void admin_propose(struct rpc_call *call, const Store__Command *command,
                    void (*done)(struct rpc_call *call, const Store__Result *result))
 {
-    struct admin_api *api = admin_api_of(call);
-    struct admin_errand *errand = mem_zeroed(1, sizeof(*errand));
-    errand->call = call;
-    errand->done = done;
-    errand->proposal.home = api->loop;
-    errand->proposal.answered = errand_answered;
-    proposal_fill(&errand->proposal, command);
-    const int rc = replica_propose(api->replica, &errand->proposal);
-    if (rc < 0) {
-        proposal_release(&errand->proposal);
-        free(errand);
-        errand_fail(call, rc);
-    }
+    struct errand_of_call *errand = arena_zeroed(&call->arena, sizeof(*errand));
+    *errand = (struct errand_of_call){.call = call, .done = done};
+    admin_propose_for(admin_api_of(call), command, errand_answer_call, errand);
 }

@@ -6,6 +6,7 @@
 #include "admin/admin_api.h"
 #include "admin/admin_conn.h"
 #include "admin/admin_metrics.h"
+#include "admin/admin_module.h"
 #include "admin/admin_setting.h"
 #include "admin/node_config.h"
 #include "base/cleanup.h"
@@ -30,6 +31,8 @@ struct admin_server {
     struct message close; /* from the main thread; must stay first */
     struct admin_server_config config;
     struct admin_api api;
+    struct arena methods; /* of the table */
+    struct rpc_table table;
     struct rpc_host host;
     struct loop *loop;
     struct tlsctx *tls;
@@ -206,6 +209,12 @@ static void server_ended(void *arg)
     server_finish(arg);
 }
 
+static void server_holds_ended(struct admin_api *api)
+{
+    server_finish(
+        (struct admin_server *)(void *)((char *)api - offsetof(struct admin_server, api)));
+}
+
 static void server_release(struct admin_server **s)
 {
     admin_server_free(*s);
@@ -230,9 +239,11 @@ int admin_server_open(const struct admin_server_config *config,
         .version = config->version,
         .started_ms = monoclock_ms(),
         .started_us = wallclock_us(),
+        .released = server_holds_ended,
     };
+    s->table = admin_module_methods(&s->methods);
     s->host = (struct rpc_host){
-        .table = &admin_api_table,
+        .table = &s->table,
         .context = &s->api,
         .began = server_call_began,
         .ended = server_call_ended,
@@ -246,10 +257,11 @@ int admin_server_open(const struct admin_server_config *config,
         rc = server_open_tls(s, why);
     if (rc < 0)
         return rc;
-    s->totals = mem_zeroed(admin_api_table.count * RPC_STATUS_COUNT, sizeof(struct metric *));
+    s->totals = mem_zeroed(s->table.count * RPC_STATUS_COUNT, sizeof(struct metric *));
     s->seconds = metric_histogram("admin_request_seconds", "Time a call of the API takes.");
     s->metrics = admin_metrics_new(&s->api, s->tls);
     admin_setting_apply_log(&s->api);
+    admin_module_open_all(&s->api);
     rc = loop_start(s->loop);
     if (rc < 0)
         return rc;
@@ -284,7 +296,7 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
 /* Comes by whenever a connection or a call has ended during the close. */
 static void server_finish(struct admin_server *s)
 {
-    if (!s->is_closing || s->home.count > 0 || s->api.call_count > 0)
+    if (!s->is_closing || s->home.count > 0 || s->api.call_count > 0 || s->api.hold_count > 0)
         return;
     s->is_closing = false; /* once */
     if (s->config.closed)
@@ -305,6 +317,7 @@ static void server_close_delivered(struct message *message, void *owner)
     struct admin_server *s = owner;
     (void)message;
     server_close_listeners(s);
+    admin_module_close_all(&s->api);
     s->is_closing = true;
     admin_conn_end_all(&s->home);
     server_finish(s);
@@ -335,12 +348,15 @@ void admin_server_free(struct admin_server *s)
     } else if (s->loop) {
         /* Half open: let the listeners' handles close. */
         server_close_listeners(s);
+        admin_module_close_all(&s->api);
         loop_stop(s->loop);
         loop_run(s->loop);
     }
+    admin_module_free_all(&s->api);
     admin_metrics_free(s->metrics);
     tlsctx_free(s->tls);
     loop_free(s->loop);
     free(s->totals);
+    arena_done(&s->methods);
     free(s);
 }

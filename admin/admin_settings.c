@@ -13,6 +13,8 @@ static const char *const searchers[] = {"all", "admins", "nobody", NULL};
 
 static const char *const creators[] = {"all", "admins", NULL};
 
+static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
+
 static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct admin_settings, resume_window_ms, "xmpp.resume_window", "5m",
                       "30s", "1h", "How long a client that lost its connection can resume."),
@@ -148,6 +150,26 @@ static const struct settings_key keys[] = {
                     "clients get credentials made of it."),
     SETTINGS_DURATION(struct admin_settings, calls_credential_life_ms, "calls.credential_life",
                       "12h", "5m", "7d", "How long such credentials are good."),
+    SETTINGS_TEXT(
+        struct admin_settings, cluster_id, "cluster.id", "StandAloneCluster",
+        "The name of this cluster in AXL and UDS (the enterprise parameter ClusterID)."),
+    SETTINGS_CHOICE(struct admin_settings, im_address_scheme, "directory.im_address_scheme",
+                    "user-id", address_schemes,
+                    "The IM address of a new user: user ID at the default domain, or the "
+                    "directory URI."),
+    SETTINGS_BOOL(struct admin_settings, oauth_enabled, "oauth.enabled", "false",
+                  "Whether this cluster issues OAuth tokens (OAuth with Refresh Login Flow)."),
+    SETTINGS_DURATION(struct admin_settings, oauth_access_token_ms,
+                      "oauth.access_token_lifetime", "1h", "1s", "1d",
+                      "How long an access token is valid."),
+    SETTINGS_DURATION(struct admin_settings, oauth_refresh_token_ms,
+                      "oauth.refresh_token_lifetime", "60d", "1s", "90d",
+                      "How long a refresh token is valid."),
+    SETTINGS_DURATION(struct admin_settings, soap_session_ms, "soap.session_lifetime", "1d",
+                      "1s", "30d", "How long the session key of a SOAP login is valid."),
+    SETTINGS_BOOL(struct admin_settings, uds_requires_authentication,
+                  "uds.require_authentication", "false",
+                  "Whether the UDS user search needs a login."),
 };
 
 const struct settings_table admin_settings_table = {

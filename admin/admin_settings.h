@@ -21,6 +21,7 @@ enum {
     ADMIN_SETTINGS_CONTACT_SIZE = 256,
     ADMIN_SETTINGS_SERVICES_SIZE = 1024,
     ADMIN_SETTINGS_SECRET_SIZE = 128,
+    ADMIN_SETTINGS_CLUSTER_ID_SIZE = 51,
 };
 
 /* Whom to turn to, and for what (XEP-0157). */
@@ -98,6 +99,12 @@ struct admin_settings {
     char calls_services[ADMIN_SETTINGS_SERVICES_SIZE]; /* "stun:192.0.2.1 turn:turn.example" */
     char calls_secret[ADMIN_SETTINGS_SECRET_SIZE];     /* that the TURN servers know, too */
     uint64_t calls_credential_life_ms;
+    char cluster_id[ADMIN_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
+    uint32_t im_address_scheme;                      /* 0: user-id, 1: directory-uri */
+    bool oauth_enabled;
+    uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
+    uint64_t soap_session_ms;
+    bool uds_requires_authentication;
 };
 
 extern const struct settings_table admin_settings_table;

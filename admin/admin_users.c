@@ -322,6 +322,7 @@ void admin_users_set_role(struct rpc_call *call, const ProtobufCMessage *request
 struct user_removal {
     const char *name;
     uint32_t sessions;
+    const ProtobufCMessage *reply;
 };
 
 static void user_removed(struct rpc_call *call, const Store__Result *result)
@@ -342,17 +343,24 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
     Presenced__Admin__V1__RemoveUserResponse answer =
         PRESENCED__ADMIN__V1__REMOVE_USER_RESPONSE__INIT;
     answer.sessions_ended = removal->sessions;
-    rpc_call_finish(call, &answer.base);
+    rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
 }
 
 void admin_users_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RemoveUserRequest *ask = (const void *)request;
-    const char *name = user_to_change(call, ask->user);
+    admin_users_remove_account(call, ask->user, NULL);
+}
+
+void admin_users_remove_account(struct rpc_call *call, const char *user,
+                                const ProtobufCMessage *reply)
+{
+    const char *name = user_to_change(call, user);
     if (!name)
         return;
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
+    removal->reply = reply;
     (void)read_sessions_of(replica_view(admin_api_of(call)->replica), span_text(name),
                            user_count_session, &removal->sessions);
     call->user = removal;

@@ -14,6 +14,10 @@ void admin_users_remove(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_users_switch(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_users_set_role(struct rpc_call *call, const ProtobufCMessage *request);
 
+/* Removes an account, and ends the call with the reply (NULL: a RemoveUserResponse). */
+void admin_users_remove_account(struct rpc_call *call, const char *user,
+                                const ProtobufCMessage *reply);
+
 /* A command's row of a user with derived credentials; all of it in the arena. */
 Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
                                 const char *user, const struct admin_password *password);

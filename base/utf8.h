@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
+#include "base/utf8char.h"
 
 /* Whether all of it is UTF-8. A NUL byte is a character like any other here. */
 static inline bool utf8_is_valid(struct span text)
@@ -25,4 +26,26 @@ static inline bool utf8_is_valid(struct span text)
             return false;
     }
     return true;
+}
+
+/* The longest beginning of valid UTF-8 that has at most max bytes and splits no character. */
+static inline struct span utf8_cut(struct span text, size_t max)
+{
+    if (text.size <= max)
+        return text;
+    while (max > 0 && ((uint8_t)text.ptr[max] & 0xc0U) == 0x80)
+        max--;
+    return span_first(text, max);
+}
+
+/* Replaces each byte that is not part of a character with '?', such as what "%.40s" left. */
+static inline void utf8_repair(char *text)
+{
+    for (struct span rest = span_text(text); rest.size > 0;) {
+        uint32_t character = 0;
+        const size_t size = utf8char_size(rest, &character);
+        if (size == 0)
+            text[rest.ptr - text] = '?';
+        rest = span_from(rest, size ? size : 1);
+    }
 }

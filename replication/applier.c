@@ -25,6 +25,8 @@
 #include "replication/apply_token.h"
 #include "replication/apply_trim.h"
 #include "replication/apply_upload.h"
+#include "replication/command_level.h"
+#include "replication/object/apply_object.h"
 #include "replication/read_node.h"
 #include "replication/statedb.h"
 
@@ -223,6 +225,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_ROSTER_PUT:
     case STORE__COMMAND__BODY_TEAM_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
+    case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case _STORE__COMMAND__BODY__CASE_IS_INT_SIZE:
         break;
     }
@@ -385,6 +388,9 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_PROBE_CHANGE:
         apply_probe_change(a, c->probe_change);
         return;
+    case STORE__COMMAND__BODY_OBJECT_CHANGE:
+        apply_object_change(a, c->object_change);
+        return;
     default:
         applier_dispatch_cluster(a, c);
     }
@@ -434,7 +440,7 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
 
     if (applier_is_first(&a, header)) {
         const bool is_known = applier_is_known(&a, header);
-        if (!command || !is_known)
+        if (!command || !is_known || command_level(command) > header->level)
             apply_outcome(&a, STORE__RESULT__OUTCOME__MALFORMED);
         else if (apply_session_origin(&a, applier_origin(command)))
             applier_dispatch(&a, command);

@@ -384,29 +384,35 @@ bool apply_is_address(struct span address)
     return address.size <= APPLY_FULL_MAX && apply_is_bare(apply_bare(address));
 }
 
-/* Every user is of the cluster's domain (wrong-domain), so who has a session tells it. */
-static struct span apply_own_domain(struct apply *a)
+struct span apply_default_domain(struct apply *a)
 {
-    if (a->session)
-        return realm_domain(span_text(a->session->user));
+    if (!span_is_none(a->domain))
+        return a->domain;
     keyspace_cluster(&a->key, a->group, 'c');
     const Store__ClusterRow *row =
         apply_get(a, KEYSPACE_CLUSTER, &store__cluster_row__descriptor);
-    return row ? span_text(row->domain) : SPAN("");
+    a->domain = row ? span_text(row->domain) : SPAN("");
+    return a->domain;
 }
 
 bool apply_is_local(struct apply *a, struct span address)
 {
-    if (span_is_none(a->domain))
-        a->domain = apply_own_domain(a);
-    return span_equal(realm_domain(address), a->domain);
+    const struct span domain = realm_domain(address);
+
+    /* The domain of a session's user is served; most commands need no read. */
+    if (a->session && span_equal(domain, realm_domain(span_text(a->session->user))))
+        return true;
+    const int rc = realm_serves(a->view, apply_default_domain(a), domain);
+    if (rc < 0)
+        apply_fail(a, rc);
+    return rc == 1;
 }
 
 enum realm apply_realm(struct apply *a, struct span address)
 {
     if (apply_is_local(a, address))
         return REALM_OURS;
-    const int rc = realm_of(a->view, a->domain, address);
+    const int rc = realm_of(a->view, apply_default_domain(a), address);
     if (rc < 0)
         apply_fail(a, rc);
     return rc < 0 ? REALM_ELSEWHERE : (enum realm)rc;

@@ -44,7 +44,7 @@ struct apply {
     uint64_t stamp_us;
     Store__Result *result;
     Store__SessionRow *session; /* that asked (Origin); NULL when none did */
-    struct span domain;         /* of the cluster; SPAN_NONE until first asked for */
+    struct span domain;         /* the default one; SPAN_NONE until first asked for */
     uint32_t feed_count;        /* parts of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
     unsigned counted_next; /* to make room for another */
@@ -131,5 +131,6 @@ bool apply_is_asker(struct apply *a, struct span user);
 struct span apply_bare(struct span address);
 bool apply_is_bare(struct span address);    /* non-empty, short enough, no resource */
 bool apply_is_address(struct span address); /* the same, a resource is fine */
-bool apply_is_local(struct apply *a, struct span address); /* of the cluster's domain */
+struct span apply_default_domain(struct apply *a);
+bool apply_is_local(struct apply *a, struct span address); /* of a domain of the cluster */
 enum realm apply_realm(struct apply *a, struct span address);

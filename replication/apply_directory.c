@@ -14,6 +14,7 @@
 #include "replication/apply_session.h"
 #include "replication/apply_team.h"
 #include "replication/apply_token.h"
+#include "replication/object/apply_object.h"
 
 enum {
     DIRECTORY_VERIFIERS_MAX = 8, /* of one user: three kinds today */
@@ -69,6 +70,23 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     row.roster_index = row.block_index = row.credentials_index = a->index;
     apply_user_put(a, span_text(c->user), &row);
     directory_count(a, c->n_verifiers, c->verifiers, true);
+    apply_object_user_created(a, span_text(c->user));
+}
+
+/* Tells the nodes that a user's credentials or rights have changed, and ends the sessions. */
+static void directory_revoke(struct apply *a, char *name, const Store__UserRow *row)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;
+    feed.user = name;
+    struct span keep = SPAN_NONE;
+    if (a->session && !row->is_disabled) {
+        feed.session_id = a->session->session_id;
+        keep = span_of(feed.session_id.data, feed.session_id.len);
+    }
+    apply_feed(a, &feed);
+    apply_session_end_all(a, span_text(name), keep);
+    apply_token_forget(a, span_text(name)); /* also the kept session's: it has the password */
 }
 
 static void directory_replace(struct apply *a, const Store__UserPut *c, Store__UserRow *row)
@@ -87,19 +105,7 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
     }
     row->credentials_index = a->index;
     apply_user_put(a, user, row);
-
-    Store__FeedRow feed = STORE__FEED_ROW__INIT;
-    feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;
-    feed.user = c->user;
-    struct span keep = SPAN_NONE;
-    if (a->session && !row->is_disabled) {
-        feed.session_id = a->session->session_id;
-        keep = span_of(feed.session_id.data, feed.session_id.len);
-    }
-    apply_feed(a, &feed);
-    apply_session_end_all(a, user, keep);
-    apply_token_forget(a,
-                       user); /* that of the session that is kept, too: it has the password */
+    directory_revoke(a, c->user, row);
 }
 
 static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPut *c)
@@ -143,6 +149,48 @@ void apply_directory_import(struct apply *a, const Store__UserImport *c)
     apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
 }
 
+static Store__UserPut directory_put_of(char *user, const Store__ObjectAccount *account)
+{
+    Store__UserPut put = STORE__USER_PUT__INIT;
+    put.user = user;
+    put.verifiers = account->verifiers;
+    put.n_verifiers = account->n_verifiers;
+    put.is_disabled = account->is_disabled;
+    return put;
+}
+
+bool apply_directory_is_account(char *user, const Store__ObjectAccount *account)
+{
+    const Store__UserPut put = directory_put_of(user, account);
+    return directory_is_good_put(&put) &&
+           (!account->person || apply_note_is_person(account->person));
+}
+
+void apply_directory_account(struct apply *a, char *user, const Store__ObjectAccount *account)
+{
+    Store__UserPut put = directory_put_of(user, account);
+    Store__UserRow *row = apply_user(a, span_text(user));
+    const bool is_new = row == NULL;
+
+    if (is_new)
+        directory_create(a, &put);
+    if (!is_new && put.n_verifiers > 0)
+        directory_replace(a, &put, row);
+    put.n_verifiers = 0;
+    if (!is_new && account->sets_disabled)
+        directory_replace(a, &put, row);
+    if (is_new)
+        row = apply_user(a, span_text(user));
+    if (row && row->is_im_disabled != account->is_im_disabled) {
+        row->is_im_disabled = account->is_im_disabled;
+        apply_user_put(a, span_text(user), row);
+        if (!is_new && row->is_im_disabled)
+            directory_revoke(a, user, row);
+    }
+    if (account->person)
+        apply_note_person(a, span_text(user), account->person);
+}
+
 void apply_directory_remove(struct apply *a, const Store__UserRemove *c)
 {
     const struct span user = span_text(c->user);
@@ -172,6 +220,7 @@ void apply_directory_remove(struct apply *a, const Store__UserRemove *c)
     apply_message_forget(a, user);
     apply_item_forget(a, user);
     apply_roomrow_forget(a, user);
+    apply_object_user_removed(a, user);
     apply_counters_delete(a, user);
     keyspace_text(&a->key, a->group, user);
     apply_delete(a, KEYSPACE_USERS);

@@ -262,9 +262,9 @@ static bool sessionrow_may_claim(struct apply *a, const Store__SessionClaim *c)
     const Store__UserRow *user = apply_user(a, span_text(c->user));
     if (!user)
         apply_refuse(a, "no-such-user");
-    else if (user->is_disabled)
+    else if (user->is_disabled || user->is_im_disabled)
         apply_refuse(a, "disabled");
-    return user && !user->is_disabled;
+    return user && !user->is_disabled && !user->is_im_disabled;
 }
 
 static void sessionrow_replace(struct apply *a, Store__SessionRow *row)

@@ -28,8 +28,8 @@ enum {
     COMMAND_HEADER_SIZE = 48,
     COMMAND_FORMAT = 1,
     /* The highest level that this version knows: one more in each release that adds a command
-     * or a field of one, or changes what one does. */
-    COMMAND_LEVEL = 0,
+     * or a field of one, or changes what one does (command_level.h). */
+    COMMAND_LEVEL = 1,
     COMMAND_SIZE_MAX = 1 << 20, /* bytes of a packed command, without the header */
     /* Bytes that an unpacked command may take: an import of 1,000 users is about 1 MB; what
      * takes more is made to. */

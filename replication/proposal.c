@@ -3,11 +3,12 @@
 
 #include "base/cleanup.h"
 #include "replication/command.h"
+#include "replication/command_level.h"
 
 void proposal_fill(struct proposal *p, const Store__Command *command)
 {
     proposal_release(p);
-    const struct command_header header = {.group = 0};
+    const struct command_header header = {.level = command_level(command)};
     p->rc = command_format(&p->command, &header, command);
 }
 

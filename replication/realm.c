@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "replication/object/read_object.h"
 #include "replication/read.h"
 
 struct span realm_domain(struct span address)
@@ -12,14 +13,20 @@ struct span realm_domain(struct span address)
     return at < bare.size ? span_from(bare, at + 1) : bare;
 }
 
+int realm_serves(const struct statedb_view *view, struct span own, struct span domain)
+{
+    return span_equal(domain, own) ? 1 : read_object_exists(view, READ_OBJECT_DOMAIN, domain);
+}
+
 int realm_of(const struct statedb_view *view, struct span own, struct span address)
 {
     char name[sizeof(REALM_SETTING) + REALM_DOMAIN_MAX];
     const struct span domain = realm_domain(address);
     Store__SettingRow *row = NULL;
 
-    if (span_equal(domain, own))
-        return REALM_OURS;
+    const int served = realm_serves(view, own, domain);
+    if (served != 0)
+        return served < 0 ? served : REALM_OURS;
     if (domain.size == 0 || domain.size > REALM_DOMAIN_MAX)
         return REALM_ELSEWHERE;
     (void)snprintf(name, sizeof(name), REALM_SETTING "%.*s", SPAN_ARG(domain));

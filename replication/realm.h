@@ -11,7 +11,7 @@
 struct statedb_view;
 
 enum realm {
-    REALM_OURS,      /* of the cluster's own domain */
+    REALM_OURS,      /* of a domain of the cluster */
     REALM_COMPONENT, /* of a domain with a setting REALM_SETTING */
     REALM_ELSEWHERE,
 };
@@ -25,5 +25,9 @@ enum {
 /* The domain of an address, bare or full, or the address itself when it is one. */
 struct span realm_domain(struct span address);
 
-/* own: the cluster's domain. Returns an enum realm; or ERR_STORAGE or ERR_CORRUPT. */
+/* Whether the cluster serves a prepared domain: the default one (own), or one with a domain
+ * object. Returns 1 or 0; or ERR_STORAGE. */
+int realm_serves(const struct statedb_view *view, struct span own, struct span domain);
+
+/* own: the cluster's default domain. Returns an enum realm; or ERR_STORAGE or ERR_CORRUPT. */
 int realm_of(const struct statedb_view *view, struct span own, struct span address);

@@ -12,10 +12,11 @@
 
 #include "base/cleanup.h"
 #include "base/settings.h"
+#include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
 
-enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 128, HELP_COLUMN = 44 };
+enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 512, HELP_COLUMN = 44 };
 
 /* ---- Help ----------------------------------------------------------------------------- */
 
@@ -51,6 +52,18 @@ static void help_print_verb(const struct cli_verb *verb, FILE *file)
 {
     (void)fprintf(file, "usage: presencectl %s%s%s %s\n", verb->noun, verb->word[0] ? " " : "",
                   verb->word, verb->usage);
+}
+
+static void help_print_flags(const struct cli_verb *verb)
+{
+    enum { FLAG_COLUMN = 32 };
+    for (const struct cli_flag *flag = verb->flags; flag && flag->name; flag++) {
+        const int width = printf("  --%s %s", flag->name, flag->value ? flag->value : "");
+        const bool is_long = width > FLAG_COLUMN;
+        (void)printf("%s%*s %s\n%s", is_long ? "\n" : "",
+                     is_long ? FLAG_COLUMN : FLAG_COLUMN - width, "", flag->help,
+                     flag[1].name ? "" : "\n");
+    }
 }
 
 /* ---- The command line ----------------------------------------------------------------- */
@@ -174,6 +187,55 @@ static bool option_flag(struct cli_command *command, const char *argument)
     return false;
 }
 
+/* The same answers for the verb's own options. */
+static int option_of_verb(struct cli_command *command, struct arguments *a,
+                          const char *argument)
+{
+    const struct cli_flag *flag =
+        command->verb && argument[1] == '-' ? command->verb->flags : NULL;
+    const char *value = "true";
+
+    while (flag && flag->name && !option_is(argument + 2, flag->name))
+        flag++;
+    if (!flag || !flag->name)
+        return 0;
+    const bool has_value = strchr(argument, '=') != NULL;
+    if (flag->value &&
+        (has_value || strcmp(flag->value, CLI_FLAG_BOOLEAN) != 0 ||
+         (a->next < a->count && object_value_boolean(span_text(a->argv[a->next])) >= 0)))
+        value = option_value(a, argument);
+    if (!value || (has_value && !flag->value) || command->given_count == CLI_GIVEN_MAX)
+        return -1;
+    command->given[command->given_count++] = (struct cli_given){flag, value};
+    return 1;
+}
+
+const char *cli_command_flag(const struct cli_command *command, const char *name)
+{
+    for (size_t i = command->given_count; i-- > 0;)
+        if (strcmp(command->given[i].flag->name, name) == 0)
+            return command->given[i].value;
+    return NULL;
+}
+
+/* Returns -1 to go on, or an exit code. */
+static int option_add(struct cli_command *command, struct arguments *a, const char *argument)
+{
+    int rc = option_of_verb(command, a, argument);
+    if (rc == 0)
+        rc = option_flag(command, argument) ? 1 : option_with_value(command, a, argument);
+    /* Only its name: the value may be a secret put in the wrong place. */
+    const int size = (int)strcspn(argument, "=");
+    if (rc < 0)
+        return usage_fault(command, "%.*s needs a proper value", size, argument);
+    if (rc > 0)
+        return -1;
+    const int exit_code = usage_fault(command, "there is no option %.*s", size, argument);
+    if (command->verb && command->verb->flags)
+        (void)fputs("hint: --help lists the options\n", stderr);
+    return exit_code;
+}
+
 /* A word that is no option: noun and word of the verb first, then its arguments. */
 static int word_add(struct cli_command *command, const struct cli_verb *verbs, size_t count,
                     const char **noun, const char *argument)
@@ -285,19 +347,17 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
         } else if (strcmp(argument, "--version") == 0) {
             (void)printf("presencectl %s\n", PRESENCED_VERSION);
             return CLI_EXIT_OK;
-        } else if (!option_flag(command, argument)) {
-            const int rc = option_with_value(command, &a, argument);
-            /* Only its name: the value may be a secret put in the wrong place. */
-            const int size = (int)strcspn(argument, "=");
-            if (rc < 0)
-                return usage_fault(command, "%.*s needs a proper value", size, argument);
-            if (rc == 0)
-                return usage_fault(command, "there is no option %.*s", size, argument);
+        } else {
+            const int rc = option_add(command, &a, argument);
+            if (rc >= 0)
+                return rc;
         }
     }
     if (is_help && command->verb) {
         help_print_verb(command->verb, stdout);
-        (void)printf("\n%s\n\n%s", command->verb->help, options_help);
+        (void)printf("\n%s\n\n", command->verb->help);
+        help_print_flags(command->verb);
+        (void)fputs(options_help, stdout);
         return CLI_EXIT_OK;
     }
     if (is_help) {

@@ -7,8 +7,25 @@
 
 #include "admin/cli/cli_client.h"
 #include "admin/cli/cli_output.h"
+#include "base/arena.h"
 
-enum { CLI_ARGS_MAX = 16, CLI_SOCKET_SIZE = 256 };
+enum { CLI_ARGS_MAX = 16, CLI_GIVEN_MAX = 128, CLI_SOCKET_SIZE = 256 };
+
+/* An option of one verb. It follows the verb, and hides a general option of the same name. */
+struct cli_flag {
+    const char *name;  /* without "--"; NULL ends a list */
+    const char *value; /* in the help: "FILE"; NULL: it takes none */
+    const char *help;
+    const void *data; /* the verb's */
+};
+
+/* As cli_flag.value: the option alone means true. */
+#define CLI_FLAG_BOOLEAN "[true|false]"
+
+struct cli_given {
+    const struct cli_flag *flag;
+    const char *value; /* "true" for an option without one */
+};
 
 /* Everything that was asked for. Texts are those of argv and the environment. */
 struct cli_command {
@@ -24,6 +41,8 @@ struct cli_command {
     const char *mode, *ha, *fallback; /* of a group */
     const char *subject, *before, *format_of_file;
     const char *passphrase_file;
+    struct cli_given given[CLI_GIVEN_MAX]; /* the verb's own options, in their order */
+    size_t given_count;
     struct cli_client *client;
 };
 
@@ -51,7 +70,24 @@ struct cli_verb {
     unsigned options;
     size_t args_min, args_max;
     int (*run)(struct cli_command *command); /* an exit code */
+    const struct cli_flag *flags;            /* or NULL */
+    const void *data;
+    /* In place of flags, for a list that is computed; it lives in the arena. */
+    const struct cli_flag *(*make_flags)(struct arena *arena);
 };
+
+struct cli_verb_table {
+    const struct cli_verb *verbs;
+    size_t count;
+};
+
+#define CLI_VERBS(array)                                                                       \
+    {                                                                                          \
+        .verbs = (array), .count = sizeof(array) / sizeof((array)[0])                          \
+    }
+
+/* The last value given for one of the verb's own options, or NULL. */
+const char *cli_command_flag(const struct cli_command *command, const char *name);
 
 /* Reads argv. Returns -1 to go on, or an exit code: help was printed, or usage. */
 int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs, size_t count,

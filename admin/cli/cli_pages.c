@@ -29,7 +29,9 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
             cli_command_call(command, pages->path, pages->request, pages->answer, &exit_code);
         if (!page)
             break;
-        if (table) {
+        if (table && pages->add_rows_with) {
+            pages->add_rows_with(table, page, pages->arg);
+        } else if (table) {
             pages->add_rows(table, page);
         } else {
             json_t *part = rpc_json_of(page);

@@ -13,6 +13,9 @@ struct cli_pages {
     const char *const *headers;
     size_t header_count;
     void (*add_rows)(struct cli_table *table, const void *page);
+    /* In place of add_rows. */
+    void (*add_rows_with)(struct cli_table *table, const void *page, const void *arg);
+    const void *arg;
 };
 
 /* Returns an exit code. */

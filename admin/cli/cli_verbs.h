@@ -4,6 +4,13 @@
 
 #include "admin/cli/cli_command.h"
 
+/* Areas with a table of their own. Such a verb takes the place of a generated one
+ * (cli_object.h). */
+extern const struct cli_verb_table cli_bulk_verbs;
+extern const struct cli_verb_table cli_ldap_verbs;
+extern const struct cli_verb_table cli_oauth_verbs;
+extern const struct cli_verb_table cli_telephony_verbs;
+
 int cli_cluster_init(struct cli_command *command);
 int cli_cluster_status(struct cli_command *command);
 int cli_backup_make(struct cli_command *command);

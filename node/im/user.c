@@ -224,7 +224,7 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
         return rc;
     if (!row)
         return ERR_NOT_FOUND;
-    const bool is_disabled = row->is_disabled;
+    const bool is_disabled = row->is_disabled || row->is_im_disabled;
     const uint64_t changed_index =
         row->roster_index > row->block_index ? row->roster_index : row->block_index;
     store__user_row__free_unpacked(row, NULL);

@@ -34,7 +34,7 @@ static bool search_is_meant(const struct search *search, struct span user,
                             const Store__UserRow *row)
 {
     const struct search_stanza *wanted = search->wanted;
-    if (row->is_disabled || !span_has_prefix(user, wanted->user))
+    if (row->is_disabled || row->is_im_disabled || !span_has_prefix(user, wanted->user))
         return false;
     for (size_t i = 0; i < wanted->words.count; i++)
         if (!search_has_word(row->person, wanted->words.words[i]))

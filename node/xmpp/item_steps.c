@@ -110,7 +110,7 @@ void item_steps_introduce(struct item_steps *s, const struct xml_node *vcard)
     person->family = item_steps_text(s, v.family);
     person->nick = item_steps_text(s, v.nick);
     person->email = item_steps_text(s, v.email);
-    person->words = arena_zeroed(s->arena, VCARD_WORDS_MAX * sizeof(char *));
+    person->words = arena_zeroed(s->arena, SEARCH_WORDS_MAX * sizeof(char *));
     for (size_t i = 0; i < v.words.count; i++)
         person->words[person->n_words++] = item_steps_text(s, v.words.words[i]);
     s->person = person;

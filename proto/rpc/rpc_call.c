@@ -8,6 +8,7 @@
 #include "base/decimal.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -346,5 +347,6 @@ void rpc_call_fail(struct rpc_call *call, enum rpc_status status, const char *hi
     va_start(args, format);
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
+    utf8_repair(text);
     call_end(call, status, text, hint);
 }

@@ -41,6 +41,7 @@ struct rpc_method {
      * SPAN_NONE: no more will come. Whoever goes without that word, rpc_call.gone tells. */
     void (*received)(struct rpc_call *call, struct span message);
     size_t message_max; /* bytes of such a message; 0: RPC_MESSAGE_SIZE_MAX */
+    const void *data;   /* for a handler that serves several methods */
 };
 
 struct rpc_table {

@@ -45,7 +45,7 @@ bool search_stanza_parse(const struct xml_node *query, struct arena *arena,
         if (value.size == 0)
             continue;
         if (i != SEARCH_USER)
-            vcard_add_words(&s.words, value, arena);
+            search_words_add(&s.words, value, arena);
         else if (address_local(span_first(value, span_index(value, '@')), &storage, &value) ==
                  0)
             s.user = arena_copy(arena, value);

@@ -6,9 +6,9 @@
 #include "proto/xmpp/vcard.h"
 
 struct search_stanza {
-    struct span user;         /* how the name of the account begins, folded; or empty */
-    struct vcard_words words; /* how words of the person begin: all of them must be found */
-    bool is_form;             /* the answer is one, too */
+    struct span user;          /* how the name of the account begins, folded; or empty */
+    struct search_words words; /* how words of the person begin: all of them must be found */
+    bool is_form;              /* the answer is one, too */
 };
 
 /* Reads the `<query/>` of an IQ set. False: it asks for nothing. */

@@ -160,10 +160,10 @@ static void fuzz_adhoc(struct arena *arena, const struct xml_node *n)
 /* A person who is found by some words is found by the same words again. */
 static void fuzz_word(struct arena *arena, struct span word)
 {
-    struct vcard_words again = {.count = 0};
-    assert(word.size > 0 && word.size <= VCARD_WORD_MAX);
-    vcard_add_words(&again, word, arena);
-    assert(again.count <= VCARD_WORDS_MAX);
+    struct search_words again = {.count = 0};
+    assert(word.size > 0 && word.size <= SEARCH_WORDS_SIZE_MAX);
+    search_words_add(&again, word, arena);
+    assert(again.count <= SEARCH_WORDS_MAX);
 }
 
 static void fuzz_person(struct arena *arena, const struct xml_node *n)
@@ -171,7 +171,7 @@ static void fuzz_person(struct arena *arena, const struct xml_node *n)
     struct vcard vcard;
     struct search_stanza search;
     vcard_read(n, arena, &vcard);
-    assert(vcard.words.count <= VCARD_WORDS_MAX && vcard.name.size <= VCARD_FIELD_MAX);
+    assert(vcard.words.count <= SEARCH_WORDS_MAX && vcard.name.size <= VCARD_FIELD_MAX);
     for (size_t i = 0; i < vcard.words.count; i++)
         fuzz_word(arena, vcard.words.words[i]);
     if (search_stanza_parse(n, arena, &search))

@@ -1,0 +1,4 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cli_verbs.h"
+
+const struct cli_verb_table cli_telephony_verbs = {0};

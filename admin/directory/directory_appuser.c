@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/directory/directory_appuser.h"
+
+#include "admin/admin_password.h"
+#include "base/err.h"
+#include "proto/auth/verifier_record.h"
+
+int directory_appuser_verifier(const Presenced__Admin__V1__AppUser *user,
+                               struct scram_verifier *ret_verifier)
+{
+    Store__Verifier *record =
+        store__verifier__unpack(NULL, user->verifier.len, user->verifier.data);
+
+    if (!record)
+        return ERR_CORRUPT;
+    const int rc = verifier_record_read(record, ret_verifier);
+    store__verifier__free_unpacked(record, NULL);
+    return rc;
+}
+
+bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role)
+{
+    for (size_t i = 0; i < user->n_roles; i++)
+        if (strcmp(user->roles[i], role) == 0)
+            return true;
+    return false;
+}
+
+bool directory_appuser_stage(struct object_edit *edit)
+{
+    Presenced__Admin__V1__AppUser *user = edit->object;
+
+    /* RFC 7617, 2: HTTP Basic cannot carry such a name. */
+    if (user && strchr(user->name, ':'))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the name of an application user cannot contain a colon");
+    for (size_t i = 0; user && edit->password && i < SCRAM_VERIFIER_KINDS; i++) {
+        Store__Verifier record;
+        verifier_record_fill(&edit->password->verifiers[i], &record);
+        if (record.kind != STORE__VERIFIER__KIND__SCRAM_SHA_256)
+            continue;
+        user->verifier.len = store__verifier__get_packed_size(&record);
+        user->verifier.data = arena_zeroed(edit->arena, user->verifier.len);
+        (void)store__verifier__pack(&record, user->verifier.data);
+    }
+    return object_edit_put(edit);
+}

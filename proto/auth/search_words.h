@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The words by which the user search finds a person, folded like the local part of an address.
+ * Pure; the words live in the arena. */
+#pragma once
+
+#include "base/arena.h"
+#include "base/span.h"
+
+enum {
+    SEARCH_WORDS_MAX = 16,
+    SEARCH_WORDS_SIZE_MAX = 64, /* bytes; a longer word is found by its beginning */
+};
+
+struct search_words {
+    struct span words[SEARCH_WORDS_MAX];
+    size_t count;
+};
+
+/* Adds the words of a text that are not there yet, as long as there is room. */
+void search_words_add(struct search_words *w, struct span text, struct arena *arena);

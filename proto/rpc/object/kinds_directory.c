@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/rpc/object/kinds_directory.h"
+
+#include "proto/rpc/object/kinds_telephony.h"
+
+static const struct object_field domain_fields[] = {
+    {"name", "The domain.", .flags = OBJECT_CREATE_ONLY, .format = OBJECT_FORMAT_DOMAIN},
+    {"authentication",
+     "With ldap, XMPP clients are not offered SCRAM, which an LDAP bind cannot check.",
+     .flags = OBJECT_COLUMN, .choices = "local|ldap", .fallback = "local"},
+    {"description", "Free text.", .flags = OBJECT_COLUMN},
+};
+
+const struct object_kind kinds_directory_domain = {
+    .id = KINDS_DIRECTORY_DOMAIN,
+    .noun = "domain",
+    .title = "domain",
+    OBJECT_MESSAGES(Domain, domain),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(domain_fields),
+};
+
+static const struct object_field user_fields[] = {
+    {"name", "The user ID.", .max = 256},
+    {"address", "The IM address; by default directory.im_address_scheme decides.",
+     .flags = OBJECT_CREATE_ONLY | OBJECT_COLUMN, .max = 2047},
+    {"mail", "Mail address.", .flags = OBJECT_INDEXED},
+    {"directory_uri", "Directory URI, user@domain.", .flags = OBJECT_UNIQUE,
+     .format = OBJECT_FORMAT_MAIL},
+    {"first_name", "First name.", .max = 256},
+    {"middle_name", "Middle name.", .max = 256},
+    {"last_name", "Last name.", .max = 256},
+    {"display_name", "The name that clients show.", .flags = OBJECT_COLUMN},
+    {"title", "Job title.", .max = 256},
+    {"department", "Department.", .max = 256},
+    {"manager", "The manager's user ID.", .max = 512},
+    {"telephone_number", "Office number.", .max = 128},
+    {"mobile_number", "Mobile number.", .max = 128},
+    {"home_number", "Home number.", .max = 128},
+    {"pager_number", "Pager number.", .max = 128},
+    {"home_cluster", "Whether this is the user's home cluster.", .flags = OBJECT_COLUMN,
+     .fallback = "true"},
+    {"im_enabled", "Whether the user gets IM and presence here; needs home_cluster.",
+     .flags = OBJECT_COLUMN, .fallback = "true"},
+    {"service_profile", "The service profile; empty: the default one.", .flags = OBJECT_COLUMN,
+     .refers = KINDS_TELEPHONY_PROFILE},
+    {"presence_server", "The user's home node; none: unassigned; empty: automatic.", .max = 63},
+    {"disabled", "Whether every login is refused; the data stays.", .flags = OBJECT_COLUMN},
+    {"password", "The local password.", .flags = OBJECT_PASSWORD},
+    {"feature_group_template",
+     "Takes home_cluster, im_enabled and service_profile from this template.",
+     .flags = OBJECT_CREATE_ONLY, .refers = KINDS_DIRECTORY_TEMPLATE, .option = "template"},
+    {"ldap_directory", "The LDAP directory that the user is synced from.",
+     .flags = OBJECT_READ_ONLY},
+    {"ldap_id", "objectGUID or entryUUID of the LDAP entry.",
+     .flags = OBJECT_READ_ONLY | OBJECT_UNIQUE},
+    {"ldap_missing", "Whether a sync disabled the user because the LDAP entry is gone.",
+     .flags = OBJECT_READ_ONLY},
+};
+
+const struct object_kind kinds_directory_user = {
+    .id = KINDS_DIRECTORY_USER,
+    .noun = "enduser",
+    .title = "user",
+    OBJECT_MESSAGES(EndUser, end_user),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_HELPDESK,
+    OBJECT_FIELDS(user_fields),
+};
+
+static const struct object_field app_user_fields[] = {
+    {"roles", "What the application may use.", .flags = OBJECT_COLUMN,
+     .choices = "axl|axl-read-only|presence-api", .option = "role"},
+    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"password", "The password.", .flags = OBJECT_PASSWORD | OBJECT_REQUIRED},
+    {"verifier", "The hashed password.", .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
+};
+
+const struct object_kind kinds_directory_app_user = {
+    .id = KINDS_DIRECTORY_APP_USER,
+    .noun = "appuser",
+    .title = "application user",
+    OBJECT_MESSAGES(AppUser, app_user),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(app_user_fields),
+};
+
+static const struct object_field template_fields[] = {
+    {"home_cluster", "Whether this is the home cluster of new users.", .flags = OBJECT_COLUMN,
+     .fallback = "true"},
+    {"im_enabled", "Whether new users get IM and presence here.", .flags = OBJECT_COLUMN},
+    {"service_profile", "The service profile of new users.", .flags = OBJECT_COLUMN,
+     .refers = KINDS_TELEPHONY_PROFILE},
+    {"description", "Free text.", .flags = OBJECT_COLUMN},
+};
+
+const struct object_kind kinds_directory_template = {
+    .id = KINDS_DIRECTORY_TEMPLATE,
+    .noun = "template",
+    .title = "feature group template",
+    OBJECT_MESSAGES(FeatureGroupTemplate, feature_group_template),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_OPERATOR,
+    OBJECT_FIELDS(template_fields),
+};
+
+static const struct object_kind *const directory_kinds[] = {
+    &kinds_directory_domain,
+    &kinds_directory_user,
+    &kinds_directory_app_user,
+    &kinds_directory_template,
+};
+
+const struct object_kind_table kinds_directory_table = OBJECT_KINDS(directory_kinds);

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/rpc/object/object_kind.h"
+
+#include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_oauth.h"
+#include "proto/rpc/object/kinds_telephony.h"
+
+static const struct object_kind_table *const kind_tables[] = {
+    &kinds_directory_table, /* ids 1 to 19 */
+    &kinds_telephony_table, /* 20 to 39 */
+    &kinds_oauth_table,     /* 40 to 59 */
+    &kinds_ldap_table,      /* 60 to 79 */
+};
+
+const struct object_kind *object_kind_at(size_t n)
+{
+    for (size_t i = 0; i < sizeof(kind_tables) / sizeof(kind_tables[0]); i++) {
+        if (n < kind_tables[i]->count)
+            return kind_tables[i]->kinds[n];
+        n -= kind_tables[i]->count;
+    }
+    return NULL;
+}
+
+const struct object_kind *object_kind_by_id(uint32_t id)
+{
+    const struct object_kind *kind = NULL;
+    for (size_t n = 0; (kind = object_kind_at(n)) != NULL; n++)
+        if (kind->id == id)
+            break;
+    return kind;
+}
+
+const struct object_field *object_kind_field(const struct object_kind *kind, struct span name)
+{
+    for (size_t i = 0; i < kind->field_count; i++)
+        if (span_is(name, kind->fields[i].name))
+            return &kind->fields[i];
+    return NULL;
+}

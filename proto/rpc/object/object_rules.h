@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the field rules of a kind (object_kind.h) to an object. Pure; threads: any. */
+#pragma once
+
+#include "proto/rpc/object/object_kind.h"
+#include "proto/rpc/object/object_value.h"
+
+/* A new object with the default of every field. */
+void *object_rules_new(const struct object_kind *kind, struct arena *arena);
+
+/* Gives empty texts, empty lists and zero numbers their defaults. */
+void object_rules_fill(const struct object_kind *kind, void *object, struct arena *arena);
+
+/* Copies the named fields. False for a field that does not exist or may not be set. */
+bool object_rules_merge(const struct object_kind *kind, void *to, const void *from,
+                        char *const *fields, size_t count, bool is_new,
+                        struct object_error *ret_error);
+
+/* Checks presence, size, range, choice and format of every field, and puts choices and domains
+ * into their usual spelling. References are not looked up, and a required password is not
+ * missed: the stored object does not have it. */
+bool object_rules_check(const struct object_kind *kind, void *object, struct arena *arena,
+                        struct object_error *ret_error);
+
+/* Clears the fields that have one of these flags. */
+void object_rules_clear(const struct object_kind *kind, void *object, unsigned flags);
+
+/* A name or an indexed value as the store compares it: ASCII letters in lower case. */
+char *object_rules_fold(struct span text, struct arena *arena);
