@@ -17,8 +17,9 @@
 #include "base/entropy.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/tlssni.h"
 
-enum { TLSCTX_FILES = 3, TLSCTX_NAME_SIZE = 16, TLSCTX_KEY_SIZE = 32 };
+enum { TLSCTX_SNI = 3, TLSCTX_FILES = 4, TLSCTX_NAME_SIZE = 16, TLSCTX_KEY_SIZE = 32 };
 
 /* What every generation of one context shares. Connections keep their SSL_CTX, which keeps
  * this. */
@@ -39,7 +40,7 @@ struct file_state {
 };
 
 struct tlsctx {
-    char *files[TLSCTX_FILES]; /* certificate, key, client CA or NULL; none: from memory */
+    char *files[TLSCTX_FILES]; /* certificate, key, client CA, SNI directory; any may be NULL */
     char *session_id_context;
     struct tls_shared *shared;
     pthread_mutex_t lock; /* guards what follows */
@@ -220,14 +221,6 @@ static void alpn_offer(const struct tls_shared *s, SSL_CTX *ctx)
         abort(); /* out of memory */
 }
 
-/* Instead of a question on the terminal. */
-/* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
-static int tls_no_password(char *buffer, int size, int is_writing, void *arg)
-{
-    (void)buffer, (void)size, (void)is_writing, (void)arg;
-    return -1;
-}
-
 static void tls_set_rules(const struct tlsctx *t, SSL_CTX *ctx)
 {
     (void)SSL_CTX_set_min_proto_version(ctx, t->shared->is_tls13_only ? TLS1_3_VERSION
@@ -240,7 +233,6 @@ static void tls_set_rules(const struct tlsctx *t, SSL_CTX *ctx)
     (void)SSL_CTX_set_session_id_context(ctx, (const unsigned char *)t->session_id_context,
                                          (unsigned)strlen(t->session_id_context));
     (void)SSL_CTX_set_num_tickets(ctx, t->shared->is_tls13_only ? 0 : 1);
-    SSL_CTX_set_default_passwd_cb(ctx, tls_no_password);
     if (t->shared->alpn[0] && t->shared->side == TLSCTX_CLIENT)
         alpn_offer(t->shared, ctx);
     else if (t->shared->alpn[0])
@@ -255,18 +247,15 @@ static void tls_set_rules(const struct tlsctx *t, SSL_CTX *ctx)
 
 static int tls_load_files(const struct tlsctx *t, SSL_CTX *ctx, struct strbuf *ret_why)
 {
-    for (size_t i = 0; i < TLSCTX_FILES; i++)
-        if (t->files[i] && access(t->files[i], R_OK) != 0) {
-            strbuf_printf(ret_why, "%s: %s", t->files[i], strerrordesc_np(errno));
-            return ERR_TLS;
-        }
-    ERR_clear_error();
-    if (SSL_CTX_use_certificate_chain_file(ctx, t->files[0]) != 1)
-        return tls_refuse_file(t->files[0], ret_why);
-    if (SSL_CTX_use_PrivateKey_file(ctx, t->files[1], SSL_FILETYPE_PEM) != 1)
-        return tls_refuse_file(t->files[1], ret_why); /* also: not this certificate's key */
-    if (!t->files[2])
-        return 0;
+    int rc = tlspem_load_files(t->files[0], t->files[1], ctx, ret_why);
+    if (rc == 0 && t->files[TLSCTX_SNI])
+        rc = tlssni_load(t->files[TLSCTX_SNI], ctx, ret_why);
+    if (rc < 0 || !t->files[2])
+        return rc;
+    if (access(t->files[2], R_OK) != 0) {
+        strbuf_printf(ret_why, "%s: %s", t->files[2], strerrordesc_np(errno));
+        return ERR_TLS;
+    }
     STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(t->files[2]);
     if (!names || SSL_CTX_load_verify_file(ctx, t->files[2]) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);
@@ -318,6 +307,8 @@ static void tls_look_at_files(const struct tlsctx *t, struct file_state *ret_sta
             ret_states[i] = (struct file_state){
                 .changed = st.st_mtim, .inode = st.st_ino, .size = st.st_size};
     }
+    if (t->files[TLSCTX_SNI])
+        ret_states[TLSCTX_SNI].inode = tlssni_fingerprint(t->files[TLSCTX_SNI]);
 }
 
 static char *tls_text_copy(const char *text)
@@ -338,6 +329,8 @@ int tlsctx_new(const struct tlsctx_config *config, struct tlsctx **ret_ctx,
     t->files[0] = tls_text_copy(config->cert_file);
     t->files[1] = tls_text_copy(config->key_file);
     t->files[2] = tls_text_copy(config->client_ca_file);
+    if (config->sni_directory && config->sni_directory[0])
+        t->files[TLSCTX_SNI] = tls_text_copy(config->sni_directory);
     t->session_id_context = tls_text_copy(config->session_id_context);
     (void)pthread_mutex_init(&t->lock, NULL);
     t->shared = mem_zeroed(1, sizeof(*t->shared));

@@ -31,6 +31,7 @@ struct tlsctx_config {
     const char *cert_file;             /* PEM, leaf first, then the chain */
     const char *key_file;              /* PEM */
     const char *client_ca_file;        /* NULL: no client certificate is asked for */
+    const char *sni_directory;         /* tlssni.h; NULL or empty: none */
     const struct tlspem *pem;          /* in place of the files */
     const char *alpn[TLSCTX_ALPN_MAX]; /* in our order of liking; NULL ends */
     const char *session_id_context;    /* 1..32 bytes, one a kind of listener */

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/tlspem.h"
 
+#include <errno.h>
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <pthread.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/err.h"
@@ -98,6 +100,47 @@ static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
     return is_good > 0;
 }
 
+/* An encrypted key is refused; OpenSSL would ask on the terminal. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
+static int pem_no_password(char *buffer, int size, int is_writing, void *arg)
+{
+    (void)buffer, (void)size, (void)is_writing, (void)arg;
+    return -1;
+}
+
+/* OpenSSL compares a key only with a certificate of the same algorithm. */
+static bool pem_use_key(SSL_CTX *ctx, EVP_PKEY *key)
+{
+    return key && X509_check_private_key(SSL_CTX_get0_certificate(ctx), key) == 1 &&
+           SSL_CTX_use_PrivateKey(ctx, key) == 1;
+}
+
+int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
+                      struct strbuf *ret_why)
+{
+    const char *const files[] = {cert_file, key_file};
+    for (size_t i = 0; i < 2; i++)
+        if (access(files[i], R_OK) != 0) {
+            strbuf_printf(ret_why, "%s: %s", files[i], strerrordesc_np(errno));
+            return ERR_TLS;
+        }
+    ERR_clear_error();
+    SSL_CTX_set_default_passwd_cb(ctx, pem_no_password);
+    if (SSL_CTX_use_certificate_chain_file(ctx, cert_file) != 1)
+        return pem_refuse(cert_file, ret_why);
+    CLEANUP(pem_free_bio) BIO *text = BIO_new_file(key_file, "r");
+    CLEANUP(pem_free_key)
+    EVP_PKEY *key = text ? PEM_read_bio_PrivateKey(text, NULL, pem_no_password, NULL) : NULL;
+    if (pem_use_key(ctx, key))
+        return 0;
+    if (!key)
+        return pem_refuse(key_file, ret_why);
+    strbuf_printf(ret_why, "%s: not the key of the certificate in %s (", key_file, cert_file);
+    tlsctx_errors(ret_why);
+    strbuf_add_byte(ret_why, ')');
+    return ERR_TLS;
+}
+
 static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *ret_why)
 {
     CLEANUP(pem_free_bio) BIO *certs = pem_open(pem->cert);
@@ -115,9 +158,8 @@ static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *r
 
     CLEANUP(pem_free_bio) BIO *text = pem_open(pem->key);
     CLEANUP(pem_free_key)
-    EVP_PKEY *key =
-        PEM_read_bio_PrivateKey(text, NULL, SSL_CTX_get_default_passwd_cb(ctx), NULL);
-    if (!key || SSL_CTX_use_PrivateKey(ctx, key) != 1)
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_no_password, NULL);
+    if (!pem_use_key(ctx, key))
         return pem_refuse("key", ret_why); /* also: not this certificate's */
     return 0;
 }

@@ -31,3 +31,8 @@ int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct s
 /* For SSL_CTX_set_verify(): lets a client in whatever its certificate is worth; who asks for
  * the certificate later gets none, and a password still works. */
 int tlspem_client_checked(int is_good, X509_STORE_CTX *store);
+
+/* Loads a certificate chain and its key from files. Returns 0, or ERR_TLS and a sentence that
+ * names the file. */
+int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
+                      struct strbuf *ret_why);
