@@ -18,6 +18,7 @@
 #include "base/loop.h"
 #include "base/mem.h"
 #include "base/monoclock.h"
+#include "base/utf8.h"
 #include "cluster/cluster.h"
 #include "cluster/jointoken.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -108,6 +109,7 @@ static bool token_propose(struct rpc_call *call)
     entropy_fill(maker->token.secret, sizeof(maker->token.secret));
     jointoken_hash(maker->token.secret, hash);
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
+    utf8_repair(caller);
     maker->expires_us = wallclock_us() + maker->valid_us;
 
     Store__JoinTokenPut body = STORE__JOIN_TOKEN_PUT__INIT;

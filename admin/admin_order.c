@@ -8,6 +8,7 @@
 #include "admin/admin_status.h"
 #include "base/err.h"
 #include "base/log.h"
+#include "base/utf8.h"
 #include "cluster/cluster.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply_group.h"
@@ -141,6 +142,7 @@ void admin_order_node(struct rpc_call *call, const ProtobufCMessage *request)
     Store__NodeOrder body = STORE__NODE_ORDER__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
+    utf8_repair(caller);
     body.node_id = node->id;
     body.order = (Store__OrderKind)ask->order; /* the same numbers */
     body.by = caller;

@@ -13,6 +13,7 @@
 #include "base/dirtree.h"
 #include "base/err.h"
 #include "base/strbuf.h"
+#include "base/utf8.h"
 #include "replication/freespace.h"
 
 #define SHELF_MAGIC "PSFILE1\n"
@@ -61,7 +62,7 @@ static int shelf_make_folder(const char *path)
 
 static void label_write(const struct fileshelf_label *label, struct strbuf *out)
 {
-    const struct span type = span_first(span_text(label->type), FILESHELF_TYPE_SIZE - 1);
+    const struct span type = utf8_cut(span_text(label->type), FILESHELF_TYPE_SIZE - 1);
     strbuf_add_text(out, SHELF_MAGIC);
     strbuf_add_u64be(out, label->size);
     strbuf_add_u64be(out, label->created_us);

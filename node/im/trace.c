@@ -10,13 +10,15 @@
 #include "base/loop.h"
 #include "base/mem.h"
 #include "base/monoclock.h"
+#include "base/utf8.h"
 #include "node/im/im_worker.h"
 #include "node/im/outlet.h"
 #include "node/im/packet.h"
 
 static void trace_copy(char *room, size_t size, struct span text)
 {
-    (void)snprintf(room, size, "%.*s", SPAN_ARG(span_is_none(text) ? SPAN("") : text));
+    (void)snprintf(room, size, "%.*s",
+                   SPAN_ARG(span_is_none(text) ? SPAN("") : utf8_cut(text, size - 1)));
 }
 
 void trace_open(struct trace *t)

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/entropy.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "node/im/im.h"
 #include "node/xmpp/admin_command.h"
 #include "node/xmpp/xmpp_front_state.h"
@@ -143,7 +144,7 @@ static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role 
     run->inquiry.dropped = command_dropped;
     run->inquiry.caller.role = role;
     (void)snprintf(run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
-                   SPAN_ARG(session_address(f->session)));
+                   SPAN_ARG(utf8_cut(session_address(f->session), RPC_CALL_NAME_SIZE - 1)));
     run->front = f;
     run->n = iq->n;
     run->plan.arena = &run->arena;

@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "base/utf8.h"
 #include "node/im/packet.h"
 #include "node/xmpp/xmpp_front_state.h"
 #include "node/xmpp/xmpp_iq.h"
@@ -26,7 +27,7 @@ struct span item_steps_private_id(struct arena *arena, const struct xml_node *el
     CLEANUP(strbuf_done) struct strbuf id = {0};
 
     strbuf_printf(&id, "{%.*s}%.*s", SPAN_ARG(element->ns), SPAN_ARG(element->name));
-    return arena_copy(arena, span_first(strbuf_span(&id), PUBSUB_STANZA_NAME_MAX));
+    return arena_copy(arena, utf8_cut(strbuf_span(&id), PUBSUB_STANZA_NAME_MAX));
 }
 
 static char *item_steps_text(struct item_steps *s, struct span text)

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xml/xml_writer.h"
 
-enum { ESCAPED_MAX = '>' }; /* no byte above it is ever escaped */
+#include "base/utf8char.h"
+
+#define REPLACEMENT SPAN("\xEF\xBF\xBD") /* U+FFFD */
+
+enum { ESCAPED_MAX = '>' }; /* no ASCII byte above it is ever escaped */
 
 static struct span text_escape(unsigned char byte)
 {
@@ -18,7 +22,7 @@ static struct span text_escape(unsigned char byte)
     case '\n':
         return SPAN_NONE;
     default:
-        return byte < 0x20 ? SPAN("\xEF\xBF\xBD") : SPAN_NONE;
+        return byte < 0x20 ? REPLACEMENT : SPAN_NONE;
     }
 }
 
@@ -44,6 +48,16 @@ static void add_escaped(struct strbuf *out, struct span text,
     size_t done = 0;
     for (size_t i = 0; i < text.size; i++) {
         const unsigned char byte = (unsigned char)text.ptr[i];
+        if (byte >= 0x80) {
+            uint32_t c = 0;
+            const size_t size = utf8char_size(span_from(text, i), &c);
+            if (size == 0 || c == 0xfffe || c == 0xffff) { /* XML 1.0, 2.2: no character */
+                strbuf_add(out, span_of(text.ptr + done, i - done));
+                strbuf_add(out, REPLACEMENT);
+                done = i + (size ? size : 1);
+            }
+            i += size ? size - 1 : 0;
+        }
         if (byte > ESCAPED_MAX)
             continue;
         const struct span escaped = escape(byte);

@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 #include "base/err.h"
+#include "base/utf8.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/dataform.h"
 #include "proto/xmpp/xmpp_ns.h"
@@ -129,9 +130,9 @@ static bool pubsub_options_read(const struct xml_node *form, struct arena *arena
     if (pubsub_field(&f, "pubsub#notify_config", PUBSUB_STANZA_HAS_CONFIGURE, &value))
         o->is_configure_told = pubsub_bool(&f, value);
     if (pubsub_field(&f, "pubsub#title", PUBSUB_STANZA_HAS_TITLE, &value))
-        o->title = span_first(value, PUBSUB_STANZA_NAME_MAX);
+        o->title = utf8_cut(value, PUBSUB_STANZA_NAME_MAX);
     if (pubsub_field(&f, "pubsub#type", PUBSUB_STANZA_HAS_TYPE, &value))
-        o->type = span_first(value, PUBSUB_STANZA_NAME_MAX);
+        o->type = utf8_cut(value, PUBSUB_STANZA_NAME_MAX);
     pubsub_groups(&f);
     return !f.is_bad;
 }

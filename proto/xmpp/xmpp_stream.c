@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xmpp/xmpp_stream.h"
 
+#include <ctype.h>
+
 #include <assert.h>
 
 #include "base/cleanup.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "proto/auth/address.h"
 #include "proto/auth/user_agent.h"
 #include "proto/xml/xml_writer.h"
@@ -184,6 +187,16 @@ static struct stream_header_fault header_check(struct xmpp_stream *s,
     return fault;
 }
 
+/* RFC 5646, 2.1, loosely: clients also send locale names such as en_US. */
+static bool stream_is_language_tag(struct span tag)
+{
+    for (size_t i = 0; i < tag.size; i++)
+        if ((unsigned char)tag.ptr[i] >= 0x80 ||
+            (!isalnum((unsigned char)tag.ptr[i]) && tag.ptr[i] != '-' && tag.ptr[i] != '_'))
+            return false;
+    return tag.size <= STREAM_LANG_MAX;
+}
+
 enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
                                            const struct xml_reader_event *opened,
                                            struct span stream_id, struct strbuf *out)
@@ -198,9 +211,10 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     if (fault.is_fault)
         return xmpp_stream_fail(s, fault.condition, fault.text, out);
     strbuf_clear(&s->lang);
-    strbuf_add(&s->lang, span_first(xml_node_lang(opened->node), STREAM_LANG_MAX));
+    if (stream_is_language_tag(xml_node_lang(opened->node)))
+        strbuf_add(&s->lang, xml_node_lang(opened->node));
     strbuf_clear(&s->from);
-    strbuf_add(&s->from, span_first(xml_node_attr(opened->node, "from"), ADDRESS_TEXT_MAX));
+    strbuf_add(&s->from, utf8_cut(xml_node_attr(opened->node, "from"), ADDRESS_TEXT_MAX));
     strbuf_clear(&s->id);
     strbuf_add(&s->id, stream_id);
     /* Before anything is offered: some clients read no error where they have seen features. */
