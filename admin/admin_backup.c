@@ -2,6 +2,7 @@
 #include "admin/admin_backup.h"
 
 #include "admin/admin_api.h"
+#include "admin/object/object_store.h"
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "base/mem.h"
@@ -81,7 +82,8 @@ static void backup_describe(struct backup_ask *ask)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the copy cannot be described");
         return;
     }
-    answer.format = 1;
+    /* Read after the copy was made, so that it is never too low. */
+    answer.format = object_store_is_writable(replica_view(admin_api_of(call)->replica)) ? 2 : 1;
     answer.domain = (char *)(uintptr_t)domain;
     answer.version = (char *)(uintptr_t)admin_api_of(call)->version;
     answer.index = c->index;

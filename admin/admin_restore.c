@@ -17,7 +17,7 @@
 #include "replication/replica.h"
 #include "replication/taker.h"
 
-enum { RESTORE_FORMAT = 1 }; /* of what Open says; higher ones are of later versions */
+enum { RESTORE_FORMAT = 2 }; /* the highest known one: backup.proto */
 
 /* The last piece is taken: the cluster is there in a moment. */
 struct restore_end {
@@ -144,7 +144,7 @@ static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1_
                       "this is already the cluster of %s", domain);
         return false;
     }
-    if (backup->format != RESTORE_FORMAT) {
+    if (backup->format == 0 || backup->format > RESTORE_FORMAT) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "update presenced",
                       "the backup was made by a later version, %s", backup->version);
         return false;

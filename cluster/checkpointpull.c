@@ -64,6 +64,8 @@ static void pull_again(struct checkpointpull *p, const char *why, bool is_hopele
     wheel_set(loop_wheel(p->loop), &p->pause, loop_now_ms(p->loop) + CHECKPOINTPULL_PAUSE_MS);
 }
 
+enum { PULL_DOUBLINGS_MAX = 7 };
+
 /* ---- To the replica --------------------------------------------------------------------- */
 
 struct pull_piece {
@@ -102,9 +104,14 @@ static void piece_taken(struct taker_piece *piece, void *owner)
     p->size = t.size;
     if (t.rc == 0 && t.is_over) {
         log_info("cluster: state received", LOG_U64("bytes", t.size));
+        p->unusable_count = 0;
         pull_end(p);
     } else if (t.is_over) {
         log_warn("cluster: the state received cannot be used", LOG_RC(t.rc));
+        /* It is likely to fail again, and each try copies everything: wait up to a minute. */
+        p->not_before_ms =
+            loop_now_ms(p->loop) + ((uint64_t)CHECKPOINTPULL_PAUSE_MS << p->unusable_count);
+        p->unusable_count += p->unusable_count < PULL_DOUBLINGS_MAX;
         pull_again(p, err_name(t.rc), true);
     } else if (t.rc < 0) {
         pull_again(p, "damaged on its way", false);
@@ -205,7 +212,7 @@ void checkpointpull_want(struct checkpointpull *p, uint64_t index, uint64_t from
 {
     if (index > p->index)
         p->index = index; /* for the next time it is opened */
-    if (p->is_active)
+    if (p->is_active || loop_now_ms(p->loop) < p->not_before_ms)
         return;
     log_info("cluster: the log of the others begins behind ours, getting their state",
              LOG_U64("index", index));

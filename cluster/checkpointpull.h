@@ -50,6 +50,8 @@ struct checkpointpull {
     unsigned tries;          /* in vain */
     size_t sources_tried;
     uint64_t asked_ms;
+    unsigned unusable_count; /* whole states received in a row that could not be opened */
+    uint64_t not_before_ms;  /* of the next pull after such a state */
     struct wheel_timer pause;
 };
 

@@ -107,6 +107,9 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocks_start_threads();
 
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
+    /* Table files travel to other nodes and into backups. RocksDB 9 would write format 6, which
+     * 7.8 cannot read. */
+    rocksdb_block_based_options_set_format_version(table, ROCKS_TABLE_FORMAT);
     if (config->has_read_cache) {
         r->cache = rocks_cache();
         rocksdb_block_based_options_set_block_cache(table, r->cache);

@@ -9,6 +9,8 @@
 
 #include "base/strbuf.h"
 
+enum { ROCKS_TABLE_FORMAT = 5 };
+
 struct rocks {
     rocksdb_t *db;
     rocksdb_options_t *options;

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/dirtree.h"
 #include "base/err.h"
+#include "base/log.h"
 #include "base/loop.h"
 #include "base/mem.h"
 #include "replication/arrival.h"
@@ -78,6 +79,8 @@ static int finish_arrival(struct taker *t)
         loop_reply(t->config.loop, &result->message);
     else
         result_discarded(&result->message);
+    if (rc < 0 && why.size > 0)
+        log_warn("store: a snapshot cannot be installed", LOG_STR("why", why.data));
     return rc == ERR_CORRUPT ? ERR_PROTOCOL : rc; /* nothing of it is worth keeping */
 }
 

@@ -14,7 +14,7 @@
 #include "base/mem.h"
 #include "base/sealing.h"
 
-enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 1 };
+enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 2 };
 
 struct cli_backupfile {
     char *path;

@@ -27,6 +27,12 @@ void rocksdb_block_based_options_set_no_block_cache(
     (void)options, (void)no_block_cache;
 }
 
+void rocksdb_block_based_options_set_format_version(
+    rocksdb_block_based_table_options_t *options, int version)
+{
+    (void)options, (void)version;
+}
+
 void rocksdb_block_based_options_set_block_cache(rocksdb_block_based_table_options_t *options,
                                                  rocksdb_cache_t *block_cache)
 {

@@ -17,6 +17,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/applier.h"
 #include "replication/command.h"
+#include "replication/command_level.h"
 #include "replication/keyspace.h"
 #include "replication/read.h"
 #include "replication/read_feed.h"
@@ -140,7 +141,8 @@ static inline Store__Result store_apply_from(struct store *s, const Store__Comma
 /* Applies a command of nobody's proposing. */
 static inline Store__Result store_apply(struct store *s, const Store__Command *command)
 {
-    return store_apply_from(s, command, (struct command_header){0});
+    return store_apply_from(s, command,
+                            (struct command_header){.level = command_level(command)});
 }
 
 /* ---- Commands --------------------------------------------------------------------------- */
@@ -177,6 +179,17 @@ static inline Store__Result store_init(struct store *s)
     c.node_id = 1;
     c.node_name = store_text(s, "n1");
     return store_apply(s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c));
+}
+
+/* The first node comes up in this version, so that commands of every level are applied. */
+static inline Store__Result store_upgrade(struct store *s)
+{
+    Store__NodeUp up = STORE__NODE_UP__INIT;
+    up.node_id = 1;
+    up.node_name = store_text(s, "n1");
+    up.epoch = 1;
+    up.level = COMMAND_LEVEL;
+    return store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up));
 }
 
 /* iterations 0: no password. */
