@@ -5,6 +5,7 @@
 
 #include "admin/admin_api.h"
 #include "admin/admin_propose.h"
+#include "admin/directory/directory_domain.h"
 #include "proto/auth/address.h"
 #include "replication/read.h"
 #include "replication/read_room.h"
@@ -85,7 +86,8 @@ static const char *component_fault(struct rpc_call *call, struct span domain)
     const char *ours = admin_api_domain(call);
     if (address_domain(domain, &part, &prepared) < 0 || !span_equal(prepared, domain))
         return "that is no domain, in lower case";
-    if (ours && component_is_ours(domain, span_text(ours)))
+    if (ours && (component_is_ours(domain, span_text(ours)) ||
+                 directory_domain_is_served(replica_view(admin_api_of(call)->replica), domain)))
         return "the cluster serves this domain itself";
     return NULL;
 }

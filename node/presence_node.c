@@ -445,6 +445,7 @@ static int node_open_tls(struct presence_node *node, struct strbuf *why)
     struct tlsctx_config config = {
         .cert_file = node->config->tls.cert,
         .key_file = node->config->tls.key,
+        .sni_directory = node->config->tls.sni_dir,
         .client_ca_file = node->config->tls.client_ca[0] ? node->config->tls.client_ca : NULL,
         .alpn = {"xmpp-client"},
         .session_id_context = "xmpp-client"};

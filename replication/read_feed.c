@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "replication/keyspace.h"
 #include "replication/read.h"
+#include "replication/realm.h"
 #include "replication/statedb.h"
 #include "replication/statedb_scan.h"
 
@@ -103,7 +104,7 @@ static struct span feed_bare(const char *address)
     return span_first(text, span_index(text, '/'));
 }
 
-/* Whether a bare address is of the cluster's domain: 1, 0, or an error. */
+/* Whether a bare address is of a domain of the cluster: 1, 0, or an error. */
 static int feed_is_local(struct feed_merge *m, struct span bare)
 {
     if (!m->has_domain) {
@@ -117,9 +118,7 @@ static int feed_is_local(struct feed_merge *m, struct span bare)
         }
         m->has_domain = true;
     }
-    const size_t at = span_index(bare, '@');
-    const struct span domain = at == bare.size ? bare : span_from(bare, at + 1);
-    return span_equal(domain, strbuf_span(&m->domain));
+    return realm_serves(m->view, strbuf_span(&m->domain), realm_domain(bare));
 }
 
 static void feed_show(struct feed_merge *m, uint64_t index, const Store__FeedRow *row,

@@ -35,14 +35,33 @@ struct portable_export {
     bool is_archive_only;
     size_t count;
     int exit_code;
+    struct strbuf host; /* the domain of the open <host> */
 };
 
+static struct span portable_domain_of(const char *user)
+{
+    return span_from(span_text(user), span_index(span_text(user), '@') + 1);
+}
+
+static void portable_open_host(struct portable_export *e, struct span domain)
+{
+    CLEANUP(strbuf_done) struct strbuf jid = {0};
+    if (span_equal(domain, strbuf_span(&e->host)))
+        return;
+    xml_writer_attr(&jid, "jid", domain);
+    (void)fprintf(e->file, "%s<host%s>\n", e->host.size ? "</host>" : "", jid.data);
+    strbuf_clear(&e->host);
+    strbuf_add(&e->host, domain);
+}
+
+/* user: a bare address. */
 static void portable_export_user(struct portable_export *e, const char *user)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     CLEANUP(strbuf_done) struct strbuf cursor = {0};
     const struct span local = span_first(span_text(user), span_index(span_text(user), '@'));
     xml_writer_attr(&name, "name", local);
+    portable_open_host(e, portable_domain_of(user));
     (void)fprintf(e->file, "<user%s>", name.data);
     strbuf_add_text(&cursor, "");
     do {
@@ -65,8 +84,24 @@ static void portable_export_user(struct portable_export *e, const char *user)
     e->count++;
 }
 
-static void portable_export_all(struct portable_export *e)
+static void portable_export_named(struct portable_export *e, const char *name)
 {
+    Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
+    request.user = (char *)(uintptr_t)name;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__User *user =
+        cli_command_call(e->command, SERVICE "Get", &request.base,
+                         &presenced__admin__v1__user__descriptor, &e->exit_code);
+    if (user)
+        portable_export_user(e, user->user);
+}
+
+/* Writes the users of one domain. Sets next to the least other domain after `after`, or empties
+ * it. */
+static void portable_export_domain(struct portable_export *e, struct span domain,
+                                   struct span own, struct span after, struct strbuf *next)
+{
+    strbuf_clear(next);
     CLEANUP(strbuf_done) struct strbuf token = {0};
     strbuf_add_text(&token, "");
     do {
@@ -78,14 +113,34 @@ static void portable_export_all(struct portable_export *e)
         Presenced__Admin__V1__ListUsersResponse *page = cli_command_call(
             e->command, SERVICE "List", &request.base,
             &presenced__admin__v1__list_users_response__descriptor, &e->exit_code);
-        for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++)
-            portable_export_user(e, page->users[i]->user);
+        for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++) {
+            const struct span other = portable_domain_of(page->users[i]->user);
+            if (span_equal(other, domain)) {
+                portable_export_user(e, page->users[i]->user);
+            } else if (!span_equal(other, own) && span_compare(other, after) > 0 &&
+                       (next->size == 0 || span_compare(other, strbuf_span(next)) < 0)) {
+                strbuf_clear(next);
+                strbuf_add(next, other);
+            }
+        }
         strbuf_clear(&token);
         strbuf_add_text(&token, page ? page->next_page_token : "");
     } while (token.size > 0 && e->exit_code == CLI_EXIT_OK);
 }
 
-/* The domain stands around the users; "" when the cluster cannot be asked. */
+/* One <host> for each domain, the default one first. */
+static void portable_export_all(struct portable_export *e, struct span own)
+{
+    CLEANUP(strbuf_done) struct strbuf domain = {0}, next = {0};
+    portable_export_domain(e, own, own, SPAN(""), &next);
+    while (next.size > 0 && e->exit_code == CLI_EXIT_OK) {
+        strbuf_clear(&domain);
+        strbuf_add(&domain, strbuf_span(&next));
+        portable_export_domain(e, strbuf_span(&domain), own, strbuf_span(&domain), &next);
+    }
+}
+
+/* The default domain; empty when the cluster cannot be asked. */
 static void portable_domain(struct portable_export *e, struct strbuf *out)
 {
     Presenced__Admin__V1__GetClusterStatusRequest request =
@@ -94,7 +149,7 @@ static void portable_domain(struct portable_export *e, struct strbuf *out)
     Presenced__Admin__V1__ClusterStatus *status = cli_command_call(
         e->command, "/presenced.admin.v1.ClusterService/GetStatus", &request.base,
         &presenced__admin__v1__cluster_status__descriptor, &e->exit_code);
-    xml_writer_attr(out, "jid", span_text(status ? status->domain : ""));
+    strbuf_add_text(out, status ? status->domain : "");
 }
 
 /* FILE is for its owner alone: it holds what passwords are checked with. */
@@ -110,14 +165,14 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
         return CLI_EXIT_USAGE;
     }
     portable_domain(&e, &domain);
-    (void)fprintf(e.file,
-                  "<?xml version='1.0' encoding='UTF-8'?>\n"
-                  "<server-data xmlns='" PORTABLE_NS "'><host%s>\n",
-                  domain.data);
+    (void)fputs("<?xml version='1.0' encoding='UTF-8'?>\n<server-data xmlns='" PORTABLE_NS "'>",
+                e.file);
+    portable_open_host(&e, strbuf_span(&domain));
     for (size_t i = 1; i < command->arg_count && e.exit_code == CLI_EXIT_OK; i++)
-        portable_export_user(&e, command->args[i]);
+        portable_export_named(&e, command->args[i]);
     if (command->arg_count == 1 && e.exit_code == CLI_EXIT_OK)
-        portable_export_all(&e);
+        portable_export_all(&e, strbuf_span(&domain));
+    strbuf_done(&e.host);
     (void)fputs("</host></server-data>\n", e.file);
     const bool is_cut = ferror(e.file);
     if ((fclose(e.file) != 0 || is_cut) && e.exit_code == CLI_EXIT_OK) {

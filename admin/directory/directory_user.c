@@ -89,7 +89,8 @@ static int entry_of_account(const struct statedb_view *view, struct span address
         return ERR_CORRUPT;
     /* The account decides, as `user disable` and `user enable` change only that. */
     user->disabled = account->is_disabled;
-    user->ldap_missing = user->ldap_missing && account->is_disabled;
+    user->ldap_missing = user->ldap_missing && account->is_disabled &&
+                         account->credentials_index <= user->version;
     *ret_user = user;
     return 1;
 }

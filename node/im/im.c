@@ -140,7 +140,7 @@ struct span im_resource(struct span address)
 
 bool im_is_local(const struct im *im, struct span address)
 {
-    return span_equal(realm_domain(address), im_domain(im));
+    return realm_serves(im_view(im), im_domain(im), realm_domain(address)) == 1;
 }
 
 enum realm im_realm(const struct im *im, struct span address)

@@ -94,8 +94,8 @@ const struct im_settings *im_worker_settings(const struct im_worker *w);
 
 struct replica *im_replica(const struct im *im);
 const struct statedb_view *im_view(const struct im *im); /* for reads, any thread */
-struct span im_domain(const struct im *im);
-/* Does the address belong to our domain? And if not, to whom? */
+struct span im_domain(const struct im *im); /* the default one: it names rooms and uploads */
+/* Does the address belong to a domain of the cluster? And if not, to whom? */
 bool im_is_local(const struct im *im, struct span address);
 enum realm im_realm(const struct im *im, struct span address);
 /* Whose worker concerns itself with an address: the bare one of ours, or its domain. */

@@ -118,6 +118,7 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
     struct web_server *server = mem_zeroed(1, sizeof(*server));
     struct web_thread *services = &server->threads[0], *profiles = &server->threads[1];
     const struct tlsctx_config tls = {.cert_file = node->tls.cert,
+                                      .sni_directory = node->tls.sni_dir,
                                       .key_file = node->tls.key,
                                       .alpn = {"http/1.1"},
                                       .session_id_context = "web-services"};

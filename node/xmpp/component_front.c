@@ -243,7 +243,8 @@ static void component_stanza(void *arg, struct arena *arena, struct xml_node *no
         component_refuse(&in, STANZA_ERROR_JID_MALFORMED);
     } else if (in.stanza.kind == STANZA_PRESENCE) {
         component_show(&in);
-    } else if (span_equal(address_full(&in.to), im_domain(f->im))) {
+    } else if (span_equal(address_full(&in.to), in.to.domain) &&
+               im_is_local(f->im, in.to.domain)) {
         if (in.stanza.kind == STANZA_IQ)
             component_ask(&in);
         else

@@ -146,8 +146,9 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
             flow_ask(f);
         return;
     }
-    struct xml_node *iq = stanza_new(&arena, STANZA_IQ, STANZA_GET, im_domain(f->im),
-                                     session_address(f->session), SPAN("alive"));
+    struct xml_node *iq =
+        stanza_new(&arena, STANZA_IQ, STANZA_GET, realm_domain(span_text(f->user)),
+                   session_address(f->session), SPAN("alive"));
     xml_node_add(iq, entity_query_ping(&arena));
     xml_writer_node(&out, iq, SPAN(XMPP_NS_CLIENT));
     session_write(f->session, strbuf_span(&out));

@@ -55,7 +55,7 @@ static void intake_answer(const struct intake *in, enum stanza_error_condition c
 static bool intake_serves(struct span domain, void *arg)
 {
     const struct xmpp_front *f = arg;
-    return span_equal(domain, im_domain(f->im)) || rooms_is(f->im, domain);
+    return im_is_local(f->im, domain) || rooms_is(f->im, domain);
 }
 
 void xmpp_intake_body(struct xmpp_front *f, struct xml_node *node, struct strbuf *out)
@@ -216,7 +216,7 @@ static struct xmpp_iq intake_request(struct intake *in)
 static void intake_iq(struct intake *in)
 {
     const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
-    const bool is_local = span_equal(in->to.domain, im_domain(in->front->im));
+    const bool is_local = im_is_local(in->front->im, in->to.domain);
     const bool is_upload =
         is_request && !is_local && iq_upload_is_for(in->front, in->to.domain);
 

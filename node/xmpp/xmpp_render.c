@@ -123,7 +123,8 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
     if (p->index && !is_delayed)
         xmpp_metrics_delivered(f->metrics, p->stamp_us);
     if (is_delayed)
-        delay_add(&arena, n, is_of_room ? p->room : im_domain(f->im), p->stamp_us);
+        delay_add(&arena, n, is_of_room ? p->room : realm_domain(span_text(f->user)),
+                  p->stamp_us);
     if (wrap != PACKET_WRAP_NONE)
         n = carbons_wrap(&arena,
                          wrap == PACKET_WRAP_CARBON_SENT ? CARBONS_SENT : CARBONS_RECEIVED,

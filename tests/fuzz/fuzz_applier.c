@@ -65,8 +65,12 @@ static void fuzz_raw(struct program *p)
         abort();
     strbuf_add(&entry, span_of(p->pos, (size_t)(p->end - p->pos)));
     p->pos = p->end;
-    if (command_parse(strbuf_span(&entry), &store.arena, &h, &command) == 0)
+    if (command_parse(strbuf_span(&entry), &store.arena, &h, &command) == 0) {
+        if (command_level(command) > 0)
+            (void)store_upgrade(&store);
+        entry.data[1] = (char)command_level(command);
         (void)store_apply_entry(&store, strbuf_span(&entry));
+    }
     strbuf_done(&entry);
 }
 

@@ -25,7 +25,8 @@ STOP_LIMIT_S = 60
 SANITIZER_CODES = (23, 66)  # exit statuses of the environment below
 ADMIN_PORT = 9443
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
-PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500, 8443, 6972)
+PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500)
+WEB_PORTS = (8443, 6972)
 
 
 def free_address():
@@ -33,7 +34,7 @@ def free_address():
     for _ in range(200):
         address = f"127.{random.randint(64, 250)}.{random.randint(1, 250)}.{random.randint(2, 250)}"
         try:
-            for port in PORTS:
+            for port in PORTS + WEB_PORTS:
                 with socket.socket() as probe:
                     probe.bind((address, port))
             return address
