@@ -30,12 +30,12 @@ function(add_floor name below)
     set_property(GLOBAL APPEND PROPERTY floor_objects $<TARGET_OBJECTS:${name}>)
 endfunction()
 
-add_floor(base PkgConfig::UV PkgConfig::OPENSSL Threads::Threads)
+add_floor(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::CJOSE)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_floor(cluster replication PkgConfig::CURL)
-add_floor(admin cluster PkgConfig::YAML PkgConfig::LDAP PkgConfig::CARES)
+add_floor(admin cluster PkgConfig::YAML PkgConfig::LDAP)
 add_floor(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 

@@ -25,6 +25,8 @@ struct admin_api {
     struct replica *replica;
     struct cluster *cluster; /* NULL: a node without links */
     struct pool *pool;
+    struct pool
+        *check_pool;   /* checks wait for other servers; logins must not wait behind them */
     struct loop *loop; /* the admin loop */
     const char *version;
     uint64_t started_ms;                     /* monoclock */

@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <openssl/pem.h>
-#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,10 +14,11 @@
 #include <unistd.h>
 
 #include "admin/admin_api.h"
-#include "admin/admin_dns.h"
 #include "admin/admin_hooks.h"
 #include "admin/admin_module.h"
 #include "admin/admin_status.h"
+#include "admin/checks/check_certs.h"
+#include "admin/checks/check_dns.h"
 #include "admin/clusterhealth.h"
 #include "admin/node_config.h"
 #include "base/cleanup.h"
@@ -35,8 +34,7 @@
 
 enum {
     FINDINGS_MAX = 512,
-    CONNECT_MS = 1000, /* to our own ports */
-    DAY_SECONDS = 24 * 3600,
+    CONNECT_MS = 1000,   /* to our own ports */
     FSYNC_SLOW_MS = 100, /* a synced write: a commit costs as much */
     CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
     CLOCK_FAIL_MS = 2000,
@@ -128,84 +126,6 @@ static void check_config(struct admin_check *c)
         admin_check_found(c, "config.key_mode", PASS, NULL, "the private key is not public");
 }
 
-/* ---- certs ---------------------------------------------------------------------------- */
-
-static void certificate_free(X509 **certificate)
-{
-    X509_free(*certificate);
-}
-
-static void key_free(EVP_PKEY **key)
-{
-    EVP_PKEY_free(*key);
-}
-
-static X509 *certificate_read(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    X509 *certificate = file ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
-    if (file)
-        (void)fclose(file);
-    return certificate;
-}
-
-static EVP_PKEY *key_read(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    EVP_PKEY *key = file ? PEM_read_PrivateKey(file, NULL, NULL, NULL) : NULL;
-    if (file)
-        (void)fclose(file);
-    return key;
-}
-
-static void check_expiry(struct admin_check *c, const X509 *certificate)
-{
-    int days = 0, seconds = 0;
-    if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
-        admin_check_found(c, "certs.not_before", FAIL,
-                          "set the clock, or make a new certificate",
-                          "the certificate is not valid yet");
-        return;
-    }
-    (void)ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate));
-    const char *fix = "renew the certificate; it is taken up without a restart";
-    if (days < 0 || seconds < 0)
-        admin_check_found(c, "certs.expiry", FAIL, fix, "the certificate has expired");
-    else if (days < 1)
-        admin_check_found(c, "certs.expiry", FAIL, fix, "the certificate expires within a day");
-    else if (days < 7)
-        admin_check_found(c, "certs.expiry", WARN, fix, "the certificate expires in %d days",
-                          days);
-    else
-        admin_check_found(c, "certs.expiry", PASS, NULL, "valid for %d days more", days);
-}
-
-static void check_certs(struct admin_check *c)
-{
-    const struct node_config *node = c->api->node;
-    CLEANUP(certificate_free) X509 *certificate = certificate_read(node->tls.cert);
-    CLEANUP(key_free) EVP_PKEY *key = key_read(node->tls.key);
-    if (!certificate || !key) {
-        admin_check_found(c, "certs.files", FAIL, "see tls.cert and tls.key in node.yaml",
-                          "%s cannot be read as PEM",
-                          certificate ? node->tls.key : node->tls.cert);
-        return;
-    }
-    if (X509_check_private_key(certificate, key) == 1)
-        admin_check_found(c, "certs.key", PASS, NULL, "the key belongs to the certificate");
-    else
-        admin_check_found(c, "certs.key", FAIL, "see tls.cert and tls.key in node.yaml",
-                          "the key is another certificate's");
-    check_expiry(c, certificate);
-    if (c->domain) {
-        const bool covers = X509_check_host(certificate, c->domain, 0, 0, NULL) == 1;
-        admin_check_found(c, "certs.domain", covers ? PASS : FAIL,
-                          "make a certificate with the domain in subjectAltName",
-                          "the certificate %s %s", covers ? "covers" : "does not cover",
-                          c->domain);
-    }
-}
-
 /* ---- ports ---------------------------------------------------------------------------- */
 
 static void close_socket(const int *fd)
@@ -288,43 +208,6 @@ static void check_ports(struct admin_check *c)
     if (c->api->cluster)
         check_port(c, "ports.link", "the link port", &node->listeners.link,
                    cluster_port(c->api->cluster));
-}
-
-/* ---- dns ------------------------------------------------------------------------------ */
-
-/* RFC 6761 and RFC 6762: no public DNS knows such names. */
-static bool domain_is_private(const char *domain)
-{
-    static const char *const tops[] = {"example", "test", "invalid", "localhost", "local"};
-    const char *dot = strrchr(domain, '.');
-    const char *top = dot ? dot + 1 : domain;
-    for (size_t i = 0; i < sizeof(tops) / sizeof(tops[0]); i++)
-        if (strcmp(top, tops[i]) == 0)
-            return true;
-    return false;
-}
-
-/* With one node clients need no more than its address. */
-static void check_dns(struct admin_check *c)
-{
-    size_t nodes = 0, count = 0;
-    for (size_t i = 0; i < c->all.count; i++)
-        nodes += !c->all.nodes[i].is_witness && !c->all.nodes[i].is_removed;
-    if (!c->domain || nodes < 2)
-        return;
-    if (domain_is_private(c->domain)) {
-        admin_check_found(c, "dns.clients", PASS, NULL, "%s is no name of the public DNS",
-                          c->domain);
-        return;
-    }
-    const int rc = admin_dns_count("_xmpp-client._tcp", c->domain, &count);
-    if (rc == ERR_TIMEOUT)
-        admin_check_found(c, "dns.clients", PASS, NULL, "not looked at: no DNS server answers");
-    else
-        admin_check_found(c, "dns.clients", count < nodes ? WARN : PASS,
-                          "add what presencectl dns prints to the zone",
-                          "_xmpp-client._tcp.%s names %zu of %zu nodes", c->domain,
-                          count < nodes ? count : nodes, nodes);
 }
 
 /* ---- clock, disk, limits -------------------------------------------------------------- */
@@ -499,8 +382,8 @@ static void check_node(struct admin_check *c)
 
 static const struct admin_check_family families[] = {
     {"raft", check_raft, true},      {"node", check_node, true},
-    {"config", check_config, false}, {"certs", check_certs, false},
-    {"ports", check_ports, false},   {"dns", check_dns, false},
+    {"config", check_config, false}, {"certs", check_certs_run, false},
+    {"ports", check_ports, false},   {"dns", check_dns_run, false},
     {"clock", check_clock, false},   {"disk", check_disk, false},
     {"limits", check_limits, false},
 };
@@ -590,7 +473,7 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
     admin_status_collect(call, &c->all);
     clusterhealth_judge(c->all.nodes, c->all.count, c->all.leader_id != 0, &c->health);
     check_run_those(c, true);
-    const int rc = pool_submit(api->pool, &c->job);
+    const int rc = pool_submit(api->check_pool, &c->job);
     if (rc < 0) {
         free(c);
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",

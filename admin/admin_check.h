@@ -20,7 +20,7 @@ struct admin_check; /* one run */
 struct admin_check_family {
     const char *name;
     void (*run)(struct admin_check *c);
-    bool is_on_loop; /* else on a pool thread, where it may block for a few seconds */
+    bool is_on_loop; /* else on the checks' own thread, where it may block for some seconds */
 };
 
 /* Adds a finding. id: static, "family.what". fix is copied and may be NULL. */

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the DNS should say of the cluster, so that clients find a node, and another one when it
  * is gone (RFC 6120, 3.2.1; XEP-0368): its home first, where one node of a group is active and
- * the other stands by. Handler of NodeService (admin_api.h), and a row of the checks. */
+ * the other stands by. Handler of NodeService (admin_api.h). */
 #pragma once
 
 #include <stddef.h>
 
 #include "proto/rpc/rpc_call.h"
 
+struct admin_api;
 struct signpost;
 
 enum {
@@ -21,6 +22,12 @@ unsigned admin_dns_priority(const struct signpost *s, uint64_t id);
 
 void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* How many SRV records of a service (_xmpp-client._tcp) the domain has. Blocks for some seconds
- * at most. ERR_NOT_FOUND: the DNS knows none; ERR_TIMEOUT: no DNS server answers. */
-int admin_dns_count(const char *service, const char *domain, size_t *ret_count);
+/* The servers that _cisco-uds._tcp should name: the telephony clusters of a central cluster,
+ * else this cluster's full nodes. None while the cluster has no telephony cluster, no service
+ * profile and no OAuth, and so no client that uses UDS. In the arena; threads: any. */
+struct admin_dns_uds {
+    const char **names, **hosts; /* of the cluster or node; its host name or address */
+    size_t count;
+    bool is_remote;
+};
+struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct arena *arena);

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/metric.h"
 #include "base/monoclock.h"
+#include "base/pool.h"
 #include "base/tlsctx.h"
 #include "replication/readindex.h"
 #include "replication/replica.h"
@@ -24,6 +25,7 @@
 enum {
     MAILBOX_CAPACITY = 1024,
     CONNECTIONS_MAX = 256, /* of each listener; administrators are few */
+    CHECKS_WAITING_MAX = 16,
     SOCKET_MODE = 0660,
 };
 
@@ -252,7 +254,9 @@ int admin_server_open(const struct admin_server_config *config,
     };
     s->home = (struct admin_conn_home){
         .loop = s->loop, .api = &s->api, .host = &s->host, .ended = server_ended, .arg = s};
-    rc = server_open_local(s, why);
+    rc = pool_new(1, CHECKS_WAITING_MAX, &s->api.check_pool);
+    if (rc == 0)
+        rc = server_open_local(s, why);
     if (rc == 0 && config->node->listeners.admin.is_enabled)
         rc = server_open_tls(s, why);
     if (rc < 0)
@@ -352,6 +356,7 @@ void admin_server_free(struct admin_server *s)
         loop_stop(s->loop);
         loop_run(s->loop);
     }
+    pool_free(s->api.check_pool);
     admin_module_free_all(&s->api);
     admin_metrics_free(s->metrics);
     tlsctx_free(s->tls);

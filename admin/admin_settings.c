@@ -157,6 +157,9 @@ static const struct settings_key keys[] = {
                     "user-id", address_schemes,
                     "The IM address of a new user: user ID at the default domain, or the "
                     "directory URI."),
+    SETTINGS_TEXT(struct admin_settings, dns_servers, "dns.servers", "",
+                  "The DNS servers that `check` asks, as ADDRESS[:PORT] separated by commas; "
+                  "empty: the system's."),
     SETTINGS_BOOL(struct admin_settings, oauth_enabled, "oauth.enabled", "false",
                   "Whether this cluster issues OAuth tokens (OAuth with Refresh Login Flow)."),
     SETTINGS_DURATION(struct admin_settings, oauth_access_token_ms,

@@ -104,6 +104,7 @@ struct admin_settings {
     bool oauth_enabled;
     uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
     uint64_t soap_session_ms;
+    char dns_servers[ADMIN_SETTINGS_URL_SIZE];
     bool uds_requires_authentication;
 };
 

@@ -55,6 +55,7 @@ struct node_config {
     char run_dir[NODE_CONFIG_PATH_SIZE];  /* default /run/presenced/NAME; for admin.sock */
     struct {
         char cert[NODE_CONFIG_PATH_SIZE], key[NODE_CONFIG_PATH_SIZE]; /* PEM, for clients */
+        char sni_dir[NODE_CONFIG_PATH_SIZE];   /* optional: further certificates (tlssni.h) */
         char client_ca[NODE_CONFIG_PATH_SIZE]; /* optional: who signs users' certificates */
         char admin_ca[NODE_CONFIG_PATH_SIZE];  /* optional: who signs administrators */
     } tls;

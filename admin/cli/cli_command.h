@@ -59,8 +59,9 @@ enum {
     CLI_OPTION_ANNOUNCE = 256, /* --subject, --daily, --welcome, --quiet */
     CLI_OPTION_BEFORE = 512,
     CLI_OPTION_FORMAT = 1024,
-    CLI_OPTION_PASSPHRASE = 2048, /* --passphrase-file */
-    CLI_OPTION_OFFLINE = 4096,    /* no option: the verb needs no node */
+    CLI_OPTION_PASSPHRASE = 2048,        /* --passphrase-file */
+    CLI_OPTION_OFFLINE = 4096,           /* no option: the verb needs no node */
+    CLI_OPTION_OFFLINE_WITH_ARGS = 8192, /* the same, when it has arguments */
 };
 
 struct cli_verb {

@@ -91,22 +91,3 @@ int cli_node_drain(struct cli_command *command)
         cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__DRAIN, NULL);
     return exit_code == CLI_EXIT_OK ? drain_wait(command) : exit_code;
 }
-
-/* ---- dns -------------------------------------------------------------------------------- */
-
-int cli_dns_print(struct cli_command *command)
-{
-    const Presenced__Admin__V1__ListDnsRequest request =
-        PRESENCED__ADMIN__V1__LIST_DNS_REQUEST__INIT;
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListDnsResponse *answer =
-        cli_command_call(command, "/presenced.admin.v1.NodeService/ListDns", &request.base,
-                         &presenced__admin__v1__list_dns_response__descriptor, &exit_code);
-    if (!answer || cli_command_print(command, answer))
-        return exit_code;
-    for (size_t i = 0; i < answer->n_records; i++)
-        (void)printf("%s 3600 IN %s %s\n", answer->records[i]->name, answer->records[i]->type,
-                     answer->records[i]->value);
-    return CLI_EXIT_OK;
-}

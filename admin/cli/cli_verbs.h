@@ -65,5 +65,6 @@ int cli_setting_list(struct cli_command *command);
 int cli_setting_get(struct cli_command *command);
 int cli_setting_set(struct cli_command *command);
 int cli_setting_log(struct cli_command *command);
-int cli_dns_print(struct cli_command *command);
+extern const struct cli_flag cli_dns_flags[];
+int cli_dns_run(struct cli_command *command);
 int cli_check_run(struct cli_command *command);

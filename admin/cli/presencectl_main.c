@@ -116,8 +116,9 @@ static const struct cli_verb verbs[] = {
      .run = cli_setting_log},
     {"trace", "", "USER | STANZA-ID", "Where messages are, and who decided what about them.", 0,
      1, 1, .run = cli_trace_print},
-    {"dns", "", "", "What the DNS should say, so that clients find the nodes.", 0, 0, 0,
-     .run = cli_dns_print},
+    {"dns", "", "[check DOMAIN]",
+     "Print the DNS records for clients, or check them from this machine.",
+     CLI_OPTION_OFFLINE_WITH_ARGS, 0, 2, cli_dns_run, .flags = cli_dns_flags},
     {"check", "", "[FAMILY...]", "Look for trouble; exit 4 when some is found.", 0, 0,
      CLI_ARGS_MAX, .run = cli_check_run},
 };
@@ -176,7 +177,8 @@ int main(int argc, char **argv)
     int exit_code = cli_command_parse(&command, all.verbs, all.count, argc, argv);
     if (exit_code >= 0)
         return exit_code;
-    if (command.verb->options & CLI_OPTION_OFFLINE)
+    if ((command.verb->options & CLI_OPTION_OFFLINE) ||
+        ((command.verb->options & CLI_OPTION_OFFLINE_WITH_ARGS) && command.arg_count > 0))
         return command.verb->run(&command);
     exit_code = cli_command_find_node(&command);
     if (exit_code >= 0)

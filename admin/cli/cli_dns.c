@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl dns: the records that the zone should have, and a check of what it has. */
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "base/cleanup.h"
+#include "base/err.h"
+#include "base/net/uds_srv_check.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+
+const struct cli_flag cli_dns_flags[] = {
+    {"server", "ADDRESS[:PORT]", "The DNS server to ask; default: this machine's.", NULL},
+    {"expect", "HOST", "The UDS server that a record must lead to. May be repeated.", NULL},
+    {0},
+};
+
+static int dns_print_zone(struct cli_command *command)
+{
+    const Presenced__Admin__V1__ListDnsRequest request =
+        PRESENCED__ADMIN__V1__LIST_DNS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ListDnsResponse *answer =
+        cli_command_call(command, "/presenced.admin.v1.NodeService/ListDns", &request.base,
+                         &presenced__admin__v1__list_dns_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    for (size_t i = 0; i < answer->n_records; i++)
+        (void)printf("%s 3600 IN %s %s\n", answer->records[i]->name, answer->records[i]->type,
+                     answer->records[i]->value);
+    return CLI_EXIT_OK;
+}
+
+static void dns_add_finding(const char *text, const char *fix, void *findings)
+{
+    (void)json_array_append_new(findings, json_pack("{s:s,s:s,s:s,s:s}", "id", "dns.uds",
+                                                    "state", fix ? "WARN" : "PASS", "seen",
+                                                    text, "fix", fix ? fix : ""));
+}
+
+static void dns_print_finding(const char *text, const char *fix, void *arg)
+{
+    (void)arg;
+    (void)printf("%-6s %s\n", fix ? "WARN" : "ok", text);
+    if (fix)
+        (void)printf("       fix: %s\n", fix);
+}
+
+static int dns_check_here(struct cli_command *command)
+{
+    const char *hosts[CLI_GIVEN_MAX], *servers = cli_command_flag(command, "server");
+    const bool is_text = command->format == CLI_TABLE || command->format == CLI_WIDE;
+    json_t *findings = json_array();
+    struct uds_srv_check check = {.servers = servers ? servers : "",
+                                  .domain = command->args[1],
+                                  .hosts = hosts,
+                                  .hosts_title = "an expected server",
+                                  .found = is_text ? dns_print_finding : dns_add_finding,
+                                  .arg = findings};
+
+    for (size_t i = 0; i < command->given_count; i++)
+        if (strcmp(command->given[i].flag->name, "expect") == 0)
+            hosts[check.host_count++] = command->given[i].value;
+    const int faults = uds_srv_check_run(&check);
+    if (faults >= 0 && !is_text)
+        cli_output_json(json_pack("{s:O}", "findings", findings), command->format);
+    json_decref(findings);
+    if (faults < 0) {
+        cli_output_error(NULL, faults == ERR_INVALID ? "the domain or --server is malformed"
+                                                     : "no DNS server answers");
+        return faults == ERR_INVALID ? CLI_EXIT_USAGE : CLI_EXIT_UNREACHABLE;
+    }
+    if (is_text)
+        (void)puts(
+            "A good record has port 8443 and a host name with an address as its target. "
+            "Clients try\n"
+            "the lowest priority first; weight only shares the load within one priority.");
+    return faults > 0 ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
+}
+
+int cli_dns_run(struct cli_command *command)
+{
+    if (command->arg_count == 0 && command->given_count == 0)
+        return dns_print_zone(command);
+    if (command->arg_count == 2 && strcmp(command->args[0], "check") == 0)
+        return dns_check_here(command);
+    cli_output_error(NULL, "usage: presencectl dns %s", command->verb->usage);
+    return CLI_EXIT_USAGE;
+}

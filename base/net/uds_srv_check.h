@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks the SRV record _cisco-uds._tcp of a domain as a client would use it. Shared by
+ * `presencectl check` on a node and `presencectl dns check` on a client's machine.
+ * Blocks like dns_lookup.h. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define UDS_SRV_CHECK_SERVICE "_cisco-uds._tcp"
+
+enum { UDS_SRV_CHECK_PORT = 8443 };
+
+struct uds_srv_check {
+    const char *servers; /* as in dns_lookup.h */
+    const char *domain;
+    /* Names or addresses, one of which some record should lead to; none: any will do. */
+    const char *const *hosts;
+    size_t host_count;
+    const char *hosts_title; /* "a telephony cluster" */
+    /* Called once for each fault, or once for a good record with fix NULL. */
+    void (*found)(const char *text, const char *fix, void *arg);
+    void *arg;
+};
+
+/* Returns the number of faults; or ERR_TIMEOUT or ERR_INVALID of dns_lookup.h, and found was
+ * not called. */
+int uds_srv_check_run(const struct uds_srv_check *check);
