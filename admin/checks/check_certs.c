@@ -72,7 +72,7 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
     const struct admin_api *api = admin_check_api(c);
     const struct directory_domain_list domains =
         directory_domain_all(replica_view(api->replica), &arena);
-    const char *directory = "";
+    const char *directory = api->node->tls.sni_dir;
 
     for (size_t i = 0; i < domains.count; i++) {
         const char *domain = domains.names[i];

@@ -100,8 +100,9 @@ def upgrade(cluster, old, new):
     n1.insist("domain", "add", "corp.test")
     n2.insist("enduser", "update", "alice", "--title", "Engineer")
     cluster.wait_well()
-    carol = signed_in(n3, "carol")
+    carol = signed_in(n3, "carol", has_presence=False)
     carol.enable(is_resumable=False)
+    carol.send("<presence/>")
     bodies = [carol.until(lambda e: e.findtext(CLIENT + "body")).findtext(CLIENT + "body")
               for _ in range(MESSAGES * len(steps))]
     expect(bodies == [f"{step[3]} {n} step {number}" for number, step in enumerate(steps)

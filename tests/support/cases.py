@@ -7,6 +7,7 @@ A case is a function or a coroutine function; it fails by raising, skips by Skip
 """
 import asyncio
 import inspect
+import os
 import sys
 import time
 import traceback
@@ -59,7 +60,8 @@ def main(done=None):
     if "--list" in arguments:
         print("\n".join(c.__name__ for c in cases))
         return 0
-    chosen = choose(names)
+    omitted = os.environ.get("PRESENCED_OMIT", "").split()  # by the default run of tests/run
+    chosen = [c for c in choose(names) if c.__name__ not in omitted]
     if done and chosen:
         def clean_end():
             done()
@@ -67,6 +69,7 @@ def main(done=None):
     failed = 0
     print(f"1..{len(chosen)}", flush=True)
     for number, one in enumerate(chosen, 1):
+        begun = time.monotonic()
         try:
             if inspect.iscoroutinefunction(one):
                 asyncio.get_event_loop().run_until_complete(one())
@@ -79,6 +82,7 @@ def main(done=None):
             failed += 1
             print("# " + traceback.format_exc().replace("\n", "\n# "))
             print(f"not ok {number} - {one.__name__}", flush=True)
+        print(f"# {one.__name__} took {time.monotonic() - begun:.1f} s", flush=True)
     return 1 if failed or not chosen else 0
 
 
