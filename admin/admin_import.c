@@ -117,14 +117,14 @@ static void import_gone(struct rpc_call *call)
 }
 
 /* Which rows are worth hashing. */
-static void import_sift(struct rpc_call *call, const char *domain)
+static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 {
     struct import *import = call->user;
     struct hashmap seen = {0};
     for (size_t i = 0; i < import->ask->n_rows; i++) {
         const Presenced__Admin__V1__ImportRow *row = import->ask->rows[i];
         const char *wrong = NULL;
-        const char *user = admin_api_user_in(&call->arena, domain, row->user, &wrong);
+        const char *user = admin_api_user_of(view, &call->arena, row->user, &wrong);
         if (!user) {
             import_refuse(call, row->line, row->user, RPC_STATUS_INVALID_ARGUMENT, wrong);
             continue;
@@ -151,15 +151,8 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
                       "more than %d rows in one call", (int)ADMIN_IMPORT_ROWS_MAX);
         return;
     }
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_directory(call))
         return;
-    const char *domain = admin_api_domain(call);
-    if (!domain) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "presencectl cluster init --domain DOMAIN",
-                      "the cluster is not initialised");
-        return;
-    }
     const size_t max = ask->n_rows + 1;
     struct import *import = arena_zeroed(&call->arena, sizeof(*import));
     import->ask = ask;
@@ -169,7 +162,7 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     import->proposed = arena_zeroed(&call->arena, max * sizeof(*import->proposed));
     import->refused = arena_zeroed(&call->arena, max * sizeof(void *));
     call->user = import;
-    import_sift(call, domain);
+    import_sift(call, replica_view(api->replica));
 
     struct admin_settings settings;
     (void)admin_settings_load(&settings, replica_view(api->replica));

@@ -1,4 +1,174 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/cli_verbs.h"
+/* presencectl bulk ..., and the table of the job verbs. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
 
-const struct cli_verb_table cli_bulk_verbs = {0};
+#include "admin/cli/cli_job.h"
+#include "admin/cli/cli_object_options.h"
+#include "admin/cli/cli_table_file.h"
+#include "admin/cli/cli_upload.h"
+#include "admin/cli/cli_verbs.h"
+#include "base/cleanup.h"
+#include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/object_value.h"
+
+#define BULK_WHERE                                                                             \
+    {                                                                                          \
+        "where", "FIELD=PATTERN",                                                              \
+            "Selects users; * matches any text, != negates. May be repeated.", NULL            \
+    }
+
+/* Reads the --where options; false after printing an error. */
+static bool bulkcli_read_query(const struct cli_command *command, struct arena *arena,
+                               Presenced__Admin__V1__UserCondition ***ret_where,
+                               size_t *ret_count)
+{
+    *ret_where = arena_zeroed(arena, command->given_count * sizeof(void *));
+    for (size_t i = 0; i < command->given_count; i++) {
+        const char *text = command->given[i].value;
+        if (strcmp(command->given[i].flag->name, "where") != 0)
+            continue;
+        const char *equals = strchr(text, '=');
+        if (!equals || equals == text) {
+            cli_output_error("--where home_cluster=true", "--where needs FIELD=PATTERN");
+            return false;
+        }
+        Presenced__Admin__V1__UserCondition *condition =
+            object_value_new(&presenced__admin__v1__user_condition__descriptor, arena);
+        condition->negate = equals[-1] == '!';
+        condition->field = arena_text(arena, span_of(text, strcspn(text, "!=")));
+        for (char *c = strchr(condition->field, '-'); c; c = strchr(c, '-'))
+            *c = '_';
+        condition->pattern = arena_text(arena, span_text(equals + 1));
+        (*ret_where)[(*ret_count)++] = condition;
+    }
+    return true;
+}
+
+static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
+{
+    static const struct cli_flag own[] = {
+        BULK_WHERE,
+        {"all", NULL, "Selects every user.", NULL},
+        {"dry-run", NULL, "Only report what would change.", NULL},
+        CLI_JOB_NO_WAIT,
+    };
+    size_t count = sizeof(own) / sizeof(own[0]);
+    struct cli_flag *flags =
+        arena_zeroed(arena, (count + kinds_directory_user.field_count + 1) * sizeof(*flags));
+    memcpy(flags, own, sizeof(own));
+    for (const struct cli_flag *flag = cli_object_options(&kinds_directory_user, false, arena);
+         flag->name; flag++) {
+        const struct object_field *field = flag->data;
+        if (!(field->flags & (OBJECT_PASSWORD | OBJECT_UNIQUE)) &&
+            strcmp(field->name, "name") != 0)
+            flags[count++] = *flag;
+    }
+    return flags;
+}
+
+static int bulkcli_update(struct cli_command *command)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__UpdateUsersRequest request =
+        PRESENCED__ADMIN__V1__UPDATE_USERS_REQUEST__INIT;
+    struct cli_object_input input;
+    if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where) ||
+        cli_object_options_read(command, &kinds_directory_user, false, &arena, &input) != 0)
+        return CLI_EXIT_USAGE;
+    if ((request.n_where > 0) == (cli_command_flag(command, "all") != NULL) ||
+        !input.field_count) {
+        cli_output_error("presencectl bulk update --where home_cluster=true --im-enabled true",
+                         "give either --where or --all, and at least one field to set");
+        return CLI_EXIT_USAGE;
+    }
+    request.values = input.object;
+    request.fields = input.fields;
+    request.n_fields = input.field_count;
+    request.dry_run = cli_command_flag(command, "dry-run") != NULL;
+    return cli_job_submit(command, "/presenced.admin.v1.BulkService/UpdateUsers",
+                          &request.base);
+}
+
+static int bulkcli_write_pages(struct cli_command *command,
+                               Presenced__Admin__V1__ExportContactsRequest *request, FILE *file,
+                               size_t *ret_rows)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    int exit_code = CLI_EXIT_OK;
+    do {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__ExportContactsResponse *page = cli_command_call(
+            command, "/presenced.admin.v1.BulkService/ExportContacts", &request->base,
+            &presenced__admin__v1__export_contacts_response__descriptor, &exit_code);
+        if (!page)
+            return exit_code;
+        (void)fputs(page->csv, file);
+        *ret_rows += page->rows;
+        request->page_token = arena_text(&arena, span_text(page->next_page_token));
+    } while (request->page_token[0]);
+    if (fflush(file) == 0 && !ferror(file))
+        return CLI_EXIT_OK;
+    cli_output_error(NULL, "%s: %s", command->args[0], strerror(errno));
+    return CLI_EXIT_REFUSED;
+}
+
+static int bulkcli_export(struct cli_command *command)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__ExportContactsRequest request =
+        PRESENCED__ADMIN__V1__EXPORT_CONTACTS_REQUEST__INIT;
+    const char *path = command->args[0];
+    size_t rows = 0;
+    if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where))
+        return CLI_EXIT_USAGE;
+    if (strcmp(path, "-") == 0)
+        return bulkcli_write_pages(command, &request, stdout, &rows);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+    if (!file) {
+        cli_output_error(NULL, "%s: %s", path, strerror(errno));
+        return CLI_EXIT_USAGE;
+    }
+    (void)fputs("\xef\xbb\xbf", file); /* without it, Excel assumes a code page */
+    const int exit_code = bulkcli_write_pages(command, &request, file, &rows);
+    (void)fclose(file);
+    if (exit_code != CLI_EXIT_OK)
+        (void)unlink(path);
+    else if (command->format == CLI_JSON || command->format == CLI_YAML)
+        cli_output_json(json_pack("{s:I}", "rows", (json_int_t)rows), command->format);
+    else
+        (void)printf("%zu rows written to %s\n", rows, path);
+    return exit_code;
+}
+
+static const struct cli_flag bulkcli_upload_flags[] = {
+    {"template", "NAME", "A feature group template for what the rows leave empty.", NULL},
+    CLI_TABLE_FILE_ENCODING,
+    CLI_JOB_NO_WAIT,
+    {0},
+};
+
+static const struct cli_flag bulkcli_export_flags[] = {BULK_WHERE, {0}};
+
+static const struct cli_verb bulkcli_verbs[] = {
+    {"bulk", "update", "--where FIELD=PATTERN --FIELD VALUE",
+     "Set fields of all users that a query selects.", 0, 0, 0, .run = bulkcli_update,
+     .make_flags = bulkcli_update_flags},
+    {"bulk", "insert", "FILE", "Create users from a Bulk Administration CSV file.", 0, 1, 1,
+     .run = cli_upload_users, .flags = bulkcli_upload_flags},
+    {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
+     .run = cli_upload_contacts, .flags = bulkcli_upload_flags + 1},
+    {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,
+     .run = bulkcli_export, .flags = bulkcli_export_flags},
+    {"job", "list", "", "List LDAP syncs and bulk jobs.", 0, 0, 0, .run = cli_job_list},
+    {"job", "show", "JOB", "Show the progress and the report of a job.", 0, 1, 1,
+     .run = cli_job_show},
+    {"job", "wait", "JOB", "Wait until a job has ended.", 0, 1, 1, .run = cli_job_wait},
+    {"job", "cancel", "JOB", "Stop a job; its changes so far stay.", 0, 1, 1,
+     .run = cli_job_cancel},
+};
+
+const struct cli_verb_table cli_bulk_verbs = CLI_VERBS(bulkcli_verbs);

@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/cli/cli_table_file.h"
 #include "admin/cli/cli_verbs.h"
 #include "base/arena.h"
 #include "base/cleanup.h"
-#include "base/csv.h"
 #include "base/mem.h"
-#include "base/utf8.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 enum {
     ROWS_A_CALL = 500,
     BYTES_A_CALL = 256 * 1024, /* of names and passwords; a node takes calls of 1 MiB */
-    FIELD_MAX = 8192,          /* bytes; no account has a longer name or password */
-    FILE_MAX = 64 << 20        /* bytes: a million accounts */
 };
 
 struct import_state {
@@ -25,7 +21,7 @@ struct import_state {
     struct arena arena; /* of the rows of one call */
     Presenced__Admin__V1__ImportRow *rows[ROWS_A_CALL];
     size_t row_count, row_bytes;
-    size_t read, created, refused;
+    size_t created, refused;
     json_t *refusals;
     int exit_code;
 };
@@ -68,101 +64,70 @@ static bool import_send(struct import_state *s)
     return true;
 }
 
-/* What no message can carry to the node: it would refuse the good lines with it. */
-static const char *import_fault(const struct csv_reader *csv)
+/* Refuses a name with a character that the local part of an address cannot hold. */
+static bool import_check_name(struct import_state *s, size_t line, const char *user)
 {
-    if (csv->field_count != 2 || csv->fields[0].size == 0 || csv->fields[1].size == 0)
-        return "a line is USER,PASSWORD";
-    for (size_t i = 0; i < 2; i++) {
-        const struct span field = csv->fields[i];
-        if (field.size > FIELD_MAX)
-            return "the line is too long";
-        if (!utf8_is_valid(field))
-            return "the line is not UTF-8";
-        if (memchr(field.ptr, '\0', field.size))
-            return "the line holds a NUL byte";
-    }
-    return NULL;
+    const char *character = strpbrk(user, " \"&'/:<>");
+    char reason[128];
+    if (!character)
+        return true;
+    (void)snprintf(reason, sizeof(reason),
+                   "an IM address cannot contain '%c'; write it as \\%02x (XEP-0106)",
+                   *character, (unsigned)*character);
+    import_refused(s, line, user, "INVALID_ARGUMENT", reason);
+    return false;
 }
 
-static void import_add(struct import_state *s, const struct csv_reader *csv)
+static void import_add(struct import_state *s, const struct table_reader *table)
 {
-    s->read++;
-    const char *fault = import_fault(csv);
-    if (fault) {
-        import_refused(s, csv->line, "", "INVALID_ARGUMENT", fault);
+    char *user =
+        arena_text(&s->arena, cli_table_file_user(s->command, table->line, table->cells[0]));
+    if (!import_check_name(s, table->line, user))
         return;
-    }
-    s->row_bytes += csv->fields[0].size + csv->fields[1].size;
+    s->row_bytes += table->cells[0].size + table->cells[1].size;
     Presenced__Admin__V1__ImportRow *row = arena_zeroed(&s->arena, sizeof(*row));
     presenced__admin__v1__import_row__init(row);
-    row->line = (uint32_t)csv->line;
-    row->user = arena_text(&s->arena, csv->fields[0]);
-    row->password = arena_text(&s->arena, csv->fields[1]);
+    row->line = (uint32_t)table->line;
+    row->user = user;
+    row->password = arena_text(&s->arena, table->cells[1]);
     s->rows[s->row_count++] = row;
 }
 
-static bool import_read_file(const char *path, struct strbuf *out)
+static void import_run(struct import_state *s, struct table_reader *table)
 {
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    if (!file) {
-        cli_output_error(NULL, "%s: %s", path, strerror(errno));
-        return false;
-    }
-    size_t got;
-    do {
-        char *room = strbuf_reserve(out, 65536);
-        got = fread(room, 1, 65536, file);
-        out->size += got;
-    } while (got > 0 && out->size <= FILE_MAX);
-    const char *fault = ferror(file)           ? strerror(errno)
-                        : out->size > FILE_MAX ? "larger than 64 MiB"
-                                               : NULL;
-    if (file != stdin)
-        (void)fclose(file);
-    if (fault)
-        cli_output_error(NULL, "%s: %s", path, fault);
-    return !fault;
-}
-
-static void import_run(struct import_state *s, struct span text)
-{
-    struct csv_reader csv;
-    csv_reader_init(&csv, text);
     int rc;
-    while (s->exit_code == CLI_EXIT_OK && (rc = csv_reader_next(&csv)) != 0) {
-        if (rc < 0) {
-            s->read++;
-            import_refused(s, csv.line, "", "INVALID_ARGUMENT", "the line is no proper CSV");
-            continue;
-        }
-        const bool is_header = s->read == 0 && csv.field_count == 2 &&
-                               span_is(csv.fields[0], "user") &&
-                               span_is(csv.fields[1], "password");
-        if (is_header)
-            continue;
-        import_add(s, &csv);
+    while (s->exit_code == CLI_EXIT_OK && (rc = table_reader_next(table)) != 0) {
+        if (rc < 0)
+            import_refused(s, table->line, "", "INVALID_ARGUMENT", table->error.data);
+        else
+            import_add(s, table);
         if (s->row_count == ROWS_A_CALL || s->row_bytes >= BYTES_A_CALL)
             (void)import_send(s);
     }
     if (s->exit_code == CLI_EXIT_OK)
         (void)import_send(s);
-    csv_reader_done(&csv);
 }
+
+const struct cli_flag cli_import_flags[] = {CLI_TABLE_FILE_ENCODING, {0}};
 
 int cli_user_import(struct cli_command *command)
 {
+    static const struct table_column columns[] = {
+        {"USER ID", CLI_TABLE_FILE_USER, .is_required = true},
+        {"PASSWORD", CLI_TABLE_FILE_PASSWORD, .is_required = true, .is_verbatim = true},
+    };
+    static const struct table_layout layout = {columns, 2, 2};
     if (command->format_of_file && strcmp(command->format_of_file, "xep0227") == 0)
         return cli_portable_import(command);
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    if (!import_read_file(command->args[0], &text))
-        return CLI_EXIT_USAGE;
+    CLEANUP(table_reader_done) struct table_reader table;
+    const int failure = cli_table_file_open(command, &layout, &table);
+    if (failure)
+        return failure;
     struct import_state *s = mem_zeroed(1, sizeof(*s));
     s->command = command;
     s->file = command->args[0];
     s->refusals = json_array();
-    import_run(s, strbuf_span(&text));
-    explicit_bzero(text.data, text.size);
+    import_run(s, &table);
 
     if (isatty(STDERR_FILENO))
         (void)fputc('\n', stderr);
@@ -177,7 +142,7 @@ int cli_user_import(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK && s->refused > 0)
         exit_code = CLI_EXIT_REFUSED;
     json_decref(s->refusals);
-    arena_done(&s->arena);
+    arena_wipe(&s->arena);
     free(s);
     return exit_code;
 }

@@ -1,4 +1,141 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/jobs/job_module.h"
 
-const struct admin_module job_module = {0};
+#include "admin/admin_api.h"
+#include "admin/bulk/bulk_contacts.h"
+#include "admin/bulk/bulk_export.h"
+#include "admin/bulk/bulk_insert.h"
+#include "admin/bulk/bulk_update.h"
+#include "admin/jobs/job_api.h"
+#include "admin/ldap/ldapsync.h"
+#include "admin/node_config.h"
+#include "base/cleanup.h"
+#include "base/loop.h"
+#include "base/mem.h"
+#include "base/monoclock.h"
+#include "replication/replica.h"
+
+enum {
+    JOB_POLL_MS = 200,
+    JOB_SLOTS = 1 + LDAPSYNC_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
+    JOB_UPLOAD_IDLE_S = 600,
+};
+
+static const struct job_type *const job_types[] = {
+    &bulk_update_type,
+    &bulk_insert_type,
+    &bulk_contacts_type,
+    &ldapsync_type,
+};
+
+struct job_scheduler {
+    struct admin_api *api;
+    struct wheel_timer timer;
+    struct job_run *runs[JOB_SLOTS];
+};
+
+bool job_module_is_runner(struct admin_api *api)
+{
+    struct replica_status status;
+    replica_status(api->replica, &status);
+    /* A witness has no users. It hands the leadership to a full node. */
+    return status.is_leader && status.is_ready && api->node->role == NODE_CONFIG_FULL &&
+           object_store_is_writable(replica_view(api->replica));
+}
+
+static const struct job_type *job_type_named(const char *name)
+{
+    for (size_t i = 0; i < sizeof(job_types) / sizeof(job_types[0]); i++)
+        if (strcmp(job_types[i]->name, name) == 0)
+            return job_types[i];
+    return NULL;
+}
+
+static bool job_start_if_due(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__Job *job = object;
+    struct job_scheduler *s = arg;
+    const struct job_type *type = job_type_named(job->type);
+    if (!type || (job_store_is(job, JOB_UPLOADING) &&
+                  wallclock_us() < job->updated_us + JOB_UPLOAD_IDLE_S * UINT64_C(1000000)))
+        return true;
+    struct job_run **slot = NULL;
+    for (size_t i = 0; i < JOB_SLOTS; i++) {
+        if (s->runs[i] && strcmp(s->runs[i]->job->name, job->name) == 0)
+            return true;
+        if (!s->runs[i] && (i > 0) == type->is_concurrent)
+            slot = &s->runs[i];
+    }
+    if (slot)
+        *slot = job_run_start(s->api, type, job->name);
+    return true;
+}
+
+static void job_poll(struct wheel_timer *timer, void *arg)
+{
+    static const char *const states[] = {JOB_RUNNING, JOB_QUEUED, JOB_UPLOADING};
+    struct job_scheduler *s = arg;
+    const struct statedb_view *view = replica_view(s->api->replica);
+    const bool is_runner =
+        object_store_version(view, &kinds_ldap_job) > 0 && job_module_is_runner(s->api);
+    for (size_t i = 0; i < JOB_SLOTS; i++) {
+        if (s->runs[i] && !is_runner)
+            job_run_stop(s->runs[i]);
+        if (s->runs[i] && job_run_is_over(s->runs[i]))
+            job_run_free(STEAL(s->runs[i]));
+    }
+    for (size_t i = 0; is_runner && i < sizeof(states) / sizeof(states[0]); i++)
+        (void)object_store_list_by(view, &kinds_ldap_job, "state", span_text(states[i]),
+                                   job_start_if_due, s);
+    wheel_set(loop_wheel(s->api->loop), timer, loop_now_ms(s->api->loop) + JOB_POLL_MS);
+}
+
+static void *job_scheduler_open(struct admin_api *api)
+{
+    struct job_scheduler *s = mem_zeroed(1, sizeof(*s));
+    s->api = api;
+    s->timer = (struct wheel_timer){.expired = job_poll, .arg = s};
+    wheel_set(loop_wheel(api->loop), &s->timer, loop_now_ms(api->loop) + JOB_POLL_MS);
+    return s;
+}
+
+static void job_scheduler_close(void *state)
+{
+    struct job_scheduler *s = state;
+    wheel_cancel(loop_wheel(s->api->loop), &s->timer);
+    for (size_t i = 0; i < JOB_SLOTS; i++)
+        if (s->runs[i])
+            job_run_stop(s->runs[i]);
+}
+
+static void job_scheduler_free(void *state)
+{
+    struct job_scheduler *s = state;
+    for (size_t i = 0; i < JOB_SLOTS; i++)
+        if (s->runs[i])
+            job_run_free(s->runs[i]);
+    free(s);
+}
+
+static const struct rpc_method job_methods[] = {
+    ADMIN_METHOD("JobService", "Get", object_request, job, VIEWER, job_api_get),
+    ADMIN_METHOD("JobService", "List", list_objects_request, job_list, VIEWER, job_api_list),
+    ADMIN_METHOD("JobService", "GetReport", job_report_request, job_report, VIEWER,
+                 job_api_get_report),
+    ADMIN_METHOD("JobService", "Cancel", object_request, job, ADMIN, job_api_cancel),
+    ADMIN_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
+                 bulk_update_submit),
+    ADMIN_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
+                 bulk_insert_submit),
+    ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
+                 bulk_contacts_submit),
+    ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
+                 export_contacts_response, ADMIN, bulk_export_contacts),
+};
+
+const struct admin_module job_module = {
+    ADMIN_METHODS(job_methods),
+    .open = job_scheduler_open,
+    .close = job_scheduler_close,
+    .free = job_scheduler_free,
+};

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The admin module for LDAP directories. */
+/* The admin module for LDAP: its methods, hooks, checks, schedule and threads. */
 #pragma once
 
 #include "admin/admin_module.h"
 
+struct pool_job;
+
 extern const struct admin_module ldapsync_module;
+
+/* pool_submit() to the threads for syncs, which start with their first job. Admin loop. */
+int ldapsync_module_submit(struct admin_api *api, struct pool_job *job);

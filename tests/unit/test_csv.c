@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/csv.h"
+#include "base/err.h"
 
 struct csv_case {
     const char *name, *in;
@@ -24,13 +25,10 @@ static const struct csv_case cases[] = {
     {"empty fields", ",\n", "1:|;"},
     {"quotes", "\"a,b\",\"c\"\"d\"\n", "1:a,b|c\"d;"},
     {"line break in quotes", "\"a\nb\",c\nd,e\n", "1:a\nb|c;3:d|e;"},
-    {"spaces stay", " a , b \n", "1: a | b ;"},
+    {"spaces outside quotes are trimmed", " a , \" b \" \n", "1:a| b ;"},
     {"quote in the middle", "a\"b,c\nd,e\n", "1!;2:d|e;"},
     {"text behind a quote", "\"a\"b,c\nd,e\n", "1!;2:d|e;"},
     {"quote without end", "a,\"b\nc\n", "1!;"},
-    {"one field too many", "1,2,3,4,5,6,7,8,9,0,1,2,3,4,5,6,7,8\nd,e\n", "1!;2:d|e;"},
-    {"as many as allowed", "1,2,3,4,5,6,7,8,9,0,1,2,3,4,5,6\n",
-     "1:1|2|3|4|5|6|7|8|9|0|1|2|3|4|5|6;"},
 };
 
 static void csv_case_holds(void **state)
@@ -51,9 +49,47 @@ static void csv_case_holds(void **state)
     strbuf_done(&seen);
 }
 
+static void field_limit_holds(void **state)
+{
+    (void)state;
+    struct strbuf in = {0};
+    for (size_t count = CSV_FIELDS_MAX; count <= CSV_FIELDS_MAX + 1; count++)
+        for (size_t i = 1; i <= count; i++)
+            strbuf_add_text(&in, i < count ? "x," : "x\n");
+    strbuf_add_text(&in, "d,e\n");
+    struct csv_reader r;
+    csv_reader_init(&r, strbuf_span(&in));
+    assert_int_equal(csv_reader_next(&r), 1);
+    assert_int_equal(r.field_count, CSV_FIELDS_MAX);
+    assert_int_equal(csv_reader_next(&r), ERR_TOO_BIG);
+    assert_int_equal(csv_reader_next(&r), 1);
+    assert_int_equal(r.line, 3);
+    csv_reader_done(&r);
+    strbuf_done(&in);
+}
+
+static void formulas_are_guarded(void **state)
+{
+    (void)state;
+    const struct span fields[] = {SPAN("=1+1"), SPAN("'@a"), SPAN("'b"), SPAN("c;\"d")};
+    struct strbuf out = {0};
+    csv_write_record(&out, fields, COUNT_OF(fields));
+    assert_string_equal(out.data, "'=1+1,''@a,'b,\"c;\"\"d\"\r\n");
+    struct csv_reader r;
+    csv_reader_init(&r, strbuf_span(&out));
+    assert_int_equal(csv_reader_next(&r), 1);
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
+        assert_true(span_equal(csv_unguard(r.fields[i]), fields[i]));
+    csv_reader_done(&r);
+    strbuf_done(&out);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases)];
+    struct CMUnitTest tests[COUNT_OF(cases) + 2] = {
+        [COUNT_OF(cases)] = cmocka_unit_test(field_limit_holds),
+        cmocka_unit_test(formulas_are_guarded),
+    };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = csv_case_holds,

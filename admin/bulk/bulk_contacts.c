@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_contacts.h"
+
+#include "admin/admin_settings.h"
+#include "admin/bulk/bulk_rows.h"
+#include "admin/directory/directory_domain.h"
+#include "admin/directory/directory_user.h"
+#include "base/cleanup.h"
+#include "base/hashmap.h"
+#include "proto/auth/address.h"
+#include "replication/read.h"
+
+enum { CONTACTS_TEXT_MAX = 1023, CONTACTS_GROUPS_MAX = 64 }; /* as in a roster item */
+
+enum {
+    CONTACTS_USER_ID,
+    CONTACTS_USER_DOMAIN,
+    CONTACTS_CONTACT_ID,
+    CONTACTS_CONTACT_DOMAIN,
+    CONTACTS_NICKNAME,
+    CONTACTS_GROUP,
+    CONTACTS_STATE,
+    CONTACTS_COLUMN_COUNT
+};
+
+static const char *const contacts_columns[CONTACTS_COLUMN_COUNT] = {
+    "user_id",  "user_domain", "contact_id", "contact_domain",
+    "nickname", "group_name",  "state"};
+
+struct contacts_step {
+    struct hashmap items; /* of this step, by user and contact: rows may add several groups */
+    uint32_t roster_max;
+};
+
+struct contacts_item {
+    Store__RosterSet set;
+    char *groups[CONTACTS_GROUPS_MAX];
+    bool is_listed, is_subscribed;
+    bool is_from_first_attempt;
+};
+
+/* The bare address for an ID and a domain, or NULL. *ret_is_user: it is a user of this cluster.
+ * The ID is the local part of the address, or else the user ID in the directory. */
+static char *contacts_resolve(struct job_run *run, const char *id, const char *domain,
+                              bool *ret_is_user)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    struct arena *arena = &run->scratch;
+    struct address address;
+    const char *local = id[0] ? directory_user_fold_id(span_text(id), arena) : "";
+    *ret_is_user =
+        !domain[0] && directory_user_find(run->view, span_text(id), arena, &user) == 1;
+    if (*ret_is_user)
+        return user->address;
+    if (!local || (!domain[0] && !strchr(id, '@')))
+        return NULL;
+    strbuf_printf(&text, "%s%s%s", domain[0] ? local : id, id[0] && domain[0] ? "@" : "",
+                  domain);
+    if (address_parse_in(strbuf_span(&text), arena, &address) < 0 || !address_is_bare(&address))
+        return NULL;
+    *ret_is_user =
+        directory_user_by_address(run->view, address_bare(&address), arena, &user) == 1 ||
+        (id[0] && directory_user_by_id(run->view, span_text(id), arena, &user) == 1 &&
+         span_equal(address_domain_of(span_text(user->address)), address.domain));
+    return *ret_is_user ? user->address : arena_text(arena, address_bare(&address));
+}
+
+static struct contacts_item *contacts_load(struct job_run *run, struct contacts_step *step,
+                                           char *user, char *contact)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    strbuf_printf(&key, "%s/%s", user, contact);
+    struct contacts_item *item = hashmap_find(&step->items, strbuf_span(&key));
+    if (item)
+        return item;
+    item = arena_zeroed(&run->scratch, sizeof(*item));
+    (void)hashmap_set(&step->items, strbuf_span(&key), item);
+    store__roster_set__init(&item->set);
+    item->set.user = user;
+    item->set.contact = contact;
+    item->set.groups = item->groups;
+    item->set.items_max = step->roster_max;
+    Store__RosterRow *row = NULL;
+    if (read_roster_item(run->view, span_text(user), span_text(contact), &row) != 1)
+        return item;
+    item->set.name = arena_text(&run->scratch, span_text(row->name));
+    for (size_t i = 0; i < row->n_groups && i < CONTACTS_GROUPS_MAX; i++)
+        item->groups[item->set.n_groups++] =
+            arena_text(&run->scratch, span_text(row->groups[i]));
+    item->is_listed = row->is_listed;
+    item->is_subscribed = row->is_to;
+    item->is_from_first_attempt = run->is_repeat && job_run_wrote(run, row->index);
+    store__roster_row__free_unpacked(row, NULL);
+    return item;
+}
+
+static void contacts_add(struct job_run *run, struct job_item line, struct contacts_item *item,
+                         char *const *cells, bool may_subscribe)
+{
+    Store__RosterSet *set = &item->set;
+    char *group = cells[CONTACTS_GROUP], *nickname = cells[CONTACTS_NICKNAME];
+    const bool adds_group =
+        group[0] && bulk_rows_column(set->groups, set->n_groups, group) == set->n_groups;
+    const bool renames = nickname[0] && strcmp(nickname, set->name) != 0;
+    const bool subscribes = may_subscribe && !item->is_subscribed &&
+                            strcmp(cells[CONTACTS_STATE], BULK_CONTACTS_UNSUBSCRIBED) != 0;
+    if (item->is_listed && !adds_group && !renames && !subscribes) {
+        ++*(item->is_from_first_attempt ? &run->job->created : &run->job->unchanged);
+        return;
+    }
+    if (adds_group && set->n_groups == CONTACTS_GROUPS_MAX) {
+        job_run_report(run, line, "error", "a contact is in at most %d groups",
+                       CONTACTS_GROUPS_MAX);
+        return;
+    }
+    if (adds_group)
+        set->groups[set->n_groups++] = group;
+    if (renames)
+        set->name = nickname;
+    item->is_listed = true;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
+    command.roster_set = set;
+    job_run_send(run, line, &command);
+    if (!subscribes)
+        return;
+    item->is_subscribed = true;
+    Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
+    subscribe.from = set->user;
+    subscribe.to = set->contact;
+    subscribe.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    subscribe.items_max = set->items_max;
+    subscribe.is_approved = true;
+    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
+    command.subscribe = &subscribe;
+    line.counter = NULL;
+    job_run_send(run, line, &command);
+}
+
+/* Whether it fits into a roster item and is allowed in XML. */
+static bool contacts_is_text(const char *text)
+{
+    for (const char *c = text; *c; c++)
+        if ((uint8_t)*c < ' ' && !strchr("\t\r\n", *c))
+            return false;
+    return strlen(text) <= CONTACTS_TEXT_MAX && !strstr(text, "\xef\xbf\xbe") &&
+           !strstr(text, "\xef\xbf\xbf");
+}
+
+static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                         const Presenced__Admin__V1__BulkRow *row, void *arg)
+{
+    char *cells[CONTACTS_COLUMN_COUNT], empty[] = "";
+    for (size_t i = 0; i < CONTACTS_COLUMN_COUNT; i++) {
+        const size_t at =
+            bulk_rows_column(chunk->columns, chunk->n_columns, contacts_columns[i]);
+        cells[i] = at < row->n_cells ? row->cells[at] : empty;
+    }
+    const struct job_item line = {row->line, cells[CONTACTS_USER_ID], &run->job->created};
+    bool is_user = false, is_contact_user = false;
+    char *user = contacts_resolve(run, line.subject, cells[CONTACTS_USER_DOMAIN], &is_user);
+    char *contact = contacts_resolve(run, cells[CONTACTS_CONTACT_ID],
+                                     cells[CONTACTS_CONTACT_DOMAIN], &is_contact_user);
+    if (!is_user)
+        job_run_report(run, line, "error", "there is no user %s", user ? user : line.subject);
+    else if (!contact)
+        job_run_report(run, line, "error", "the contact \"%s\" is not a user or an IM address",
+                       cells[CONTACTS_CONTACT_ID]);
+    else if (!is_contact_user && strchr(contact, '@') &&
+             directory_domain_is_served(run->view, address_domain_of(span_text(contact))))
+        job_run_report(run, line, "error", "the contact %s does not exist", contact);
+    else if (strcmp(user, contact) == 0)
+        job_run_report(run, line, "error", "the contact is the same user");
+    else if (!contacts_is_text(cells[CONTACTS_NICKNAME]) ||
+             !contacts_is_text(cells[CONTACTS_GROUP]))
+        job_run_report(run, line, "error",
+                       "the nickname or group has a control character or more than %d bytes",
+                       CONTACTS_TEXT_MAX);
+    else
+        contacts_add(run, line, contacts_load(run, arg, user, contact), cells, is_contact_user);
+}
+
+static void contacts_run_step(struct job_run *run)
+{
+    struct admin_settings settings;
+    (void)admin_settings_load(&settings, run->view);
+    struct contacts_step step = {.roster_max = settings.roster_max};
+    bulk_rows_step(run, JOB_RUN_STEP_ROWS, contacts_row, &step);
+    hashmap_done(&step.items);
+}
+
+const struct job_type bulk_contacts_type = {.name = "import-contacts",
+                                            .step = contacts_run_step};
+
+static bool contacts_is_column(const char *name)
+{
+    for (size_t i = 0; i < CONTACTS_COLUMN_COUNT; i++)
+        if (strcmp(contacts_columns[i], name) == 0)
+            return true;
+    return false;
+}
+
+void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (bulk_rows_check(call, contacts_is_column))
+        bulk_rows_store(call, &bulk_contacts_type);
+}

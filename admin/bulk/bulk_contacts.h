@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* BulkService.ImportContacts: adds a contact to a user's list for each row, and subscribes the
+ * user to the contact's presence. Existing contacts and their groups stay. */
+#pragma once
+
+#include "admin/jobs/job_run.h"
+#include "proto/rpc/rpc_call.h"
+
+/* In the State column: the contact is listed without a presence subscription. */
+#define BULK_CONTACTS_UNSUBSCRIBED "100"
+
+extern const struct job_type bulk_contacts_type;
+
+void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_export.h"
+
+#include "admin/bulk/bulk_contacts.h"
+#include "admin/bulk/bulk_query.h"
+#include "admin/directory/directory_user.h"
+#include "admin/jobs/job_api.h"
+#include "admin/object/object_rpc.h"
+#include "base/csv.h"
+#include "replication/read.h"
+
+enum { EXPORT_PAGE_SIZE = 256 * 1024, EXPORT_PAGE_USERS = 1000 };
+
+/* A page token is "USER" after a whole list, or "USER/CONTACT" within one. */
+struct export_page {
+    struct rpc_call *call;
+    const struct statedb_view *view;
+    struct span user, after_contact;
+    struct strbuf csv, token;
+    size_t user_count;
+    uint32_t row_count;
+    bool is_full;
+    int rc;
+};
+
+static void export_split(struct span address, struct span *ret_cells)
+{
+    const size_t at = span_index(address, '@');
+    ret_cells[0] = at < address.size ? span_first(address, at) : SPAN("");
+    ret_cells[1] = at < address.size ? span_from(address, at + 1) : address;
+}
+
+static bool export_add_contact(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    struct export_page *page = arg;
+    const bool is_subscribed = row->is_to || row->is_pending_out;
+    /* Such an item only records that the other user watches this one. */
+    const bool is_watcher = row->is_from && !is_subscribed && !row->name[0] && !row->n_groups;
+    if (!row->is_listed || is_watcher || span_compare(contact, page->after_contact) <= 0)
+        return true;
+    struct span cells[7] = {[4] = span_text(row->name),
+                            [6] = row->is_to ? SPAN("0") : SPAN(BULK_CONTACTS_UNSUBSCRIBED)};
+    export_split(page->user, &cells[0]);
+    export_split(contact, &cells[2]);
+    for (size_t i = 0; i == 0 || i < row->n_groups; i++) {
+        cells[5] = span_text(row->n_groups ? row->groups[i] : "");
+        csv_write_record(&page->csv, cells, sizeof(cells) / sizeof(cells[0]));
+        page->row_count++;
+    }
+    page->is_full = page->csv.size >= EXPORT_PAGE_SIZE;
+    if (page->is_full)
+        strbuf_printf(&page->token, "%.*s/%.*s", SPAN_ARG(page->user), SPAN_ARG(contact));
+    return !page->is_full;
+}
+
+static bool export_add_user(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct export_page *page = arg;
+    const Presenced__Admin__V1__ExportContactsRequest *ask = (const void *)page->call->request;
+    page->user = span_text(user->address);
+    if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena))
+        page->rc = read_roster(page->view, page->user, export_add_contact, page);
+    if (!page->is_full && ++page->user_count == EXPORT_PAGE_USERS) {
+        page->is_full = true;
+        strbuf_add(&page->token, page->user);
+    }
+    return !page->is_full && page->rc == 0;
+}
+
+static int export_fill_page(struct export_page *page, struct span token)
+{
+    const size_t slash = span_index(token, '/');
+    page->user = span_first(token, slash);
+    if (token.size == 0)
+        strbuf_add_text(&page->csv, "User ID,User Domain,Contact ID,Contact Domain,Nickname,"
+                                    "Group Name,State\r\n");
+    int rc = 0;
+    if (slash < token.size) {
+        page->after_contact = span_from(token, slash + 1);
+        rc = read_roster(page->view, page->user, export_add_contact, page);
+        page->after_contact = SPAN_NONE;
+    }
+    if (rc == 0 && !page->is_full)
+        rc = directory_user_list(page->view, page->user, export_add_user, page);
+    return rc < 0 ? rc : page->rc;
+}
+
+void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ExportContactsRequest *ask = (const void *)request;
+    struct export_page page = {.call = call, .view = job_api_view(call)};
+    struct object_error error;
+    if (!page.view)
+        return;
+    if (!bulk_query_check(ask->where, ask->n_where, &error)) {
+        object_rpc_fail(call, &error);
+        return;
+    }
+    const int rc = export_fill_page(&page, span_text(ask->page_token));
+    Presenced__Admin__V1__ExportContactsResponse answer =
+        PRESENCED__ADMIN__V1__EXPORT_CONTACTS_RESPONSE__INIT;
+    answer.csv = arena_text(&call->arena, strbuf_span(&page.csv));
+    answer.rows = page.row_count;
+    answer.next_page_token = arena_text(&call->arena, strbuf_span(&page.token));
+    strbuf_done(&page.csv);
+    strbuf_done(&page.token);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_finish(call, &answer.base);
+}

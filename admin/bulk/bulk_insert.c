@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_insert.h"
+
+#include <stdio.h>
+
+#include "admin/admin_api.h"
+#include "admin/admin_settings.h"
+#include "admin/admin_users.h"
+#include "admin/bulk/bulk_rows.h"
+#include "admin/directory/directory_user.h"
+#include "admin/jobs/job_api.h"
+#include "admin/object/object_rpc.h"
+#include "base/err.h"
+#include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
+
+/* ---- The job -------------------------------------------------------------------------- */
+
+/* The template gives defaults here; the cells of a row override them. */
+static bool insert_apply_template(struct job_run *run, const char *name,
+                                  Presenced__Admin__V1__EndUser *user,
+                                  struct object_error *error)
+{
+    const Presenced__Admin__V1__FeatureGroupTemplate *group = NULL;
+    if (!name[0])
+        return true;
+    if (object_store_read(run->view, &kinds_directory_template, span_text(name), &run->scratch,
+                          &group) != 1)
+        return object_value_fail(error, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                                 "there is no feature group template %.200s", name);
+    user->home_cluster = group->home_cluster;
+    user->im_enabled = group->im_enabled;
+    user->service_profile = group->service_profile;
+    return true;
+}
+
+static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                             const Presenced__Admin__V1__BulkRow *row,
+                             Presenced__Admin__V1__EndUser *user, struct object_error *error)
+{
+    const size_t own =
+        bulk_rows_column(chunk->columns, chunk->n_columns, "feature_group_template");
+    const bool has_own = own < row->n_cells && row->cells[own][0];
+    bool is_good = insert_apply_template(
+        run, has_own ? row->cells[own] : run->job->checkpoint->feature_group_template, user,
+        error);
+    for (size_t i = 0; is_good && i < row->n_cells; i++)
+        if (i != own && row->cells[i][0])
+            is_good = object_value_parse(user, chunk->columns[i], span_text(row->cells[i]),
+                                         &run->scratch, error);
+    return is_good;
+}
+
+static void insert_set_verifiers(struct job_run *run, const Presenced__Admin__V1__BulkRow *row,
+                                 Store__ObjectAccount *account)
+{
+    account->verifiers = arena_zeroed(&run->batch.arena, row->n_verifiers * sizeof(void *));
+    for (size_t i = 0; i < row->n_verifiers; i++) {
+        ProtobufCMessage *verifier = NULL;
+        if (rpc_message_unpack(&store__verifier__descriptor,
+                               span_of(row->verifiers[i].data, row->verifiers[i].len),
+                               &run->batch.arena, &verifier) == 0)
+            account->verifiers[account->n_verifiers++] = (Store__Verifier *)verifier;
+    }
+}
+
+static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                       const Presenced__Admin__V1__BulkRow *row, void *arg)
+{
+    const size_t name = bulk_rows_column(chunk->columns, chunk->n_columns, "name");
+    const struct job_item item = {row->line, row->cells[name], &run->job->created};
+    Presenced__Admin__V1__EndUser *user =
+        object_rules_new(&kinds_directory_user, &run->scratch);
+    Presenced__Admin__V1__EndUser *created = NULL;
+    struct object_error error;
+    char position[16];
+    (void)arg;
+    (void)snprintf(position, sizeof(position), "%u", run->job->processed);
+    user->uuid = job_run_uuid(run, span_text(position));
+    if (run->is_repeat && directory_user_by_field(run->view, "uuid", span_text(user->uuid),
+                                                  &run->scratch, &created) == 1) {
+        run->job->created++;
+        return;
+    }
+    if (!insert_fill_user(run, chunk, row, user, &error)) {
+        job_run_report(run, item, "error", "%s", error.text);
+        return;
+    }
+    const Store__ObjectOp *op = job_run_edit(run, item, NULL, user);
+    if (op)
+        insert_set_verifiers(run, row, op->account);
+}
+
+static void insert_step(struct job_run *run)
+{
+    bulk_rows_step(run, JOB_RUN_STEP_ROWS, insert_row, NULL);
+}
+
+const struct job_type bulk_insert_type = {.name = "insert-users", .step = insert_step};
+
+/* ---- The upload ----------------------------------------------------------------------- */
+
+struct insert_upload {
+    size_t column; /* of the password */
+    size_t count;
+    Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* that have a password */
+    struct admin_password passwords[BULK_ROWS_PART_MAX];
+    struct admin_password_list *hashing;
+};
+
+static void insert_replace_password(struct arena *arena, const struct admin_password *password,
+                                    Presenced__Admin__V1__BulkRow *row)
+{
+    if (password->rc < 0) {
+        row->error = arena_text(arena, span_text(admin_users_password_fault(password->rc)));
+        return;
+    }
+    const Store__UserPut *put =
+        admin_users_row(arena, STORE__USER_PUT__MODE__CREATE, "", password);
+    row->verifiers = arena_zeroed(arena, put->n_verifiers * sizeof(row->verifiers[0]));
+    for (row->n_verifiers = 0; row->n_verifiers < put->n_verifiers; row->n_verifiers++) {
+        const Store__Verifier *verifier = put->verifiers[row->n_verifiers];
+        ProtobufCBinaryData *packed = &row->verifiers[row->n_verifiers];
+        packed->data = arena_zeroed(arena, store__verifier__get_packed_size(verifier));
+        packed->len = store__verifier__pack(verifier, packed->data);
+    }
+}
+
+static void insert_hashed(int rc, void *arg)
+{
+    struct rpc_call *call = arg;
+    struct insert_upload *upload = call->user;
+    call->gone = NULL;
+    for (size_t i = 0; i < upload->count; i++) {
+        explicit_bzero(upload->rows[i]->cells[upload->column],
+                       upload->passwords[i].password.size);
+        if (rc == 0)
+            insert_replace_password(&call->arena, &upload->passwords[i], upload->rows[i]);
+    }
+    if (rc == ERR_CLOSED)
+        rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the upload was interrupted");
+    else if (rc < 0)
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many passwords are being hashed");
+    else
+        bulk_rows_store(call, &bulk_insert_type);
+}
+
+static void insert_client_gone(struct rpc_call *call)
+{
+    const struct insert_upload *upload = call->user;
+    admin_password_stop(upload->hashing);
+}
+
+static bool insert_is_column(const char *name)
+{
+    const struct object_field *field =
+        object_kind_field(&kinds_directory_user, span_text(name));
+    return field && !(field->flags & OBJECT_READ_ONLY);
+}
+
+void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    if (!bulk_rows_check(call, insert_is_column))
+        return;
+    if (bulk_rows_column(ask->columns, ask->n_columns, "name") == ask->n_columns) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the column \"name\" is missing");
+        return;
+    }
+    if (ask->feature_group_template[0] &&
+        !object_rpc_read(call, &kinds_directory_template, ask->feature_group_template))
+        return;
+    struct insert_upload *upload = arena_zeroed(&call->arena, sizeof(*upload));
+    upload->column = bulk_rows_column(ask->columns, ask->n_columns, "password");
+    for (size_t i = 0; i < ask->n_rows; i++) {
+        if (upload->column >= ask->rows[i]->n_cells || !ask->rows[i]->cells[upload->column][0])
+            continue;
+        upload->passwords[upload->count].password =
+            span_text(ask->rows[i]->cells[upload->column]);
+        upload->rows[upload->count++] = ask->rows[i];
+    }
+    if (upload->count == 0) {
+        bulk_rows_store(call, &bulk_insert_type);
+        return;
+    }
+    struct admin_api *api = admin_api_of(call);
+    struct admin_settings settings;
+    (void)admin_settings_load(&settings, job_api_view(call));
+    call->user = upload;
+    call->gone = insert_client_gone;
+    upload->hashing =
+        admin_password_derive(api->pool, api->loop, settings.auth_iterations, upload->passwords,
+                              upload->count, insert_hashed, call);
+}

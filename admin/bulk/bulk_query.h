@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Selects users by conditions on the fields of their directory entries. Pure. */
+#pragma once
+
+#include "presenced/admin/v1/job.pb-c.h"
+#include "proto/rpc/object/object_value.h"
+
+enum { BULK_QUERY_CONDITIONS_MAX = 16, BULK_QUERY_PATTERN_MAX = 256 };
+
+/* Whether the conditions name readable fields and stay within the limits. */
+bool bulk_query_check(Presenced__Admin__V1__UserCondition *const *where, size_t count,
+                      struct object_error *ret_error);
+
+/* Whether all conditions hold. They must have passed bulk_query_check(). */
+bool bulk_query_matches(Presenced__Admin__V1__UserCondition *const *where, size_t count,
+                        const Presenced__Admin__V1__EndUser *user, struct arena *arena);

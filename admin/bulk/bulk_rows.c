@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_rows.h"
+
+#include "admin/jobs/job_api.h"
+#include "base/cleanup.h"
+#include "base/utf8.h"
+
+enum { ROWS_IGNORED_MAX = 512, ROWS_IGNORED_SIZE = 64 };
+
+size_t bulk_rows_column(char *const *columns, size_t count, const char *name)
+{
+    size_t i = 0;
+    while (i < count && strcmp(columns[i], name) != 0)
+        i++;
+    return i;
+}
+
+bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    if (!job_api_view(call))
+        return false;
+    if (ask->n_rows > BULK_ROWS_PART_MAX || ask->n_ignored_columns > ROWS_IGNORED_MAX ||
+        protobuf_c_message_get_packed_size(call->request) > BULK_ROWS_PART_SIZE) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the table in smaller parts",
+                      "a part has at most %d rows and %d KiB", BULK_ROWS_PART_MAX,
+                      BULK_ROWS_PART_SIZE / 1024);
+        return false;
+    }
+    for (size_t i = 0; i < ask->n_columns; i++) {
+        if (is_column(ask->columns[i]) &&
+            bulk_rows_column(ask->columns, i, ask->columns[i]) == i)
+            continue;
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the column \"%.64s\" is unknown or appears twice", ask->columns[i]);
+        return false;
+    }
+    for (size_t i = 0; i < ask->n_rows; i++) {
+        Presenced__Admin__V1__BulkRow *row = ask->rows[i];
+        if (!row->error[0] && row->n_cells != ask->n_columns)
+            row->error =
+                arena_text(&call->arena, SPAN("the row needs one cell for each column"));
+        if (row->error[0])
+            row->n_cells = 0;
+        row->n_verifiers = 0;
+    }
+    return true;
+}
+
+static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
+                                               const struct job_type *type)
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    Presenced__Admin__V1__Job *job =
+        job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
+    job->ignored_columns = ask->ignored_columns;
+    job->n_ignored_columns = ask->n_ignored_columns;
+    for (size_t i = 0; i < job->n_ignored_columns; i++)
+        job->ignored_columns[i] = arena_text(
+            &call->arena, utf8_cut(span_text(job->ignored_columns[i]), ROWS_IGNORED_SIZE));
+    job->checkpoint->feature_group_template = arena_text(
+        &call->arena, utf8_cut(span_text(ask->feature_group_template), OBJECT_TEXT_MAX));
+    return job;
+}
+
+void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    Presenced__Admin__V1__Job *job =
+        ask->job[0] ? job_api_read(call, ask->job) : rows_new_job(call, type);
+    if (!job)
+        return;
+    if (ask->job[0] &&
+        (!job_store_is(job, JOB_UPLOADING) || strcmp(job->type, type->name) != 0)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "job %s (%s, %s) takes no such rows", job->name, job->type, job->state);
+        return;
+    }
+    if (job->total + ask->n_rows > BULK_ROWS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "split the file",
+                      "a job has at most %d rows", BULK_ROWS_MAX);
+        return;
+    }
+    Presenced__Admin__V1__JobChunk chunk = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    chunk.columns = ask->columns;
+    chunk.n_columns = ask->n_columns;
+    chunk.rows = ask->rows;
+    chunk.n_rows = ask->n_rows;
+    job->state = arena_text(&call->arena, span_text(ask->more ? JOB_UPLOADING : JOB_QUEUED));
+    job->total += (uint32_t)ask->n_rows;
+    const uint32_t number = job->checkpoint->input_count++;
+
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    (void)job_store_put(&batch, job);
+    (void)job_store_put_chunk(&batch, job, JOB_INPUT, number, &chunk);
+    job_api_submit(call, &batch, job->name);
+}
+
+void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg)
+{
+    Presenced__Admin__V1__JobCheckpoint *checkpoint = run->job->checkpoint;
+    const Presenced__Admin__V1__JobChunk *chunk = job_store_read_chunk(
+        run->view, run->job->name, JOB_INPUT, checkpoint->input_done, &run->scratch);
+    if (!chunk) {
+        job_run_set_message(run, "the stored input cannot be read");
+        job_run_finish(run, JOB_FAILED);
+        return;
+    }
+    /* The bounds depend on the input alone, so a repeated step covers the same rows. */
+    size_t size = 0;
+    for (uint32_t n = 0;
+         n < row_max && size < BULK_ROWS_PART_SIZE / 4 && checkpoint->input_row < chunk->n_rows;
+         n++) {
+        const Presenced__Admin__V1__BulkRow *row = chunk->rows[checkpoint->input_row++];
+        size += protobuf_c_message_get_packed_size(&row->base);
+        run->job->processed++;
+        if (row->error[0])
+            job_run_report(run, (struct job_item){row->line, "", NULL}, "error", "%s",
+                           row->error);
+        else
+            each(run, chunk, row, arg);
+    }
+    if (checkpoint->input_row < chunk->n_rows)
+        return;
+    checkpoint->input_row = 0;
+    if (++checkpoint->input_done == checkpoint->input_count)
+        job_run_finish(run, JOB_SUCCEEDED);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The table of a bulk job: stored in chunks as it is uploaded, then read back row by row.
+ * Admin loop only. */
+#pragma once
+
+#include "admin/jobs/job_run.h"
+#include "proto/rpc/rpc_call.h"
+
+enum {
+    BULK_ROWS_PART_MAX = 500,         /* rows of one request */
+    BULK_ROWS_PART_SIZE = 512 * 1024, /* bytes of one request */
+    BULK_ROWS_MAX = 10000000,         /* of one job */
+};
+
+/* Checks the limits and that each column is known and appears once. False after the call has
+ * been failed. */
+bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name));
+
+/* Stores the rows of the call's BulkRowsRequest, and answers with the job. */
+void bulk_rows_store(struct rpc_call *call, const struct job_type *type);
+
+/* The position of a column, or count. */
+size_t bulk_rows_column(char *const *columns, size_t count, const char *name);
+
+/* One step of a job: calls `each` for the next rows, and ends the job after the last. */
+typedef void (*bulk_rows_fn)(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                             const Presenced__Admin__V1__BulkRow *row, void *arg);
+void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg);

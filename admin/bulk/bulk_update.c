@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_update.h"
+
+#include "admin/bulk/bulk_query.h"
+#include "admin/directory/directory_user.h"
+#include "admin/jobs/job_api.h"
+#include "admin/object/object_rpc.h"
+#include "base/cleanup.h"
+#include "base/err.h"
+#include "proto/rpc/object/object_rules.h"
+
+/* ---- The job -------------------------------------------------------------------------- */
+
+static void update_user(struct job_run *run, const Presenced__Admin__V1__EndUser *former)
+{
+    Presenced__Admin__V1__Job *job = run->job;
+    const Presenced__Admin__V1__UpdateUsersRequest *update = job->checkpoint->update;
+    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    for (size_t i = 0; i < update->n_fields; i++) {
+        object_value_copy(user, update->values, update->fields[i]);
+        if (strcmp(update->fields[i], "disabled") == 0)
+            user->ldap_missing = false; /* now it is the administrator's decision */
+    }
+    const struct object_edit edit = {
+        .kind = &kinds_directory_user, .former = former, .object = user};
+    const bool is_unchanged = object_edit_is_unchanged(&edit);
+    /* The first attempt may have changed the very field that the query tests. */
+    const bool was_updated =
+        is_unchanged && run->is_repeat && job_run_wrote(run, former->version);
+    if (!was_updated &&
+        !bulk_query_matches(update->where, update->n_where, former, &run->scratch))
+        return;
+    job->processed++;
+    if (is_unchanged)
+        ++*(was_updated ? &job->updated : &job->unchanged);
+    else
+        (void)job_run_edit(run, (struct job_item){0, former->name, &job->updated}, former,
+                           user);
+}
+
+struct update_scan {
+    struct job_run *run;
+    size_t count;
+    bool has_more;
+};
+
+static bool update_visit(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct update_scan *scan = arg;
+    scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
+    if (scan->has_more)
+        return false;
+    update_user(scan->run, user);
+    job_run_set_cursor(scan->run, user->address);
+    return true;
+}
+
+static void update_step(struct job_run *run)
+{
+    struct update_scan scan = {.run = run};
+    const struct span after =
+        arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
+    const int rc = directory_user_list(run->view, after, update_visit, &scan);
+    if (rc < 0) {
+        job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
+        job_run_finish(run, JOB_FAILED);
+    } else if (!scan.has_more) {
+        run->job->total = run->job->processed;
+        job_run_finish(run, JOB_SUCCEEDED);
+    }
+}
+
+const struct job_type bulk_update_type = {.name = "update-users", .step = update_step};
+
+/* ---- The request ---------------------------------------------------------------------- */
+
+static bool update_check_mask(const Presenced__Admin__V1__UpdateUsersRequest *ask,
+                              struct object_error *error)
+{
+    if (ask->n_fields == 0 || ask->n_fields > kinds_directory_user.field_count || !ask->values)
+        return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the field mask must name each field to change once");
+    for (size_t i = 0; i < ask->n_fields; i++) {
+        const struct object_field *field =
+            object_kind_field(&kinds_directory_user, span_text(ask->fields[i]));
+        if (field && (field->flags & (OBJECT_PASSWORD | OBJECT_UNIQUE) ||
+                      strcmp(field->name, "name") == 0))
+            return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT,
+                                     "presencectl enduser update",
+                                     "%s cannot be set for many users at once", field->name);
+    }
+    return true;
+}
+
+/* Returns a user that has only the masked values, after checking them on a sample; or NULL. */
+static void *update_check_values(const struct statedb_view *view,
+                                 const Presenced__Admin__V1__UpdateUsersRequest *ask,
+                                 struct arena *arena, struct object_error *error)
+{
+    CLEANUP(object_batch_done) struct object_batch discarded = {0};
+    Presenced__Admin__V1__EndUser *sample = object_rules_new(&kinds_directory_user, arena);
+    sample->name = arena_text(arena, SPAN("sample"));
+    struct object_edit edit = {.view = view,
+                               .arena = arena,
+                               .batch = &discarded,
+                               .kind = &kinds_directory_user,
+                               .former = sample,
+                               .object = object_value_clone(sample, arena),
+                               .role = RPC_ROLE_ADMIN};
+    if (!object_rules_merge(edit.kind, edit.object, ask->values, ask->fields, ask->n_fields,
+                            false, error))
+        return NULL;
+    if (object_edit_stage(&edit))
+        return edit.object;
+    *error = edit.error;
+    return NULL;
+}
+
+void bulk_update_submit(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    Presenced__Admin__V1__UpdateUsersRequest *ask = object_value_clone(request, &call->arena);
+    const struct statedb_view *view = job_api_view(call);
+    struct object_error error;
+    if (!view)
+        return;
+    if (!bulk_query_check(ask->where, ask->n_where, &error) ||
+        !update_check_mask(ask, &error) ||
+        !(ask->values = update_check_values(view, ask, &call->arena, &error))) {
+        object_rpc_fail(call, &error);
+        return;
+    }
+    CLEANUP(strbuf_done) struct strbuf subject = {0};
+    for (size_t i = 0; i < ask->n_where; i++)
+        strbuf_printf(&subject, "%s%s%s=%s", i ? " and " : "", ask->where[i]->field,
+                      ask->where[i]->negate ? "!" : "", ask->where[i]->pattern);
+    Presenced__Admin__V1__Job *job =
+        job_store_new(bulk_update_type.name, subject.size ? subject.data : "all users",
+                      call->caller.name, &call->arena);
+    job->dry_run = ask->dry_run;
+    job->checkpoint->update = ask;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    (void)job_store_put(&batch, job);
+    job_api_submit(call, &batch, job->name);
+}

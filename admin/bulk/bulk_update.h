@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* BulkService.UpdateUsers: sets the masked fields of every user that a query selects. */
+#pragma once
+
+#include "admin/jobs/job_run.h"
+#include "proto/rpc/rpc_call.h"
+
+extern const struct job_type bulk_update_type;
+
+void bulk_update_submit(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cli_job.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "admin/cli/cli_pages.h"
+#include "base/cleanup.h"
+#include "proto/rpc/rpc_json.h"
+
+#define JOB_SERVICE "/presenced.admin.v1.JobService/"
+
+enum { CLI_JOB_POLL_MS = 100 };
+
+void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out)
+{
+    const struct {
+        uint32_t count;
+        const char *word;
+    } counts[] = {{job->created, "created"},     {job->updated, "updated"},
+                  {job->enabled, "enabled"},     {job->disabled, "disabled"},
+                  {job->unchanged, "unchanged"}, {job->warnings, "warnings"}};
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+        if (counts[i].count > 0)
+            strbuf_printf(out, "%u %s, ", counts[i].count, counts[i].word);
+    strbuf_printf(out, "%u failed", job->failed);
+}
+
+static bool jobcli_is_table(const struct cli_command *command)
+{
+    return command->format == CLI_TABLE || command->format == CLI_WIDE;
+}
+
+static Presenced__Admin__V1__Job *jobcli_call(struct cli_command *command, const char *path,
+                                              const char *name, int *ret_exit)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)name;
+    return cli_command_call(command, path, &request.base,
+                            &presenced__admin__v1__job__descriptor, ret_exit);
+}
+
+/* Returns the job once it has ended, or NULL. */
+static Presenced__Admin__V1__Job *jobcli_await(struct cli_command *command, const char *id,
+                                               int *ret_exit)
+{
+    const bool shows_progress = isatty(STDERR_FILENO);
+    for (;;) {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__Job *job = jobcli_call(command, JOB_SERVICE "Get", id, ret_exit);
+        if (shows_progress)
+            (void)fputs("\r\033[K", stderr);
+        if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
+            cli_output_error(NULL, "the job continues; on any node: presencectl job wait %s",
+                             id);
+        if (!job || job->finished_us)
+            return STEAL(job);
+        if (shows_progress)
+            (void)fprintf(stderr, "%s: %u of %u %.40s", job->state, job->processed,
+                          job->total > job->processed ? job->total : job->processed,
+                          job->message);
+        (void)poll(NULL, 0, CLI_JOB_POLL_MS);
+    }
+}
+
+static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
+                              const Presenced__Admin__V1__JobReportLine *line)
+{
+    if (line->line)
+        (void)printf("%s:%u: ", job->subject, line->line);
+    (void)printf("%s: %s%s%s\n", line->kind, line->subject, line->subject[0] ? ": " : "",
+                 line->message);
+}
+
+/* Prints the lines of the report, or appends them to a JSON array. */
+static int jobcli_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+                              json_t *lines)
+{
+    Presenced__Admin__V1__JobReportRequest request =
+        PRESENCED__ADMIN__V1__JOB_REPORT_REQUEST__INIT;
+    CLEANUP(arena_done) struct arena arena = {0};
+    int exit_code = CLI_EXIT_OK;
+    request.name = job->name;
+    do {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__JobReport *page =
+            cli_command_call(command, JOB_SERVICE "GetReport", &request.base,
+                             &presenced__admin__v1__job_report__descriptor, &exit_code);
+        if (!page)
+            break;
+        for (size_t i = 0; i < page->n_lines; i++)
+            if (lines)
+                (void)json_array_append_new(lines, rpc_json_of(&page->lines[i]->base));
+            else
+                jobcli_print_line(job, page->lines[i]);
+        request.page_token = arena_text(&arena, span_text(page->next_page_token));
+    } while (request.page_token[0]);
+    return exit_code;
+}
+
+static int jobcli_print(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+{
+    json_t *lines = jobcli_is_table(command) ? NULL : json_array();
+    const int exit_code = jobcli_read_report(command, job, lines);
+    if (exit_code != CLI_EXIT_OK) {
+        json_decref(lines);
+        return exit_code;
+    }
+    if (lines) {
+        json_t *document = rpc_json_of(&job->base);
+        (void)json_object_set_new(document, "report", lines);
+        cli_output_json(document, command->format);
+        return CLI_EXIT_OK;
+    }
+    CLEANUP(strbuf_done) struct strbuf counts = {0};
+    cli_job_counts(job, &counts);
+    if (job->omitted_lines)
+        (void)printf("%u more lines are not in the report\n", job->omitted_lines);
+    (void)printf("job %s %s%s: %u processed, %s\n", job->name, job->state,
+                 job->dry_run ? " (dry run, nothing was changed)" : "", job->processed,
+                 counts.data);
+    if (job->message[0])
+        (void)printf("%s\n", job->message);
+    return CLI_EXIT_OK;
+}
+
+static int jobcli_wait_and_print(struct cli_command *command, const char *id)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job = jobcli_await(command, id, &exit_code);
+    if (job)
+        exit_code = jobcli_print(command, job);
+    if (job && exit_code == CLI_EXIT_OK &&
+        (job->failed || strcmp(job->state, "succeeded") != 0))
+        return CLI_EXIT_REFUSED;
+    return exit_code;
+}
+
+int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+{
+    if (!cli_command_flag(command, "no-wait"))
+        return jobcli_wait_and_print(command, job->name);
+    if (!cli_command_print(command, job))
+        (void)printf("%s\n", job->name);
+    return CLI_EXIT_OK;
+}
+
+int cli_job_submit(struct cli_command *command, const char *path,
+                   const ProtobufCMessage *request)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job = cli_command_call(
+        command, path, request, &presenced__admin__v1__job__descriptor, &exit_code);
+    return job ? cli_job_follow(command, job) : exit_code;
+}
+
+int cli_job_wait(struct cli_command *command)
+{
+    return jobcli_wait_and_print(command, command->args[0]);
+}
+
+int cli_job_cancel_by(struct cli_command *command, const char *path)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job =
+        asked ? jobcli_await(command, asked->name, &exit_code) : NULL;
+    return job ? jobcli_print(command, job) : exit_code;
+}
+
+int cli_job_cancel(struct cli_command *command)
+{
+    return cli_job_cancel_by(command, JOB_SERVICE "Cancel");
+}
+
+int cli_job_show(struct cli_command *command)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job =
+        jobcli_call(command, JOB_SERVICE "Get", command->args[0], &exit_code);
+    if (!job)
+        return exit_code;
+    if (jobcli_is_table(command)) {
+        char room[CLI_OUTPUT_CELL];
+        (void)printf("%s of %s, submitted by %s at %s\n", job->type, job->subject,
+                     job->submitted_by, cli_output_time(room, job->submitted_us));
+        for (size_t i = 0; i < job->n_ignored_columns; i++)
+            (void)printf("%s%s%s", i ? ", " : "ignored columns: ", job->ignored_columns[i],
+                         i + 1 == job->n_ignored_columns ? "\n" : "");
+    }
+    return jobcli_print(command, job);
+}
+
+static void jobcli_add_rows(struct cli_table *table, const void *page)
+{
+    const Presenced__Admin__V1__JobList *list = page;
+    for (size_t i = 0; i < list->n_objects; i++) {
+        const Presenced__Admin__V1__Job *job = list->objects[i];
+        CLEANUP(strbuf_done) struct strbuf counts = {0};
+        char progress[CLI_OUTPUT_CELL];
+        strbuf_add_text(&counts, job->dry_run ? "dry run: " : "");
+        cli_job_counts(job, &counts);
+        (void)snprintf(progress, sizeof(progress), job->total ? "%u/%u" : "%u", job->processed,
+                       job->total);
+        cli_output_row(table, (const char *[]){job->name, job->type, job->subject, job->state,
+                                               progress, counts.data});
+    }
+}
+
+int cli_job_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"JOB",   "TYPE",      "SUBJECT",
+                                          "STATE", ">PROGRESS", "RESULT"};
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    const struct cli_pages pages = {.path = JOB_SERVICE "List",
+                                    .request = &request.base,
+                                    .answer = &presenced__admin__v1__job_list__descriptor,
+                                    .name = "objects",
+                                    .headers = headers,
+                                    .header_count = sizeof(headers) / sizeof(headers[0]),
+                                    .add_rows = jobcli_add_rows};
+    return cli_pages_print(command, &pages);
+}

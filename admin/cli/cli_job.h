@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl job ..., and how the verbs that submit a job follow it. All return an exit code.
+ */
+#pragma once
+
+#include "admin/cli/cli_command.h"
+#include "presenced/admin/v1/job.pb-c.h"
+
+#define CLI_JOB_NO_WAIT                                                                        \
+    {                                                                                          \
+        "no-wait", NULL, "Print the job ID and return at once.", NULL                          \
+    }
+
+int cli_job_list(struct cli_command *command);
+int cli_job_show(struct cli_command *command);
+int cli_job_wait(struct cli_command *command);
+int cli_job_cancel(struct cli_command *command);
+
+/* Waits for a job unless --no-wait was given, and prints its result and report. The exit code
+ * is 0 if it succeeded and no line failed. */
+int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job);
+
+/* Calls a method that answers with a job, and follows that. */
+int cli_job_submit(struct cli_command *command, const char *path,
+                   const ProtobufCMessage *request);
+
+/* The same for a method that cancels the job named by the command's first argument. */
+int cli_job_cancel_by(struct cli_command *command, const char *path);
+
+/* Appends the counts that are not zero: "2 created, 1 failed". */
+void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out);
