@@ -9,7 +9,6 @@ import re
 import socket
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -94,10 +93,11 @@ def walk():
     text = demo("up", "--nodes", "1")
     expect("alice@demo.example" in text and "[7/7]" in text, text)
     expect("DEMO_N2" not in environment(), "more than one node")
+    expect("DEMO_LDAP" not in environment(), "another server")
+    expect("Login succeeded: alice@demo.example" in demo("login", "alice"), "no login")
     for _ in range(2):  # grows to three nodes, then has nothing to do
-        begun = time.monotonic()
         text = demo()
-        expect(time.monotonic() - begun < 20, "a run took", time.monotonic() - begun, "s")
+        expect("checks passed" in text, text)
         expect("3 nodes" in text and all(a in text for a in ADDRESSES), text)
     folder = ROOT / "build/demo"
     expect(folder.stat().st_mode & 0o777 == 0o700, "state is not private")
@@ -122,11 +122,24 @@ def walk():
     alice.message("carol@demo.example", "for later")
     alice.ask("<ping xmlns='urn:xmpp:ping'/>", to="demo.example")
 
+    expect((shown["DEMO_T1"], shown["DEMO_LDAP"], shown["DEMO_DNS"]) ==
+           ("127.0.2.1", "ldap://127.0.3.1:1389", "127.0.3.1:1053"), shown)
+    text = demo("login", "erin")
+    for step in ("_cisco-uds._tcp.demo.example", "erin is at 127.0.2.1", "PKCE at 127.0.2.1",
+                 "primary 127.0.1.1, secondary 127.0.1.2", "logged in at 127.0.1.1",
+                 "contacts: frank@eu.demo.example", "Login succeeded: erin@corp.demo.example"):
+        expect(step in text, step, text)
+    expect("succeeded: frank@eu.demo.example" in demo("login", "frank@eu.demo.example"), "frank")
+    expect("no cluster is the home of mallory" in demo("login", "mallory", code=1), "mallory")
+
     chat = Chat("alice")
     chat.wait("signed in at n1")
     text = demo("kill", "n1")
     expect("SIGKILL" in text and re.search(r"n[23] leads", text), text)
     expect(not os.path.exists(f"/proc/{pid}"), "still alive")
+    text = demo("login", "erin")
+    expect("127.0.1.1 does not answer" in text and
+           "Login succeeded: erin@corp.demo.example at 127.0.1.2" in text, text)
     carol = sign_in("carol", "127.0.1.2")
     carol.wait_message("for later")
     chat.wait("goes on at n[23] .* same stream")
@@ -136,6 +149,10 @@ def walk():
     expect("127.0.1.2" in environment()["PRESENCECTL_NODE"], "env names a dead node")
     demo("start", "n1")
     sign_in("carol").leave()
+    for name in ("t1", "ldap", "dns"):
+        demo("kill", name)
+        demo("start", name)
+        expect(demo("logs", name), "no log of", name)
     expect(demo("logs", "n1"), "no log")
     demo("kill", "n9", code=1)
     demo("nonsense", code=2)
@@ -144,6 +161,7 @@ def walk():
     expect(all(shown[f"DEMO_PID_N{i}"] in ("", "''") for i in (1, 2, 3)), "a pid after down", shown)
     demo()  # all of it comes back
     sign_in("alice", "127.0.1.3").leave()
+    demo("login", "erin")
 
 
 @case

@@ -1,0 +1,168 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The centralized deployment of ./deploy/demo, which sources this file: the LDAP and DNS servers,
+# and the commands of docs/centralized-deployment.md.
+: "${state:?}" "${pki:?}" "${domain:?}" "${password:?}"
+
+ldap_port=1389
+dns_port=1053
+ldap_suffix=dc=demo,dc=example
+ldap_domains=("corp.$domain" "eu.$domain")
+
+ldap_uri() {
+    echo "ldap://$(address_of ldap):$ldap_port"
+}
+
+dns_server() {
+    echo "$(address_of dns):$dns_port"
+}
+
+# ---- The LDAP and DNS servers ---------------------------------------------------------
+ldap_person() { # USER-ID GIVEN-NAME DOMAIN NUMBER
+    cat <<LDIF
+
+dn: uid=$1,ou=people,$ldap_suffix
+objectClass: inetOrgPerson
+uid: $1
+cn: $2 Example
+givenName: $2
+sn: Example
+displayName: $2 Example
+mail: $1@$3
+telephoneNumber: $4
+userPassword: $password
+LDIF
+}
+
+write_ldap() {
+    local folder=$state/ldap
+    mkdir -p "$folder/data"
+    cat >"$folder/config" <<CONF
+include /etc/ldap/schema/core.schema
+include /etc/ldap/schema/cosine.schema
+include /etc/ldap/schema/inetorgperson.schema
+modulepath /usr/lib/ldap
+moduleload back_mdb
+TLSCertificateFile "$pki/ldap.pem"
+TLSCertificateKeyFile "$pki/ldap.key"
+database mdb
+suffix "$ldap_suffix"
+rootdn "cn=admin,$ldap_suffix"
+rootpw $password
+directory "$folder/data"
+maxsize 1073741824
+index objectClass,uid eq
+access to attrs=userPassword by self write by anonymous auth by * none
+access to * by * read
+CONF
+    [ ! -f "$folder/data/data.mdb" ] || return 0
+    {
+        printf 'dn: %s\nobjectClass: dcObject\nobjectClass: organization\ndc: demo\no: Demo\n\n' \
+            $ldap_suffix
+        printf 'dn: ou=people,%s\nobjectClass: organizationalUnit\nou: people\n' $ldap_suffix
+        ldap_person erin Erin "${ldap_domains[0]}" 1001
+        ldap_person frank Frank "${ldap_domains[1]}" 1002
+    } >"$folder/people.ldif"
+    quietly /usr/sbin/slapadd -f "$folder/config" -l "$folder/people.ldif"
+}
+
+start_ldap() {
+    launch ldap /usr/sbin/slapd -d stats -f "$state/ldap/config" -h "$(ldap_uri)"
+}
+
+# The zone is what `presencectl dns` prints.
+write_dns() {
+    mkdir -p "$state/dns"
+    {
+        printf '%s\n' no-resolv no-hosts bind-interfaces local=/#/ pid-file= log-queries \
+            log-facility=- "listen-address=$(address_of dns)" "port=$dns_port"
+        ctl dns | awk '$4 == "SRV" { print "srv-host=" $1 "," $8 "," $7 "," $5 "," $6 }
+                       $4 == "A" { print "host-record=" $1 "," $5 }'
+    } >"$state/dns/config"
+}
+
+start_dns() {
+    launch dns /usr/sbin/dnsmasq --keep-in-foreground --conf-file="$state/dns/config"
+}
+
+# ---- Configuration --------------------------------------------------------------------
+# Adds an object, or updates it on a later run. Secrets are read from standard input.
+put() { # NODE NOUN NAME OPTION...
+    local verb=add
+    ! ctl_on "$1" "$2" show "$3" >/dev/null 2>&1 || verb=update
+    run_on "$1" "$2" $verb "${@:3}" <<<"$password"
+}
+
+run_on() { # NODE ARGUMENTS...; the step's log shows the command
+    echo "$1\$ presencectl ${*:2}" >>"${step_log:?}"
+    quietly ctl_on "$@"
+}
+
+# What a client needs from its home cluster: a service profile and tokens.
+configure_login() { # NODE
+    local secondary=()
+    put "$1" ucservice imp-publisher --host "$(address_of n1)"
+    if is_known n2; then
+        put "$1" ucservice imp-subscriber --host "$(address_of n2)"
+        secondary=(--im-secondary imp-subscriber)
+    fi
+    put "$1" profile central-imp --im-primary imp-publisher "${secondary[@]}" --default
+    run_on "$1" setting set oauth.enabled true
+    put "$1" oauthclient demo-client --redirect-uri http://127.0.0.1/callback
+    put "$1" appuser axl --role axl --password-stdin
+}
+
+sync_users() { # NODE TEMPLATE
+    put "$1" ldap corporate --server "$(ldap_uri)" --ca-certificate "$pki/ca.pem" \
+        --bind-dn "cn=admin,$ldap_suffix" --bind-password-stdin \
+        --search-base "ou=people,$ldap_suffix" --template "$2"
+    run_on "$1" ldap sync corporate
+    run_on "$1" ldapauth update --enabled
+}
+
+step_directory() {
+    local one
+    begin directory
+    write_ldap
+    start_process ldap
+    run_on n1 setting set directory.im_address_scheme directory-uri
+    for one in "${ldap_domains[@]}"; do
+        put n1 domain "$one" --authentication ldap
+    done
+    put n1 template im-users --home-cluster --im-enabled
+    sync_users n1 im-users
+    run_on n1 user link erin frank
+    finish "erin frank, synced from $(ldap_uri)"
+}
+
+step_telephony() {
+    begin telephony
+    if [ ! -f "$state/t1/member" ]; then
+        run_on t1 cluster init --domain "$domain"
+        touch "$state/t1/member"
+    fi
+    wait_until ctl_on t1 cluster status
+    configure_login t1
+    put t1 template phone-users --home-cluster --im-enabled=false --service-profile central-imp
+    sync_users t1 phone-users
+    put n1 telephony t1 --address "$(address_of t1)" --ca-certificate "$pki/ca.pem" \
+        --axl-user axl --axl-password-stdin
+    run_on n1 telephony sync t1
+
+    write_dns
+    stop_node dns TERM
+    start_process dns
+    run_on n1 setting set dns.servers "$(dns_server)"
+    run_on t1 setting set dns.servers "$(dns_server)"
+    finish "t1: UDS, OAuth, profiles; keys synced; DNS $(dns_server)"
+}
+
+login() { # USER
+    local node server='' central=()
+    for node in $(known_nodes); do
+        central+=("$(address_of "$node")")
+    done
+    [ ${#central[@]} -gt 0 ] || die "nothing runs yet: ./deploy/demo"
+    ! is_known dns || server=$(dns_server)
+    exec ./deploy/demo_login.py -- "$1" "$password" "$pki/ca.pem" "$domain" "$server" "${central[@]}"
+}
