@@ -54,7 +54,7 @@ struct admin_check {
     struct admin_status_nodes all;
     struct clusterhealth health;
     Presenced__Admin__V1__Finding *findings[FINDINGS_MAX];
-    size_t count;
+    size_t count, hold_count;
 };
 
 struct admin_api *admin_check_api(const struct admin_check *c)
@@ -472,8 +472,22 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
     c->domain = (char *)(uintptr_t)admin_api_domain(call);
     admin_status_collect(call, &c->all);
     clusterhealth_judge(c->all.nodes, c->all.count, c->all.leader_id != 0, &c->health);
+    admin_check_hold(c);
     check_run_those(c, true);
-    const int rc = pool_submit(api->check_pool, &c->job);
+    admin_check_release(c);
+}
+
+void admin_check_hold(struct admin_check *c)
+{
+    c->hold_count++;
+}
+
+void admin_check_release(struct admin_check *c)
+{
+    struct rpc_call *call = c->call;
+    if (--c->hold_count > 0)
+        return;
+    const int rc = pool_submit(c->api->check_pool, &c->job);
     if (rc < 0) {
         free(c);
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",

@@ -28,6 +28,11 @@ void admin_check_found(struct admin_check *c, const char *id,
                        Presenced__Admin__V1__Finding__State state, const char *fix,
                        const char *format, ...) __attribute__((format(printf, 5, 6)));
 
+/* A family that runs on the loop may wait for something: the run goes on after one release for
+ * each hold. Admin loop. */
+void admin_check_hold(struct admin_check *c);
+void admin_check_release(struct admin_check *c);
+
 struct admin_api *admin_check_api(const struct admin_check *c);
 const Presenced__Admin__V1__RunChecksRequest *admin_check_request(const struct admin_check *c);
 

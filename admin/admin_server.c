@@ -289,6 +289,11 @@ struct loop *admin_server_loop(struct admin_server *s)
     return s->loop;
 }
 
+struct admin_api *admin_server_api(struct admin_server *s)
+{
+    return &s->api;
+}
+
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
                        struct http_exchange *x)
 {

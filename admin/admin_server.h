@@ -18,6 +18,7 @@
 
 #include "base/strbuf.h"
 
+struct admin_api;
 struct admin_hooks;
 struct admin_server;
 struct cluster;
@@ -55,6 +56,9 @@ int admin_server_reload(struct admin_server *s, struct strbuf *why);
 
 /* The server's loop, for wake-ups and for the watchdog's loop_beat(). */
 struct loop *admin_server_loop(struct admin_server *s);
+
+/* For messages that other threads post to the loop, whose owner is the server. Admin loop. */
+struct admin_api *admin_server_api(struct admin_server *s);
 
 /* A call that came on no connection (admin_inquiry.h). Admin loop. */
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,

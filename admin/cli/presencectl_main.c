@@ -52,7 +52,7 @@ static const struct cli_verb verbs[] = {
      .run = cli_user_add},
     {"user", "import", "FILE [--format csv|xep0227]",
      "Add the users of USER,PASSWORD lines, or of another XMPP server.", CLI_OPTION_FORMAT, 1,
-     1, .run = cli_user_import},
+     1, .run = cli_user_import, .flags = cli_import_flags},
     {"user", "export", "FILE [USER...] [--format xep0227]",
      "Write users with all that is theirs, for any XMPP server.", CLI_OPTION_FORMAT, 1,
      CLI_ARGS_MAX, .run = cli_portable_export},

@@ -14,6 +14,7 @@
 
 struct admin_api;
 struct admin_password;
+struct node_config;
 struct rpc_call;
 
 struct object_edit {
@@ -25,6 +26,7 @@ struct object_edit {
     void *object;       /* new, or a changed object_value_clone() of former; NULL: delete */
     const struct admin_password *password; /* a new password, hashed; or NULL */
     enum rpc_role role;                    /* of the administrator */
+    const struct node_config *node;        /* for a change through the API; else NULL */
 
     /* Results. */
     Store__ObjectOp *op; /* the operation on the object itself */

@@ -259,7 +259,8 @@ static void object_call_begin(struct rpc_call *call,
                                    .arena = &call->arena,
                                    .batch = &c->batch,
                                    .kind = call->method->data,
-                                   .role = call->caller.role};
+                                   .role = call->caller.role,
+                                   .node = admin_api_of(call)->node};
     call->user = c;
     object_call_attempt(call);
 }
