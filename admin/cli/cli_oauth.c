@@ -1,4 +1,89 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "admin/cli/cli_verbs.h"
+#include <stdio.h>
 
-const struct cli_verb_table cli_oauth_verbs = {0};
+#include "admin/cli/cli_verbs.h"
+#include "base/cleanup.h"
+#include "presenced/admin/v1/oauth.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.OauthService/"
+
+/* Calls a method that answers with the keys, and prints them. */
+static int oauth_print_keys(struct cli_command *command, const char *path,
+                            const ProtobufCMessage *request)
+{
+    static const char *const headers[] = {"USE", "SOURCE", "CREATED", "EXPIRES", "KEY ID"};
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__OauthKeyList *list = cli_command_call(
+        command, path, request, &presenced__admin__v1__oauth_key_list__descriptor, &exit_code);
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    for (size_t i = 0; i < list->n_keys; i++) {
+        const Presenced__Admin__V1__OauthKey *key = list->keys[i];
+        char created[CLI_OUTPUT_CELL], expires[CLI_OUTPUT_CELL];
+        const char *cells[] = {
+            key->use, key->telephony_cluster[0] ? key->telephony_cluster : "this cluster",
+            cli_output_time(created, key->created_us),
+            key->expires_us ? cli_output_time(expires, key->expires_us) : "-", key->id};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    return exit_code;
+}
+
+static int oauth_run_keys(struct cli_command *command)
+{
+    const Presenced__Admin__V1__ListOauthKeysRequest request =
+        PRESENCED__ADMIN__V1__LIST_OAUTH_KEYS_REQUEST__INIT;
+    return oauth_print_keys(command, SERVICE "ListKeys", &request.base);
+}
+
+static int oauth_run_rotate(struct cli_command *command)
+{
+    Presenced__Admin__V1__RotateOauthKeysRequest request =
+        PRESENCED__ADMIN__V1__ROTATE_OAUTH_KEYS_REQUEST__INIT;
+    request.revoke = cli_command_flag(command, "revoke") != NULL;
+    const int refused =
+        request.revoke ? cli_command_confirm(command, "revoke all", "tokens") : 0;
+    return refused ? refused : oauth_print_keys(command, SERVICE "RotateKeys", &request.base);
+}
+
+static int oauth_run_revoke(struct cli_command *command)
+{
+    Presenced__Admin__V1__RevokeOauthTokensRequest request =
+        PRESENCED__ADMIN__V1__REVOKE_OAUTH_TOKENS_REQUEST__INIT;
+    const char *client = cli_command_flag(command, "client");
+    request.user = (char *)(uintptr_t)command->args[0];
+    if (client)
+        request.client_id = (char *)(uintptr_t)client;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RevokeOauthTokensResponse *answer = cli_command_call(
+        command, SERVICE "RevokeTokens", &request.base,
+        &presenced__admin__v1__revoke_oauth_tokens_response__descriptor, &exit_code);
+    if (answer && !cli_command_print(command, answer))
+        (void)printf("tokens of %s revoked\n", answer->user);
+    return exit_code;
+}
+
+static const struct cli_flag rotate_flags[] = {
+    {"revoke", .help = "Delete the older keys, which ends all tokens made with them."},
+    {0},
+};
+
+static const struct cli_flag revoke_flags[] = {
+    {"client", "CLIENT", .help = "Only the tokens of this OAuth client."},
+    {0},
+};
+
+static const struct cli_verb oauth_verbs[] = {
+    {"oauth", "keys", "", "List the token keys, including those of telephony clusters.",
+     .run = oauth_run_keys},
+    {"oauth", "rotate", "[--revoke [--yes]]", "Make new token keys; older tokens stay valid.",
+     CLI_OPTION_YES, .run = oauth_run_rotate, .flags = rotate_flags},
+    {"oauth", "revoke", "USER [--client CLIENT]", "Revoke a user's tokens and SOAP sessions.",
+     .args_min = 1, .args_max = 1, .run = oauth_run_revoke, .flags = revoke_flags},
+};
+
+const struct cli_verb_table cli_oauth_verbs = CLI_VERBS(oauth_verbs);

@@ -11,9 +11,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/arena.h"
 #include "base/span.h"
 #include "base/strbuf.h"
+#include "presenced/admin/v1/oauth.pb-c.h"
 
+struct jwt_key;
 struct object_batch;
 struct statedb_view;
 
@@ -21,6 +24,50 @@ enum {
     OAUTH_KEYS_DOCUMENT_MAX = 256 * 1024, /* bytes */
     OAUTH_KEYS_MAX = 32,                  /* per cluster */
 };
+
+enum oauth_key_role { /* stored */
+                      OAUTH_KEY_SIGNING,
+                      OAUTH_KEY_ENCRYPTION,
+                      OAUTH_KEY_SESSION, /* encrypts codes, session keys and one-time passwords;
+                                            never exported */
+                      OAUTH_KEY_ROLES,
+};
+
+struct oauth_key {
+    const char *id;
+    const char *jwk;
+    const char *cluster; /* UUID of the telephony cluster object; "": this cluster's key */
+    enum oauth_key_role role;
+};
+
+/* The setting oauth.enabled. */
+bool oauth_keys_is_enabled(const struct statedb_view *view);
+
+/* Whether a telephony cluster is configured, from which keys may come. */
+bool oauth_keys_has_sources(const struct statedb_view *view);
+
+/* The key with an ID, any key of an issuer, and the key that this cluster uses for new tokens.
+ * They return 1 and a key that lives in the arena, 0, or a store error. */
+int oauth_keys_find(const struct statedb_view *view, const char *id, struct arena *arena,
+                    struct oauth_key *ret_key);
+int oauth_keys_find_issuer(const struct statedb_view *view, struct span issuer,
+                           struct arena *arena, struct oauth_key *ret_key);
+int oauth_keys_current(const struct statedb_view *view, enum oauth_key_role role,
+                       struct arena *arena, struct oauth_key *ret_key);
+
+struct oauth_key_list {
+    Presenced__Admin__V1__TokenKey **rows;
+    size_t count;
+};
+
+/* The unexpired keys of a telephony cluster, of this cluster (""), or all (SPAN_NONE), in the
+ * arena. Returns 0 or a store error. */
+int oauth_keys_list(const struct statedb_view *view, struct span cluster, struct arena *arena,
+                    struct oauth_key_list *ret_list);
+
+/* Stages one new key. The private part of a signing key is stored only if cluster is "". */
+void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
+                          enum oauth_key_role role, struct span cluster);
 
 /* Appends this cluster's key document. Returns the number of keys in it, which is 0 while
  * oauth.enabled is false, or a store error. */

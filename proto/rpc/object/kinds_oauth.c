@@ -2,10 +2,14 @@
 #include "proto/rpc/object/kinds_oauth.h"
 
 static const struct object_field client_fields[] = {
-    {"redirect_uris", "Where authorization codes may be sent.",
-     .flags = OBJECT_REQUIRED | OBJECT_COLUMN, .format = OBJECT_FORMAT_URI,
+    {"redirect_uris", "Where authorization codes may be sent; any port matches on loopback.",
+     .flags = OBJECT_REQUIRED | OBJECT_COLUMN, .format = OBJECT_FORMAT_URI, .max = 1024,
      .option = "redirect-uri"},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"confidential", "Whether the client has a secret.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+    {"description", "The application's name on the login form.", .flags = OBJECT_COLUMN},
+    {"secret", "The client secret. A client without one is public and must use PKCE.",
+     .flags = OBJECT_PASSWORD},
+    {"verifier", "The hashed secret.", .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
 };
 
 const struct object_kind kinds_oauth_client = {
@@ -18,8 +22,22 @@ const struct object_kind kinds_oauth_client = {
     OBJECT_FIELDS(client_fields),
 };
 
+const struct object_kind kinds_oauth_key = {
+    .id = KINDS_OAUTH_KEY,
+    .title = "token key",
+    .type = &presenced__admin__v1__token_key__descriptor,
+};
+
+const struct object_kind kinds_oauth_revocation = {
+    .id = KINDS_OAUTH_REVOCATION,
+    .title = "token revocation",
+    .type = &presenced__admin__v1__token_revocation__descriptor,
+};
+
 static const struct object_kind *const oauth_kinds[] = {
     &kinds_oauth_client,
+    &kinds_oauth_key,
+    &kinds_oauth_revocation,
 };
 
 const struct object_kind_table kinds_oauth_table = OBJECT_KINDS(oauth_kinds);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Kinds of configuration objects: OAuth clients, token keys and grants. */
+/* Kinds of configuration objects: OAuth clients, token keys and revocations. */
 #pragma once
 
 #include "presenced/admin/v1/oauth.pb-c.h"
@@ -7,8 +7,12 @@
 
 enum {
     KINDS_OAUTH_CLIENT = 40,
+    KINDS_OAUTH_KEY = 41,
+    KINDS_OAUTH_REVOCATION = 42,
 };
 
 extern const struct object_kind kinds_oauth_client;
+extern const struct object_kind kinds_oauth_key;
+extern const struct object_kind kinds_oauth_revocation;
 
 extern const struct object_kind_table kinds_oauth_table;
