@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/network.h"
 #include "cluster/signpost.h"
+#include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/auth/guessing.h"
 #include "node/auth/token_desk.h"
@@ -32,17 +33,15 @@ struct worker_port {
 
 struct worker {
     struct worker_config config;
-    struct guessing *guessing;
     struct credentials_desk *desk;
     struct token_desk *tokens;
     struct c2s_service *c2s;
     struct component_service *components;
     struct signpost signpost;
-    struct worker_port ports[C2S_DOORS + 1];    /* the last: of components */
-    struct hashmap guests;                      /* address bytes -> struct worker_guest */
-    enum log_level level;                       /* the cluster's, as last seen */
-    char trusted[ADMIN_SETTINGS_NETWORKS_SIZE]; /* likewise */
-    unsigned parts;                             /* still to close: connections, IM core */
+    struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
+    struct hashmap guests;                   /* address bytes -> struct worker_guest */
+    enum log_level level;                    /* the cluster's, as last seen */
+    unsigned parts;                          /* still to close: connections, IM core */
 };
 
 /* Connections of one peer address. */
@@ -170,17 +169,11 @@ static void worker_follow_level(struct worker *w)
 
 static void worker_trust(struct worker *w, const char *networks)
 {
-    if (strcmp(networks, w->trusted) == 0)
-        return;
-    (void)snprintf(w->trusted, sizeof(w->trusted), "%s", networks);
-    guessing_trust_none(w->guessing);
-    struct span list = span_text(networks);
-    for (struct span next = network_next(&list); next.size; next = network_next(&list)) {
-        const int rc = guessing_trust(w->guessing, next);
-        if (rc < 0 && w->config.index == 0)
-            log_warn("sign_in: a trusted network is not taken", LOG_SPAN("network", next),
-                     LOG_RC(rc));
-    }
+    const int rc =
+        guessing_trust_list(credentials_throttle(w->config.credentials), span_text(networks));
+    if (rc < 0 && w->config.index == 0)
+        log_warn("sign_in: a trusted network is not taken", LOG_STR("networks", networks),
+                 LOG_RC(rc));
 }
 
 /* Where clients are sent; on an error it stays as it was. */
@@ -237,35 +230,35 @@ static void worker_opened(void *arg)
 
     struct admin_settings settings;
     (void)admin_settings_load(&settings, replica_view(w->config.replica));
-    w->guessing = guessing_new();
     worker_trust(w, settings.auth_trusted_networks);
     w->level = admin_settings_log_level(replica_view(w->config.replica),
                                         (enum log_level)node->log.level);
     w->desk = credentials_desk_new(w->config.credentials, w->config.loop);
+    auth_service_set_admin(credentials_auth(w->desk), w->config.admin);
     w->tokens = token_desk_new(w->config.replica, w->config.loop);
-    const struct c2s_config c2s = {.loop = w->config.loop,
-                                   .im = w->config.im,
-                                   .domain = w->config.domain,
-                                   .tls = w->config.tls,
-                                   .hall = w->config.hall,
-                                   .index = w->config.index,
-                                   .admit = worker_admit_bosh,
-                                   .left = worker_guest_left,
-                                   .guest_arg = w,
-                                   .web_port = (uint16_t)node->listeners.web.port,
-                                   .sign_in = {.loop = w->config.loop,
-                                               .desk = w->desk,
-                                               .tokens = w->tokens,
-                                               .guessing = w->guessing,
-                                               .domain = w->config.domain,
-                                               .metrics = w->config.metrics},
-                                   .pool = w->config.pool,
-                                   .admin = w->config.admin,
-                                   .signpost = &w->signpost,
-                                   .detour = w->config.detour,
-                                   .newcomers = w->config.newcomers,
-                                   .uploads = w->config.uploads,
-                                   .limits = worker_limits(w, &settings)};
+    const struct c2s_config c2s = {
+        .loop = w->config.loop,
+        .im = w->config.im,
+        .domain = w->config.domain,
+        .tls = w->config.tls,
+        .hall = w->config.hall,
+        .index = w->config.index,
+        .admit = worker_admit_bosh,
+        .left = worker_guest_left,
+        .guest_arg = w,
+        .web_port = (uint16_t)node->listeners.web.port,
+        .sign_in = {.loop = w->config.loop,
+                    .desk = w->desk,
+                    .tokens = w->tokens,
+                    .guessing = credentials_throttle(w->config.credentials),
+                    .metrics = w->config.metrics},
+        .pool = w->config.pool,
+        .admin = w->config.admin,
+        .signpost = &w->signpost,
+        .detour = w->config.detour,
+        .newcomers = w->config.newcomers,
+        .uploads = w->config.uploads,
+        .limits = worker_limits(w, &settings)};
     worker_look_around(w);
     w->c2s = c2s_service_open(&c2s);
     w->components = component_service_open(
@@ -305,8 +298,6 @@ static void worker_part_closed(void *arg)
     struct worker *w = arg;
     if (--w->parts > 0)
         return;
-    guessing_free(w->guessing);
-    w->guessing = NULL;
     w->config.closed(w, w->config.arg);
 }
 

@@ -18,18 +18,27 @@
 
 #include "base/span.h"
 
+struct admin_server;
+struct auth_account;
 struct auth_check;
+struct auth_keyring;
 struct auth_service;
 struct credentials;
+struct jwt_claims;
 struct loop;
+struct single_use;
 
-enum { AUTH_SERVICE_SECRET_MAX = 8192 }; /* bytes of a token or an Authorization header */
+enum {
+    AUTH_SERVICE_SECRET_MAX = 8192,     /* bytes of a password or token */
+    AUTH_SERVICE_LDAP_CACHE_MS = 60000, /* how long a successful bind is remembered */
+};
 
 enum auth_method {
     AUTH_PASSWORD,    /* name and password of an end user */
     AUTH_BEARER,      /* an OAuth access token */
     AUTH_ONE_TIME,    /* a one-time password from EPASSoap */
     AUTH_APPLICATION, /* name and password of an application user */
+    AUTH_CLIENT,      /* ID and secret of an OAuth client */
 };
 
 struct auth_request { /* copied by auth_service_check() */
@@ -57,13 +66,22 @@ struct auth_result { /* borrowed for the callback */
     const char *reason; /* a constant sentence that may be shown to the client; never NULL */
     /* If accepted: the end user's bare IM address, or the application user's name. */
     const char *user;
-    uint64_t credentials_index; /* of an end user; changes with the password */
+    uint64_t credentials_index;         /* of an end user; changes with the password */
+    const struct auth_account *account; /* if accepted (auth_account.h) */
+    const struct jwt_claims *claims;    /* of an accepted token, else NULL */
 };
 
 typedef void (*auth_service_done_fn)(const struct auth_result *result, void *arg);
 
 /* On the loop, or before it runs. Both arguments are borrowed. */
 struct auth_service *auth_service_new(struct credentials *credentials, struct loop *loop);
+
+/* Lets the service request a key sync when it meets an unknown key. Borrowed. */
+void auth_service_set_admin(struct auth_service *service, struct admin_server *admin);
+
+/* For the endpoints that issue and redeem tokens on this loop (auth_token.h, single_use.h). */
+struct auth_keyring *auth_service_keyring(struct auth_service *service);
+struct single_use *auth_service_single_use(struct auth_service *service);
 
 /* After the loop has ended. NULL is allowed. */
 void auth_service_free(struct auth_service *service);

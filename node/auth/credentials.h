@@ -1,40 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Credentials: answers the questions of a sign-in (sasl_exchange.h) from what the store
- * keeps, whatever that takes: PLAIN's PBKDF2 runs on the pool. Asynchronous by interface, so
- * that directories and tokens fit in later.
+/* Answers the requests of a SASL exchange (sasl_exchange.h). Passwords and tokens go to the
+ * authentication service (auth_service.h); SCRAM and EXTERNAL are answered from the store.
  *
- * An unknown user takes the same steps as a known one: a fake verifier whose salt is the
- * same on every node and after a restart (its key is derived from the cluster's id). A
- * password that was right is remembered for an hour (plain_cache.h), until the credentials
- * change.
+ * An unknown user, and one whose password is in an LDAP directory, gets a fake SCRAM verifier
+ * that is the same on every node (decoy.h).
  *
- * `struct credentials` is one for the node and immutable: any thread. A desk is one for a
- * worker, on its loop: all desk functions on that loop's own thread. */
+ * Threads: `struct credentials` is one per node, for any thread. A credentials_desk is the
+ * context of one worker; call its functions on that worker's loop. */
 #pragma once
 
 #include <stdint.h>
 
 #include "proto/auth/sasl_exchange.h"
 
+struct auth_service;
 struct credentials;
 struct credentials_check;
 struct credentials_desk;
+struct guessing;
 struct loop;
 struct pool;
 struct replica;
 
-/* All borrowed. Returns 0. */
+/* All borrowed. Returns 0, or an error if a thread cannot be started. */
 int credentials_new(struct replica *replica, struct pool *pool,
                     struct credentials **ret_credentials);
+
+/* Ends the LDAP threads. Call it when the loops have ended and before they are freed. Both
+ * functions accept NULL. */
+void credentials_halt(struct credentials *c);
 void credentials_free(struct credentials *c);
+
+/* The node's one table of failed logins. */
+struct guessing *credentials_throttle(struct credentials *c);
 
 /* On the loop, or before it runs. */
 struct credentials_desk *credentials_desk_new(struct credentials *c, struct loop *loop);
 
+struct auth_service *credentials_auth(struct credentials_desk *desk);
+
 /* When the loop has ended (it may still be handed answers before). NULL is fine. */
 void credentials_desk_free(struct credentials_desk *desk);
 
-/* What the domain's accounts can do, for the offer: kinds and has_plain are filled in. */
+/* Fills in which mechanisms offer->domain has. */
 void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange_offer *offer);
 
 /* The exchange went on: `next` is its action, to be served or sent. The check is no more. */

@@ -8,6 +8,7 @@
 #include "base/hashmap.h"
 #include "base/mem.h"
 #include "base/network.h"
+#include "base/rwlock.h"
 #include "base/strbuf.h"
 
 enum { ADDRESS_SIZE = NETWORK_ADDRESS_SIZE };
@@ -24,6 +25,7 @@ struct guess_entry {
 };
 
 struct guessing {
+    struct rwlock lock;
     struct hashmap entries;
     struct guess_entry *newest, *oldest;
     struct network networks[GUESSING_NETWORKS_MAX];
@@ -32,7 +34,9 @@ struct guessing {
 
 struct guessing *guessing_new(void)
 {
-    return mem_zeroed(1, sizeof(struct guessing));
+    struct guessing *g = mem_zeroed(1, sizeof(*g));
+    rwlock_init(&g->lock);
+    return g;
 }
 
 static void guess_unlink(struct guessing *g, struct guess_entry *e)
@@ -63,6 +67,7 @@ void guessing_free(struct guessing *g)
     while (g->oldest)
         guess_drop(g, g->oldest);
     hashmap_done(&g->entries);
+    rwlock_done(&g->lock);
     free(g);
 }
 
@@ -74,19 +79,21 @@ static bool is_trusted(const struct guessing *g, const uint8_t address[ADDRESS_S
     return false;
 }
 
-int guessing_trust(struct guessing *g, struct span network)
+int guessing_trust_list(struct guessing *g, struct span list)
 {
-    if (g->network_count == GUESSING_NETWORKS_MAX)
-        return ERR_FULL;
-    const int rc = network_parse(network, &g->networks[g->network_count]);
-    if (rc == 0)
-        g->network_count++;
-    return rc;
-}
-
-void guessing_trust_none(struct guessing *g)
-{
+    int rc = 0;
+    rwlock_write(&g->lock);
     g->network_count = 0;
+    for (struct span next = network_next(&list); next.size; next = network_next(&list)) {
+        if (g->network_count == GUESSING_NETWORKS_MAX)
+            rc = ERR_FULL;
+        else if (network_parse(next, &g->networks[g->network_count]) < 0)
+            rc = ERR_INVALID;
+        else
+            g->network_count++;
+    }
+    rwlock_leave(&g->lock);
+    return rc;
 }
 
 static bool is_forgotten(const struct guess_entry *e, uint64_t now_ms)
@@ -162,11 +169,13 @@ static void guess_keys(const struct guessing *g, struct span account,
     strbuf_add(key, account);
 }
 
-int guessing_ask(struct guessing *g, struct span account, const struct sockaddr_storage *peer,
-                 uint64_t now_ms, uint64_t *ret_delay_ms)
+int guessing_ask_within(struct guessing *g, struct span account,
+                        const struct sockaddr_storage *peer, uint64_t now_ms,
+                        uint64_t wait_max_ms, uint64_t *ret_delay_ms)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     bool is_exempt = false;
+    rwlock_write(&g->lock);
     guess_keys(g, account, peer, &key, &is_exempt);
     struct guess_entry *pair = guess_find(g, strbuf_span(&key), now_ms);
     is_exempt = is_exempt || (pair && pair->succeeded_ms);
@@ -176,12 +185,20 @@ int guessing_ask(struct guessing *g, struct span account, const struct sockaddr_
     const uint64_t pair_ms = guess_wait(pair, now_ms);
     const uint64_t address_ms = guess_wait(address, now_ms);
     const uint64_t wait_ms = pair_ms > address_ms ? pair_ms : address_ms;
-    if (wait_ms > GUESSING_DELAY_MAX_MS)
-        return ERR_FULL;
-    guess_queue(pair, wait_ms, GUESSING_PAIR_FREE, now_ms);
-    guess_queue(address, wait_ms, GUESSING_ADDRESS_FREE, now_ms);
-    *ret_delay_ms = wait_ms;
-    return 0;
+    const bool is_admitted = wait_ms <= wait_max_ms;
+    if (is_admitted) {
+        guess_queue(pair, wait_ms, GUESSING_PAIR_FREE, now_ms);
+        guess_queue(address, wait_ms, GUESSING_ADDRESS_FREE, now_ms);
+        *ret_delay_ms = wait_ms;
+    }
+    rwlock_leave(&g->lock);
+    return is_admitted ? 0 : ERR_FULL;
+}
+
+int guessing_ask(struct guessing *g, struct span account, const struct sockaddr_storage *peer,
+                 uint64_t now_ms, uint64_t *ret_delay_ms)
+{
+    return guessing_ask_within(g, account, peer, now_ms, GUESSING_DELAY_MAX_MS, ret_delay_ms);
 }
 
 /* One more failure; the next try waits from now on. */
@@ -199,11 +216,13 @@ void guessing_failed(struct guessing *g, struct span account,
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     bool is_exempt = false;
+    rwlock_write(&g->lock);
     guess_keys(g, account, peer, &key, &is_exempt);
     guess_count(guess_touch(g, strbuf_span(&key), now_ms), GUESSING_PAIR_FREE, now_ms);
     if (!is_exempt)
         guess_count(guess_touch(g, span_first(strbuf_span(&key), ADDRESS_SIZE), now_ms),
                     GUESSING_ADDRESS_FREE, now_ms);
+    rwlock_leave(&g->lock);
 }
 
 void guessing_succeeded(struct guessing *g, struct span account,
@@ -211,9 +230,11 @@ void guessing_succeeded(struct guessing *g, struct span account,
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     bool is_exempt = false;
+    rwlock_write(&g->lock);
     guess_keys(g, account, peer, &key, &is_exempt);
     struct guess_entry *pair = guess_touch(g, strbuf_span(&key), now_ms);
     pair->failures = 0;
     pair->next_ms = 0;
     pair->succeeded_ms = now_ms ? now_ms : 1;
+    rwlock_leave(&g->lock);
 }

@@ -13,7 +13,8 @@
  *     Neither, when the try ended without a verdict.
  *
  * Bounded: what was touched longest ago is forgotten first. Pure but for memory: time is
- * passed in. Single-threaded; each worker has its own, so a guesser gets at most the sum. */
+ * passed in. Threads: any; it has its own lock, so one table serves all interfaces of a node.
+ */
 #pragma once
 
 #include <stdint.h>
@@ -34,17 +35,20 @@ struct guessing; /* opaque */
 struct guessing *guessing_new(void);
 void guessing_free(struct guessing *g);
 
-/* Adds a trusted network, "10.1.0.0/16", "2001:db8::/32" or one address. ERR_INVALID: not
- * a network; ERR_FULL: too many. */
-int guessing_trust(struct guessing *g, struct span network);
-
-/* Forgets the trusted networks, before a new list. */
-void guessing_trust_none(struct guessing *g);
+/* Replaces the trusted networks by a list such as "10.1.0.0/16 2001:db8::/32 192.0.2.1".
+ * Returns 0, or ERR_INVALID or ERR_FULL if an item was left out: not a network, or one too
+ * many. */
+int guessing_trust_list(struct guessing *g, struct span list);
 
 /* May account (prepared bare address) be tried from peer? Returns 0 and after how many ms
  * (mostly 0), or ERR_FULL: not now, later. */
 int guessing_ask(struct guessing *g, struct span account, const struct sockaddr_storage *peer,
                  uint64_t now_ms, uint64_t *ret_delay_ms);
+
+/* The same for a caller that cannot wait longer than wait_max_ms. */
+int guessing_ask_within(struct guessing *g, struct span account,
+                        const struct sockaddr_storage *peer, uint64_t now_ms,
+                        uint64_t wait_max_ms, uint64_t *ret_delay_ms);
 
 void guessing_failed(struct guessing *g, struct span account,
                      const struct sockaddr_storage *peer, uint64_t now_ms);

@@ -5,10 +5,12 @@
 #include <openssl/crypto.h>
 #include <stdlib.h>
 
+#include "base/cleanup.h"
 #include "base/entropy.h"
 #include "base/loop.h"
 #include "base/mem.h"
 #include "base/monoclock.h"
+#include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
 #include "replication/proposal.h"
 #include "replication/read.h"
@@ -16,6 +18,7 @@
 #include "replication/replica.h"
 
 #define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
+#define TOKEN_LDAP_US (UINT64_C(1000000) * TOKEN_DESK_LDAP_LIFETIME_S)
 #define TOKEN_DAYS    30 /* unless the setting says otherwise */
 #define TOKEN_CLIENTS 20 /* of a user that have one */
 
@@ -40,7 +43,7 @@ struct token_call {
     char *user;
     uint8_t agent[USER_AGENT_KEY_SIZE];
     uint64_t count;
-    bool is_invalidated, has_caught_up, is_old;
+    bool is_invalidated, has_caught_up, is_old, uses_ldap;
     enum sasl_exchange_verdict verdict;
     uint8_t key[HASHED_TOKEN_KEY_SIZE];
 
@@ -148,6 +151,15 @@ uint64_t token_desk_credentials(const struct token_desk *desk, struct span user)
     return index;
 }
 
+bool token_desk_is_renewable(const struct token_desk *desk, struct span user)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct auth_account account;
+    return auth_account_find(replica_view(desk->replica), AUTH_ACCOUNT_ADDRESS, user, &arena,
+                             &account) == 1 &&
+           !account.uses_ldap;
+}
+
 /* ---- Checking --------------------------------------------------------------------------- */
 
 static void token_finish(struct token_call *call)
@@ -241,7 +253,7 @@ static void token_judge(struct token_call *call, const Store__Token *t, bool is_
     const uint64_t now_us = monoclock_wall_us();
     memcpy(call->key, t->key.data, sizeof(call->key));
     call->is_old = token_desk_is_old(t->created_us, t->expires_us, now_us);
-    if (t->expires_us <= now_us)
+    if (t->expires_us <= now_us || (call->uses_ldap && t->created_us + TOKEN_LDAP_US <= now_us))
         token_decide(call, SASL_EXCHANGE_EXPIRED);
     else if (is_fresh || call->count || call->is_invalidated)
         token_propose_use(call, t->index);
@@ -274,15 +286,17 @@ static void token_catch_up(struct token_call *call)
 }
 
 /* M22: the account first. */
-static enum sasl_exchange_verdict token_look_at_user(const struct token_call *call)
+static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
 {
-    Store__UserRow *row = NULL;
-    const int rc = read_user(replica_view(call->desk->replica), span_text(call->user), &row);
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct auth_account account;
+    const int rc = auth_account_find(replica_view(call->desk->replica), AUTH_ACCOUNT_ADDRESS,
+                                     span_text(call->user), &arena, &account);
     if (rc < 1)
         return rc < 0 ? SASL_EXCHANGE_UNAVAILABLE : SASL_EXCHANGE_WRONG;
-    const bool is_disabled = row->is_disabled;
-    store__user_row__free_unpacked(row, NULL);
-    return is_disabled ? SASL_EXCHANGE_WRONG : SASL_EXCHANGE_RIGHT;
+    call->uses_ldap = account.uses_ldap;
+    return account.is_disabled || !account.is_im_enabled ? SASL_EXCHANGE_WRONG
+                                                         : SASL_EXCHANGE_RIGHT;
 }
 
 static void token_look(struct token_call *call)
@@ -354,7 +368,9 @@ struct token_call *token_desk_issue(struct token_desk *desk, struct span user,
     entropy_fill(random, sizeof(random));
     hashed_token_make(random, call->grant.text, call->key);
     OPENSSL_cleanse(random, sizeof(random));
-    call->grant.expires_us = monoclock_wall_us() + token_desk_days(desk) * TOKEN_DAY_US;
+    call->grant.expires_us = monoclock_wall_us() + (token_desk_is_renewable(desk, user)
+                                                        ? token_desk_days(desk) * TOKEN_DAY_US
+                                                        : TOKEN_LDAP_US);
     call->issued = issued;
 
     Store__TokenPut put = STORE__TOKEN_PUT__INIT;

@@ -22,7 +22,12 @@ struct replica;
 struct token_call; /* a question under way */
 struct token_desk;
 
-enum { TOKEN_DESK_RENEW_DAYS = 3 };
+enum {
+    TOKEN_DESK_RENEW_DAYS = 3,
+    /* The server does not learn when a password changes in an LDAP directory. So the tokens of
+     * such users last this long at most, and only the password gets them a new one. */
+    TOKEN_DESK_LDAP_LIFETIME_S = 3600,
+};
 
 /* A token older than that, or than half its life, is replaced when it is used. */
 bool token_desk_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us);
@@ -37,6 +42,9 @@ bool token_desk_is_open(const struct token_desk *desk);
 
 /* What names the credentials of a user now (bare address); 0: no such user. */
 uint64_t token_desk_credentials(const struct token_desk *desk, struct span user);
+
+/* Whether a login with a token may get this user (bare address) the next token. */
+bool token_desk_is_renewable(const struct token_desk *desk, struct span user);
 
 /* What the client said beside the proof. */
 struct token_desk_use {

@@ -8,6 +8,7 @@
 #include "base/loop.h"
 #include "base/mem.h"
 #include "base/tlsctx.h"
+#include "node/auth/auth_service.h"
 #include "node/errand.h"
 #include "node/node_watch.h"
 #include "node/soap/epas/epas_routes.h"
@@ -64,6 +65,8 @@ static int web_add_thread(struct web_server *server, const struct web_context *c
     if (rc < 0)
         return rc;
     server->thread_count++;
+    thread->context.auth = auth_service_new(context->credentials, thread->context.loop);
+    auth_service_set_admin(thread->context.auth, context->admin);
     for (; *services; services++) {
         const struct web_service *s = *services;
         if (s->is_central_only && context->node->kind != NODE_CONFIG_CENTRAL)
@@ -231,8 +234,10 @@ void web_server_free(struct web_server *server)
 {
     if (!server)
         return;
-    for (size_t i = 0; i < server->thread_count; i++)
+    for (size_t i = 0; i < server->thread_count; i++) {
         loop_free(server->threads[i].context.loop);
+        auth_service_free(server->threads[i].context.auth);
+    }
     tlsctx_free(server->tls);
     strbuf_done(&server->warning);
     free(server);

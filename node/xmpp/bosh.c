@@ -431,7 +431,7 @@ static void desk_begin(struct bosh_desk *desk, struct bosh_call *call)
     entropy_fill(id, sizeof(id));
     (void)snprintf(b->sid, 3, "%02x", desk->index);
     (void)hex_write(span_of(id, sizeof(id)), b->sid + 2);
-    strbuf_add_text(&b->domain, config->domain);
+    strbuf_add(&b->domain, body->to.size ? body->to : span_text(config->domain));
     b->slots[body->rid % BOSH_SLOTS].rid = body->rid;
     (void)hashmap_set(&desk->sessions, span_of(b->sid, BOSH_SID_SIZE), b);
     if (bosh_connect(b, call, guest) < 0) {

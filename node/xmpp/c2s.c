@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s.h"
 
+#include "admin/directory/directory_domain.h"
 #include "base/bytestream.h"
 #include "base/cleanup.h"
 #include "base/entropy.h"
@@ -395,15 +396,16 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
 static bool c2s_serves(struct span domain, void *arg)
 {
     const struct c2s *c = arg;
-    return span_is(domain, c->service->config.domain);
+    const struct c2s_config *config = &c->service->config;
+    return span_is(domain, config->domain) ||
+           directory_domain_is_served(im_view(config->im), domain);
 }
 
 static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, void *arg)
 {
     struct c2s *c = arg;
-    (void)domain;
     if (!c->sign_in)
-        c->sign_in = sign_in_new(&c->service->config.sign_in, c->stream, &c->peer,
+        c->sign_in = sign_in_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
                                  c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
     sign_in_offer(c->sign_in, ret_offer);
     ret_offer->has_registration =

@@ -93,8 +93,8 @@ static void sign_in_later_ran(struct message *message, void *owner);
 static void sign_in_later_dropped(struct message *message);
 
 struct sign_in *sign_in_new(const struct sign_in_service *service, struct bytestream *stream,
-                            const struct sockaddr_storage *peer, bool is_page,
-                            const struct sign_in_events *events, void *arg)
+                            struct span domain, const struct sockaddr_storage *peer,
+                            bool is_page, const struct sign_in_events *events, void *arg)
 {
     struct sign_in *s = mem_zeroed(1, sizeof(*s));
     *s = (struct sign_in){
@@ -108,7 +108,7 @@ struct sign_in *sign_in_new(const struct sign_in_service *service, struct bytest
     if (s->certificate)
         certificate_identity_read(s->certificate, &s->identity_arena, &s->identity);
 
-    struct sasl_exchange_offer offer = {.domain = span_text(service->domain),
+    struct sasl_exchange_offer offer = {.domain = domain,
                                         .is_tls =
                                             is_page || bytestream_tls_version(stream) != NULL,
                                         .certificate = s->identity.count ? &s->identity : NULL};
@@ -157,7 +157,7 @@ static void sign_in_account(const struct sign_in *s, struct strbuf *out)
 {
     strbuf_add(out, s->exchange.user);
     strbuf_add_byte(out, '@');
-    strbuf_add_text(out, s->service->domain);
+    strbuf_add(out, s->exchange.offer.domain);
 }
 
 static void sign_in_token_checked(enum sasl_exchange_action next, bool is_old, void *arg)
@@ -178,6 +178,8 @@ static void sign_in_serve(struct sign_in *s, enum sasl_exchange_action need)
     sign_in_forget_questions(s); /* of a try that the client left behind */
     if (s->wanted || need == SASL_EXCHANGE_NEED_TOKEN)
         s->credentials = token_desk_credentials(s->service->tokens, strbuf_span(&account));
+    if (need == SASL_EXCHANGE_NEED_BEARER) /* a FAST token would outlive its revocation */
+        s->wanted = 0;
     if (need == SASL_EXCHANGE_NEED_TOKEN) { /* no brake: nobody guesses one */
         const struct token_desk_use use = {.user = strbuf_span(&account),
                                            .agent = strbuf_span(&s->agent),
@@ -187,8 +189,10 @@ static void sign_in_serve(struct sign_in *s, enum sasl_exchange_action need)
             token_desk_check(s->service->tokens, &s->exchange, &use, sign_in_token_checked, s);
         return;
     }
-    const int rc = guessing_ask(s->service->guessing, strbuf_span(&account), &s->peer,
-                                loop_now_ms(s->service->loop), &delay_ms);
+    const int rc = need == SASL_EXCHANGE_NEED_BEARER
+                       ? 0
+                       : guessing_ask(s->service->guessing, strbuf_span(&account), &s->peer,
+                                      loop_now_ms(s->service->loop), &delay_ms);
     if (rc == 0) {
         s->check = credentials_serve(s->service->desk, &s->exchange, need, delay_ms,
                                      sign_in_answered, s);
@@ -237,8 +241,10 @@ static void sign_in_succeed(struct sign_in *s)
     CLEANUP(strbuf_done) struct strbuf account = {0};
 
     sign_in_account(s, &account);
-    guessing_succeeded(s->service->guessing, strbuf_span(&account), &s->peer,
-                       loop_now_ms(s->service->loop));
+    if (x->asked !=
+        SASL_EXCHANGE_NEED_BEARER) /* a token must not reset the password throttle */
+        guessing_succeeded(s->service->guessing, strbuf_span(&account), &s->peer,
+                           loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->signed_in, 1);
     log_info("sign_in: signed in", LOG_SPAN("user", strbuf_span(&account)),
              LOG_STR("mechanism", x->mechanism), LOG_STR("tls", tls ? tls : "HTTPS"));
@@ -256,6 +262,9 @@ static bool sign_in_grant(struct sign_in *s)
         !token_desk_is_open(s->service->tokens))
         return false;
     sign_in_account(s, &account);
+    if (s->exchange.asked == SASL_EXCHANGE_NEED_TOKEN &&
+        !token_desk_is_renewable(s->service->tokens, strbuf_span(&account)))
+        return false;
     s->call =
         token_desk_issue(s->service->tokens, strbuf_span(&account), strbuf_span(&s->agent),
                          s->wanted, s->credentials, sign_in_granted, s);

@@ -30,7 +30,6 @@ struct sign_in_service {
     struct credentials_desk *desk;
     struct token_desk *tokens; /* NULL: none are given or taken */
     struct guessing *guessing;
-    const char *domain;
     const struct xmpp_metrics *metrics;
 };
 
@@ -46,12 +45,13 @@ struct sign_in_events {
                     bool is_exhausted);
 };
 
-/* stream is asked for its TLS state when it is needed; it outlives the sign-in. is_page: of a
+/* stream is asked for its TLS state when it is needed; it outlives the sign-in. domain:
+ * prepared, copied. is_page: of a
  * web page, which comes by HTTPS and cannot bind anything to it. Some take the strongest
  * mechanism that is offered all the same, so there is none with a binding. */
 struct sign_in *sign_in_new(const struct sign_in_service *service, struct bytestream *stream,
-                            const struct sockaddr_storage *peer, bool is_page,
-                            const struct sign_in_events *events, void *arg);
+                            struct span domain, const struct sockaddr_storage *peer,
+                            bool is_page, const struct sign_in_events *events, void *arg);
 
 /* No event comes any more. NULL is fine. */
 void sign_in_free(struct sign_in *s);

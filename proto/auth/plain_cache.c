@@ -27,6 +27,7 @@ struct plain_cache {
     struct hashmap entries; /* user -> struct plain_entry */
     struct plain_entry **ring;
     size_t entries_max;
+    uint64_t lifetime_ms;
     uint64_t number;
     uint8_t key[PLAIN_CACHE_KEY_SIZE];
 };
@@ -37,8 +38,14 @@ struct plain_cache *plain_cache_new(const uint8_t key[PLAIN_CACHE_KEY_SIZE], siz
     struct plain_cache *c = mem_zeroed(1, sizeof(*c));
     memcpy(c->key, key, sizeof(c->key));
     c->entries_max = entries_max;
+    c->lifetime_ms = PLAIN_CACHE_LIFETIME_MS;
     c->ring = mem_zeroed(entries_max, sizeof(struct plain_entry *));
     return c;
+}
+
+void plain_cache_set_lifetime(struct plain_cache *c, uint64_t lifetime_ms)
+{
+    c->lifetime_ms = lifetime_ms;
 }
 
 void plain_cache_free(struct plain_cache *c)
@@ -71,7 +78,7 @@ bool plain_cache_has(const struct plain_cache *c, struct span user, uint64_t cre
 {
     const struct plain_entry *e = hashmap_find(&c->entries, user);
     if (!e || e->credentials_index != credentials_index ||
-        now_ms >= e->checked_ms + PLAIN_CACHE_LIFETIME_MS)
+        now_ms >= e->checked_ms + c->lifetime_ms)
         return false;
     uint8_t digest[DIGEST_SIZE];
     plain_digest(c, user, password, digest);

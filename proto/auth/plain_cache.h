@@ -24,7 +24,10 @@ struct plain_cache *plain_cache_new(const uint8_t key[PLAIN_CACHE_KEY_SIZE],
                                     size_t entries_max);
 void plain_cache_free(struct plain_cache *c);
 
-/* Whether this password was right for these credentials within the last hour. */
+/* Replaces PLAIN_CACHE_LIFETIME_MS for this cache. */
+void plain_cache_set_lifetime(struct plain_cache *c, uint64_t lifetime_ms);
+
+/* Whether this password was right for these credentials within the lifetime. */
 bool plain_cache_has(const struct plain_cache *c, struct span user, uint64_t credentials_index,
                      struct span password, uint64_t now_ms);
 

@@ -146,7 +146,6 @@ static inline int c2s_setup(void **state)
                                                .desk = desk,
                                                .tokens = tokens,
                                                .guessing = guessing,
-                                               .domain = IMWORLD_DOMAIN,
                                                .metrics = &metrics},
                                    .signpost = &signpost,
                                    .detour = &detour,

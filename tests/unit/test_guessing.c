@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/err.h"
+#include "base/strbuf.h"
 #include "node/auth/guessing.h"
 
 #define ALICE SPAN("alice@demo.example")
@@ -117,7 +118,7 @@ static void a_storm_behind_one_address_passes(void **state)
     struct guessing *g = guessing_new();
     char account[32];
     uint64_t guesser_ms = 1000;
-    assert_int_equal(guessing_trust(g, SPAN("198.51.100.0/24")), 0);
+    assert_int_equal(guessing_trust_list(g, SPAN("198.51.100.0/24")), 0);
     for (int i = 0; i < 5000; i++) {
         const uint64_t now_ms = 1000 + (uint64_t)i;
         (void)snprintf(account, sizeof(account), "u%d@demo.example", i);
@@ -221,7 +222,7 @@ static void trust_case_holds(void **state)
     const struct trust_case *t = *state;
     struct guessing *g = guessing_new();
     char account[32];
-    assert_int_equal(guessing_trust(g, t->network), t->want);
+    assert_int_equal(guessing_trust_list(g, t->network), t->want);
     for (int i = 0; i < GUESSING_ADDRESS_FREE + 1; i++) {
         (void)snprintf(account, sizeof(account), "u%d@x", i);
         fails(g, span_text(account), t->from, 1000);
@@ -234,11 +235,14 @@ static void networks_have_a_limit(void **state)
 {
     (void)state;
     struct guessing *g = guessing_new();
-    for (int i = 0; i < GUESSING_NETWORKS_MAX; i++)
-        assert_int_equal(guessing_trust(g, SPAN("192.0.2.1")), 0);
-    assert_int_equal(guessing_trust(g, SPAN("192.0.2.1")), ERR_FULL);
-    guessing_trust_none(g);
-    assert_int_equal(guessing_trust(g, SPAN("192.0.2.1")), 0);
+    struct strbuf list = {0};
+    for (int i = 0; i <= GUESSING_NETWORKS_MAX; i++) {
+        strbuf_add_text(&list, "192.0.2.1 ");
+        assert_int_equal(guessing_trust_list(g, strbuf_span(&list)),
+                         i < GUESSING_NETWORKS_MAX ? 0 : ERR_FULL);
+    }
+    assert_int_equal(guessing_trust_list(g, SPAN("192.0.2.1")), 0);
+    strbuf_done(&list);
     guessing_free(g);
 }
 

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/auth_account.h"
+
+#include "admin/directory/directory_appuser.h"
+#include "admin/directory/directory_user.h"
+#include "base/err.h"
+#include "proto/auth/verifier_record.h"
+#include "proto/rpc/object/kinds_oauth.h"
+#include "replication/read.h"
+
+static void account_add_verifier(struct auth_account *account, const Store__Verifier *record)
+{
+    struct scram_verifier verifier;
+    if (verifier_record_read(record, &verifier) < 0)
+        return;
+    account->verifiers[verifier.kind - 1] = verifier;
+    account->verifier_kinds |= SCRAM_VERIFIER_BIT(verifier.kind);
+}
+
+static int account_of_user(const struct statedb_view *view,
+                           const Presenced__Admin__V1__EndUser *user,
+                           struct auth_account *ret_account)
+{
+    Store__UserRow *row = NULL;
+    const int rc = read_user(view, span_text(user->address), &row);
+    if (rc <= 0)
+        return rc;
+    *ret_account =
+        (struct auth_account){.name = user->address,
+                              .directory_uri = user->directory_uri,
+                              .directory = {user->name, user->ldap_directory, user->ldap_id},
+                              .credentials_index = row->credentials_index,
+                              .is_disabled = row->is_disabled,
+                              .is_im_enabled = user->home_cluster && user->im_enabled,
+                              .uses_ldap = user->ldap_directory[0] &&
+                                           ldapauth_is_enabled(view, user->ldap_directory)};
+    for (size_t i = 0; !ret_account->uses_ldap && i < row->n_verifiers; i++)
+        account_add_verifier(ret_account, row->verifiers[i]);
+    store__user_row__free_unpacked(row, NULL);
+    return 1;
+}
+
+/* An object with one packed verifier. Its random salt stands in for the credentials index. */
+static struct auth_account account_of_object(const char *name, ProtobufCBinaryData packed)
+{
+    enum { INDEX_BYTES = 6 }; /* exact as a JSON number */
+    struct auth_account account = {.name = name};
+    Store__Verifier *record =
+        packed.len ? store__verifier__unpack(NULL, packed.len, packed.data) : NULL;
+    if (!record)
+        return account;
+    account_add_verifier(&account, record);
+    for (size_t i = 0; i < INDEX_BYTES && i < record->salt.len; i++)
+        account.credentials_index = account.credentials_index << 8U | record->salt.data[i];
+    store__verifier__free_unpacked(record, NULL);
+    return account;
+}
+
+int auth_account_find(const struct statedb_view *view, enum auth_account_key key,
+                      struct span name, struct arena *arena, struct auth_account *ret_account)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const Presenced__Admin__V1__AppUser *application = NULL;
+    const Presenced__Admin__V1__OauthClient *client = NULL;
+    int rc = 0;
+    *ret_account = (struct auth_account){0};
+    if (name.size == 0 || span_index(name, '\0') < name.size)
+        return 0;
+    switch (key) {
+    case AUTH_ACCOUNT_ADDRESS:
+    case AUTH_ACCOUNT_LOGIN:
+        rc = (key == AUTH_ACCOUNT_LOGIN ? directory_user_find
+                                        : directory_user_by_address)(view, name, arena, &user);
+        return rc == 1 ? account_of_user(view, user, ret_account) : rc;
+    case AUTH_ACCOUNT_APPLICATION:
+        rc = object_store_read(view, &kinds_directory_app_user, name, arena, &application);
+        if (rc != 1)
+            break;
+        *ret_account = account_of_object(application->name, application->verifier);
+        ret_account->is_im_enabled = directory_appuser_has_role(application, "presence-api");
+        ret_account->has_axl_role = directory_appuser_has_role(application, "axl");
+        break;
+    case AUTH_ACCOUNT_CLIENT:
+        rc = object_store_read(view, &kinds_oauth_client, name, arena, &client);
+        if (rc == 1)
+            *ret_account = account_of_object(client->name, client->verifier);
+        break;
+    }
+    return rc;
+}
+
+int auth_account_map(const struct statedb_view *view, const char *user_id,
+                     const char *directory_uri, struct arena *arena,
+                     struct auth_account *ret_account)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+    int rc = 0;
+    if (directory_uri[0])
+        rc = directory_user_by_field(view, "directory_uri", span_text(directory_uri), arena,
+                                     &user);
+    if (rc == 0 && user_id[0]) {
+        rc = directory_user_by_id(view, span_text(user_id), arena, &user);
+        if (rc == 1 && directory_uri[0] && user->directory_uri[0])
+            return 0;
+    }
+    return rc == 1 ? account_of_user(view, user, ret_account) : rc;
+}
+
+const struct scram_verifier *auth_account_verifier(const struct auth_account *account,
+                                                   enum scram_verifier_kind kind)
+{
+    static const enum scram_verifier_kind cheapest_first[] = {
+        SCRAM_VERIFIER_SHA_256, SCRAM_VERIFIER_SHA_1, SCRAM_VERIFIER_SHA_512};
+    for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
+        const enum scram_verifier_kind next = cheapest_first[i];
+        if ((!kind || kind == next) && (account->verifier_kinds & SCRAM_VERIFIER_BIT(next)))
+            return &account->verifiers[next - 1];
+    }
+    return NULL;
+}

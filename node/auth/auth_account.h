@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What authentication needs to know about an end user, an application user or an OAuth client.
+ *
+ * The functions return 1 and an account whose texts live in the arena, 0 if there is none, or a
+ * store error. Threads: any, with a view of that thread. */
+#pragma once
+
+#include "admin/ldap/ldapauth.h"
+#include "base/arena.h"
+#include "proto/auth/scram_verifier.h"
+
+enum auth_account_key {
+    AUTH_ACCOUNT_ADDRESS,     /* an end user, by prepared bare IM address */
+    AUTH_ACCOUNT_LOGIN,       /* an end user, by user ID, IM address, directory URI or mail */
+    AUTH_ACCOUNT_APPLICATION, /* an application user */
+    AUTH_ACCOUNT_CLIENT,      /* an OAuth client */
+};
+
+struct auth_account {
+    const char *name; /* the IM address of an end user, else the object's name */
+    const char *directory_uri;
+    struct ldapauth_user directory; /* user_id is set for local users too */
+    uint64_t credentials_index;     /* changes with the password */
+    bool is_disabled;
+    bool is_im_enabled;      /* of an application user: has the role presence-api */
+    bool has_axl_role;       /* of an application user */
+    bool uses_ldap;          /* the password is checked by an LDAP bind */
+    unsigned verifier_kinds; /* SCRAM_VERIFIER_BIT()s; none if uses_ldap */
+    struct scram_verifier verifiers[SCRAM_VERIFIER_KINDS]; /* at index kind - 1 */
+};
+
+int auth_account_find(const struct statedb_view *view, enum auth_account_key key,
+                      struct span name, struct arena *arena, struct auth_account *ret_account);
+
+/* The end user whom a telephony cluster knows by this user ID and directory URI (may be "").
+ * The directory URI decides. A user with the same user ID and another directory URI is a
+ * different person, because user IDs are unique only within one cluster. */
+int auth_account_map(const struct statedb_view *view, const char *user_id,
+                     const char *directory_uri, struct arena *arena,
+                     struct auth_account *ret_account);
+
+/* The verifier of a kind, or for kind 0 the cheapest one. NULL if there is none. */
+const struct scram_verifier *auth_account_verifier(const struct auth_account *account,
+                                                   enum scram_verifier_kind kind);

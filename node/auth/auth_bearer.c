@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Token checks of the authentication service. A token with an unknown key may come from a
+ * telephony cluster that has just rotated its keys, so its check requests a key sync and waits
+ * briefly for the key to arrive in the store. */
+#include <strings.h>
+
+#include "admin/oauth/oauth_keys.h"
+#include "base/loop.h"
+#include "node/auth/auth_state.h"
+#include "node/auth/single_use.h"
+#include "replication/replica.h"
+
+enum {
+    BEARER_POLL_MS = 50,
+    BEARER_SYNC_WAIT_MS = 3000,
+    BEARER_REPLICATION_WAIT_MS =
+        300,                   /* for a key that another node of this cluster just used */
+    BEARER_WAITING_MAX = 1000, /* checks of one loop */
+};
+
+/* Returns how long the key is worth waiting for. */
+static uint64_t bearer_request_key(struct auth_check *check)
+{
+    struct auth_service *s = check->service;
+    const struct statedb_view *view = replica_view(s->shared->replica);
+    struct oauth_key known = {.cluster = ""};
+    if (s->key_wait_count >= BEARER_WAITING_MAX)
+        return 0;
+    const struct span issuer = jwt_key_issuer(span_text(check->token.unknown_key));
+    if (oauth_keys_find_issuer(view, issuer, &check->arena, &known) == 1 && !known.cluster[0])
+        return BEARER_REPLICATION_WAIT_MS;
+    if (!s->admin || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
+        return 0;
+    return BEARER_SYNC_WAIT_MS;
+}
+
+static bool bearer_waits_for_key(struct auth_check *check)
+{
+    struct auth_service *s = check->service;
+    const uint64_t now_ms = loop_now_ms(s->loop);
+    if (check->key_deadline_ms == 0) {
+        check->key_deadline_ms = now_ms + bearer_request_key(check);
+        s->key_wait_count++;
+    }
+    if (now_ms >= check->key_deadline_ms)
+        return false;
+    wheel_set(loop_wheel(s->loop), &check->timer, now_ms + BEARER_POLL_MS);
+    return true;
+}
+
+/* Whether the name that came with the token, if any, is the token's user. */
+static bool bearer_matches_name(struct auth_check *check)
+{
+    const struct span name = check->request.name;
+    struct auth_account named;
+    if (name.size == 0 || span_is(name, check->token.account.name))
+        return true;
+    if (check->request.is_address)
+        return false;
+    return strcasecmp(name.ptr, check->token.claims.user_id) == 0 ||
+           (auth_account_find(replica_view(check->service->shared->replica), AUTH_ACCOUNT_LOGIN,
+                              name, &check->arena, &named) == 1 &&
+            strcmp(named.name, check->token.account.name) == 0);
+}
+
+static void bearer_spent(bool is_first, void *arg)
+{
+    auth_service_finish(arg, is_first ? AUTH_ACCEPTED : AUTH_REFUSED,
+                        "The one-time password was already used");
+}
+
+static void bearer_verify(struct wheel_timer *timer, void *arg)
+{
+    struct auth_check *check = arg;
+    const bool is_one_time = check->request.method == AUTH_ONE_TIME;
+    (void)timer;
+    const enum auth_verdict verdict = auth_token_verify(
+        check->service->keyring, is_one_time ? JWT_TOKEN_ONE_TIME : JWT_TOKEN_ACCESS,
+        check->request.secret, &check->arena, &check->token);
+    check->has_account = check->token.account.name != NULL;
+    if (check->token.unknown_key && bearer_waits_for_key(check))
+        return;
+    if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
+        auth_service_finish(check, AUTH_REFUSED, "The token belongs to another user");
+    } else if (verdict == AUTH_ACCEPTED && is_one_time) {
+        check->is_pinned = true;
+        single_use_spend(check->service->single_use, check->token.claims.id, bearer_spent,
+                         check);
+    } else {
+        auth_service_finish(check, verdict, check->token.reason);
+    }
+}
+
+void auth_bearer_begin(struct auth_check *check)
+{
+    check->timer.expired = bearer_verify;
+    bearer_verify(&check->timer, check);
+}

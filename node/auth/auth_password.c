@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Password checks of the authentication service: throttle, cache, then PBKDF2 on the pool or an
+ * LDAP bind. An unknown name is checked against a fake verifier, so it takes the same time. */
+#include "base/loop.h"
+#include "base/mem.h"
+#include "base/pool.h"
+#include "node/auth/auth_state.h"
+#include "node/auth/decoy.h"
+#include "node/auth/guessing.h"
+#include "replication/read.h"
+#include "replication/replica.h"
+
+enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */
+
+struct password_job {
+    struct pool_job job; /* must stay first */
+    struct auth_service *service;
+    uint64_t number; /* of the check */
+    struct scram_verifier verifier;
+    struct strbuf password;
+    bool is_right;
+};
+
+static struct plain_cache *password_cache(const struct auth_check *check)
+{
+    return check->token.account.uses_ldap ? check->service->ldap_cache
+                                          : check->service->local_cache;
+}
+
+static void password_finish(struct auth_check *check, bool is_right)
+{
+    struct auth_service *s = check->service;
+    if (check->request.peer)
+        (is_right ? guessing_succeeded : guessing_failed)(s->shared->guessing, check->key,
+                                                          &check->peer, loop_now_ms(s->loop));
+    auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
+                        "The user name or password is wrong");
+}
+
+static void password_checked(struct auth_check *check, bool is_right)
+{
+    if (is_right)
+        plain_cache_put(password_cache(check), check->key,
+                        check->token.account.credentials_index, check->request.secret,
+                        loop_now_ms(check->service->loop));
+    password_finish(check, is_right);
+}
+
+static void password_job_free(struct message *message)
+{
+    struct password_job *job = (struct password_job *)message;
+    strbuf_wipe(&job->password);
+    scram_verifier_wipe(&job->verifier);
+    free(job);
+}
+
+static void password_job_done(struct message *message, void *owner)
+{
+    struct password_job *job = (struct password_job *)message;
+    struct auth_check *check =
+        hashmap_find(&job->service->checks, span_of(&job->number, sizeof(job->number)));
+    (void)owner;
+    if (check)
+        password_checked(check, job->is_right);
+    password_job_free(message);
+}
+
+static void password_job_work(struct pool_job *pool_job)
+{
+    struct password_job *job = (struct password_job *)pool_job;
+    job->is_right = scram_verifier_matches(&job->verifier, strbuf_span(&job->password));
+}
+
+static void password_hash(struct auth_check *check)
+{
+    struct auth_service *s = check->service;
+    const struct scram_verifier *stored = auth_account_verifier(&check->token.account, 0);
+    struct password_job *job = mem_zeroed(1, sizeof(*job));
+    *job = (struct password_job){
+        .job = {.done = {.deliver = password_job_done, .discard = password_job_free},
+                .work = password_job_work,
+                .home = s->loop},
+        .service = s,
+        .number = check->number};
+    strbuf_add(&job->password, check->request.secret);
+    const int rc = decoy_make(replica_view(s->shared->replica), check->key,
+                              SCRAM_VERIFIER_SHA_256, &job->verifier);
+    if (stored)
+        job->verifier = *stored;
+    if (rc == 0 && pool_submit(s->shared->pool, &job->job) == 0)
+        return;
+    password_job_free(&job->job.done);
+    auth_service_finish(check, AUTH_UNAVAILABLE, "The server cannot check passwords now");
+}
+
+static void password_bound(enum ldapauth_result result, void *arg)
+{
+    struct auth_check *check = arg;
+    check->bind = NULL;
+    if (result == LDAPAUTH_ACCEPTED || result == LDAPAUTH_REJECTED)
+        password_checked(check, result == LDAPAUTH_ACCEPTED);
+    else
+        auth_service_finish(check, AUTH_UNAVAILABLE, "The LDAP directory is not available");
+}
+
+static void password_verify(struct wheel_timer *timer, void *arg)
+{
+    struct auth_check *check = arg;
+    struct auth_service *s = check->service;
+    const struct auth_account *account = &check->token.account;
+    (void)timer;
+    if (check->has_account &&
+        plain_cache_has(password_cache(check), check->key, account->credentials_index,
+                        check->request.secret, loop_now_ms(s->loop)))
+        password_finish(check, true);
+    else if (account->uses_ldap)
+        check->bind =
+            ldapauth_check(s->shared->ldap, s->loop, replica_view(s->shared->replica),
+                           &account->directory, check->request.secret, password_bound, check);
+    else
+        password_hash(check);
+}
+
+/* Finds the account and its key. All names of one user share the key, and so one throttle. */
+static int password_find_account(struct auth_check *check)
+{
+    const struct auth_request *request = &check->request;
+    enum auth_account_key key = request->is_address ? AUTH_ACCOUNT_ADDRESS : AUTH_ACCOUNT_LOGIN;
+    struct strbuf text = {0};
+    if (request->method != AUTH_PASSWORD) { /* no IM address contains a colon before its '@' */
+        key = request->method == AUTH_CLIENT ? AUTH_ACCOUNT_CLIENT : AUTH_ACCOUNT_APPLICATION;
+        strbuf_add_text(&text, request->method == AUTH_CLIENT ? "client:" : "application:");
+    }
+    const int rc = auth_account_find(replica_view(check->service->shared->replica), key,
+                                     request->name, &check->arena, &check->token.account);
+    check->has_account = rc == 1;
+    strbuf_add(&text, rc == 1 ? span_text(check->token.account.name) : request->name);
+    check->key = arena_copy(&check->arena, strbuf_span(&text));
+    strbuf_done(&text);
+    return rc;
+}
+
+static int password_throttle(struct auth_check *check, uint64_t *ret_delay_ms)
+{
+    const struct credentials *shared = check->service->shared;
+    Store__SettingRow *row = NULL;
+    if (read_setting(replica_view(shared->replica), "auth.trusted_networks", &row) >= 0)
+        (void)guessing_trust_list(shared->guessing, span_text(row ? row->value : ""));
+    if (row)
+        store__setting_row__free_unpacked(row, NULL);
+    return guessing_ask_within(shared->guessing, check->key, &check->peer,
+                               loop_now_ms(check->service->loop), PASSWORD_DELAY_MAX_MS,
+                               ret_delay_ms);
+}
+
+void auth_password_begin(struct auth_check *check)
+{
+    struct loop *loop = check->service->loop;
+    uint64_t delay_ms = 0;
+    check->timer.expired = password_verify;
+    if (password_find_account(check) < 0)
+        auth_service_finish(check, AUTH_UNAVAILABLE, "The store cannot be read");
+    else if (check->request.peer && password_throttle(check, &delay_ms) < 0)
+        auth_service_finish(check, AUTH_THROTTLED, "Too many failed logins; try again later");
+    else if (delay_ms > 0)
+        wheel_set(loop_wheel(loop), &check->timer, loop_now_ms(loop) + delay_ms);
+    else
+        password_verify(&check->timer, check);
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/auth_service.h"
+
+#include "base/cleanup.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/mem.h"
+#include "node/auth/auth_state.h"
+#include "node/auth/single_use.h"
+#include "proto/http/http_params.h"
+
+enum { AUTH_CACHE_ENTRIES_MAX = 10000, AUTH_NAME_MAX = 2048 };
+
+struct auth_service *auth_service_new(struct credentials *credentials, struct loop *loop)
+{
+    struct auth_service *s = mem_zeroed(1, sizeof(*s));
+    *s = (struct auth_service){
+        .shared = credentials,
+        .loop = loop,
+        .keyring = auth_token_keyring_new(credentials->replica),
+        .single_use = single_use_new(credentials->used, credentials->replica, loop),
+        .local_cache = plain_cache_new(credentials->plain_key, AUTH_CACHE_ENTRIES_MAX),
+        .ldap_cache = plain_cache_new(credentials->plain_key, AUTH_CACHE_ENTRIES_MAX)};
+    plain_cache_set_lifetime(s->ldap_cache, AUTH_SERVICE_LDAP_CACHE_MS);
+    return s;
+}
+
+void auth_service_set_admin(struct auth_service *service, struct admin_server *admin)
+{
+    service->admin = admin;
+}
+
+struct auth_keyring *auth_service_keyring(struct auth_service *service)
+{
+    return service->keyring;
+}
+
+struct single_use *auth_service_single_use(struct auth_service *service)
+{
+    return service->single_use;
+}
+
+static void auth_check_release(struct auth_check *check)
+{
+    arena_wipe(&check->arena);
+    free(check);
+}
+
+void auth_service_free(struct auth_service *service)
+{
+    if (!service)
+        return;
+    void *check = NULL;
+    for (size_t position = 0; hashmap_next(&service->checks, &position, NULL, &check);)
+        auth_check_release(check);
+    hashmap_done(&service->checks);
+    plain_cache_free(service->local_cache);
+    plain_cache_free(service->ldap_cache);
+    single_use_free(service->single_use);
+    auth_token_keyring_free(service->keyring);
+    free(service);
+}
+
+static void auth_check_free(struct auth_check *check)
+{
+    struct auth_service *s = check->service;
+    (void)hashmap_remove(&s->checks, span_of(&check->number, sizeof(check->number)));
+    wheel_cancel(loop_wheel(s->loop), &check->timer);
+    if (check->bind)
+        ldapauth_cancel(check->bind);
+    s->key_wait_count -= check->key_deadline_ms != 0;
+    auth_check_release(check);
+}
+
+void auth_service_cancel(struct auth_check *check)
+{
+    if (!check)
+        return;
+    check->done = NULL;
+    if (!check->is_pinned)
+        auth_check_free(check);
+}
+
+static void auth_check_answer(struct message *message, void *owner)
+{
+    struct auth_check *check = (struct auth_check *)message;
+    (void)owner;
+    if (check->done)
+        check->done(&check->result, check->arg);
+    auth_check_free(check);
+}
+
+static void auth_check_discard(struct message *message)
+{
+    (void)message; /* auth_service_free() releases it */
+}
+
+void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
+                         const char *reason)
+{
+    const struct auth_account *account = &check->token.account;
+    const bool is_token =
+        check->request.method == AUTH_BEARER || check->request.method == AUTH_ONE_TIME;
+    if (verdict != AUTH_ACCEPTED)
+        check->result = (struct auth_result){.verdict = verdict, .reason = reason};
+    else if (account->is_disabled)
+        check->result =
+            (struct auth_result){AUTH_DISABLED, .reason = "The account is disabled"};
+    else if (check->request.needs_im && !account->is_im_enabled)
+        check->result = (struct auth_result){
+            AUTH_DISABLED, .reason = "The user is not enabled for IM and Presence"};
+    else
+        check->result = (struct auth_result){.reason = "",
+                                             .user = account->name,
+                                             .credentials_index = account->credentials_index,
+                                             .account = account,
+                                             .claims = is_token ? &check->token.claims : NULL};
+    if (check->result.verdict != AUTH_ACCEPTED && check->request.peer)
+        log_info("auth: refused", LOG_STR("account", check->has_account ? account->name : ""),
+                 LOG_STR("reason", check->result.reason));
+    check->is_pinned = true;
+    loop_later(check->service->loop, &check->answer);
+}
+
+static struct auth_check *auth_check_new(struct auth_service *s,
+                                         const struct auth_request *request,
+                                         auth_service_done_fn done, void *arg)
+{
+    struct auth_check *check = mem_zeroed(1, sizeof(*check));
+    *check = (struct auth_check){
+        .answer = {.deliver = auth_check_answer, .discard = auth_check_discard},
+        .service = s,
+        .number = ++s->number,
+        .done = done,
+        .arg = arg,
+        .request = *request,
+        .timer = {.arg = check}};
+    if (request->peer) {
+        check->peer = *request->peer;
+        check->request.peer = &check->peer;
+    }
+    (void)hashmap_set(&s->checks, span_of(&check->number, sizeof(check->number)), check);
+    return check;
+}
+
+struct auth_check *auth_service_check(struct auth_service *service,
+                                      const struct auth_request *request,
+                                      auth_service_done_fn done, void *arg)
+{
+    struct auth_check *check = auth_check_new(service, request, done, arg);
+    if (request->secret.size == 0) {
+        auth_service_finish(check, AUTH_REFUSED, "A password or token is required");
+        return check;
+    }
+    if (request->secret.size > AUTH_SERVICE_SECRET_MAX || request->name.size > AUTH_NAME_MAX) {
+        auth_service_finish(check, AUTH_REFUSED, "The name, password or token is too long");
+        return check;
+    }
+    check->request.name = arena_copy(&check->arena, request->name);
+    check->request.secret = arena_copy(&check->arena, request->secret);
+    if (request->method == AUTH_BEARER || request->method == AUTH_ONE_TIME)
+        auth_bearer_begin(check);
+    else
+        auth_password_begin(check);
+    return check;
+}
+
+struct auth_check *auth_service_check_header(struct auth_service *service,
+                                             const struct auth_request *request,
+                                             struct span authorization,
+                                             auth_service_done_fn done, void *arg)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct http_params_authorization header =
+        http_params_authorization_parse(authorization, &arena);
+    const bool is_bearer =
+        header.scheme == HTTP_PARAMS_BEARER && request->method == AUTH_PASSWORD;
+    struct auth_request filled = *request;
+    filled.method = is_bearer ? AUTH_BEARER : request->method;
+    filled.name = header.user;
+    filled.secret = is_bearer || header.scheme == HTTP_PARAMS_BASIC ? header.secret : SPAN_NONE;
+    return auth_service_check(service, &filled, done, arg);
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The internals that the files of the authentication service share. Not for other folders. */
+#pragma once
+
+#include "base/hashmap.h"
+#include "base/wheel.h"
+#include "node/auth/auth_token.h"
+#include "proto/auth/plain_cache.h"
+
+/* One per node. The members are immutable or have their own lock. */
+struct credentials {
+    struct replica *replica;
+    struct pool *pool;
+    struct guessing *guessing;
+    struct ldapauth *ldap;
+    struct single_use_table *used;
+    uint8_t plain_key[PLAIN_CACHE_KEY_SIZE];
+};
+
+struct auth_service {
+    struct credentials *shared;
+    struct loop *loop;
+    struct admin_server *admin; /* NULL: no key sync can be requested */
+    struct auth_keyring *keyring;
+    struct single_use *single_use;
+    struct plain_cache *local_cache, *ldap_cache;
+    struct hashmap checks; /* number -> struct auth_check that is not finished */
+    uint64_t number;
+    unsigned key_wait_count; /* checks that wait for a key sync */
+};
+
+/* Work that cannot be cancelled refers to its check by number, as the check may be gone when
+ * that work ends. */
+struct auth_check {
+    struct message answer; /* must stay first */
+    struct auth_service *service;
+    uint64_t number;
+    auth_service_done_fn done; /* NULL: cancelled */
+    void *arg;
+    struct arena arena;
+    struct auth_request request;
+    struct sockaddr_storage peer;
+    struct wheel_timer timer;
+    struct auth_token token; /* token.account is the account of a password check too */
+    bool has_account;
+    struct span key; /* of the account, for the throttle and the caches */
+    struct ldapauth_request *bind;
+    uint64_t key_deadline_ms; /* 0: it does not wait for a key */
+    bool is_pinned;           /* a queued callback points to it, so cancelling cannot free it */
+    struct auth_result result;
+};
+
+/* Ends a check; its callback runs after the current one. An accepted account is still refused
+ * if it is disabled. */
+void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
+                         const char *reason);
+
+/* Start a check of their kind; each leads to auth_service_finish(). */
+void auth_password_begin(struct auth_check *check);
+void auth_bearer_begin(struct auth_check *check);

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/auth_token.h"
+
+#include "admin/oauth/oauth_keys.h"
+#include "admin/oauth/oauth_revocation.h"
+#include "base/cleanup.h"
+#include "base/entropy.h"
+#include "base/err.h"
+#include "base/hashmap.h"
+#include "base/hex.h"
+#include "base/mem.h"
+#include "base/monoclock.h"
+#include "replication/replica.h"
+
+enum { KEYRING_CACHE_MAX = 1024, TOKEN_ID_SIZE = 16 };
+
+struct auth_keyring {
+    struct replica *replica;
+    struct hashmap keys; /* key ID -> struct jwt_key */
+};
+
+/* ---- Keys ------------------------------------------------------------------------------- */
+
+struct auth_keyring *auth_token_keyring_new(struct replica *replica)
+{
+    struct auth_keyring *keyring = mem_zeroed(1, sizeof(*keyring));
+    keyring->replica = replica;
+    return keyring;
+}
+
+static void keyring_clear(struct auth_keyring *keyring)
+{
+    void *key = NULL;
+    for (size_t position = 0; hashmap_next(&keyring->keys, &position, NULL, &key);)
+        jwt_key_free(key);
+    hashmap_done(&keyring->keys);
+    keyring->keys = (struct hashmap){0};
+}
+
+void auth_token_keyring_free(struct auth_keyring *keyring)
+{
+    if (keyring)
+        keyring_clear(keyring);
+    free(keyring);
+}
+
+/* The view for one operation. Evicting only here keeps the keys of that operation valid. */
+static const struct statedb_view *keyring_begin(struct auth_keyring *keyring)
+{
+    if (hashmap_count(&keyring->keys) >= KEYRING_CACHE_MAX)
+        keyring_clear(keyring);
+    return replica_view(keyring->replica);
+}
+
+static const struct jwt_key *keyring_import(struct auth_keyring *keyring,
+                                            const struct oauth_key *stored)
+{
+    struct jwt_key *key = hashmap_find(&keyring->keys, span_text(stored->id));
+    if (!key && (key = jwt_key_parse(span_text(stored->jwk))) != NULL)
+        (void)hashmap_set(&keyring->keys, span_text(stored->id), key);
+    return key;
+}
+
+static bool token_is_oauth(enum jwt_token_type type)
+{
+    return type == JWT_TOKEN_ACCESS || type == JWT_TOKEN_REFRESH;
+}
+
+/* ---- Verifying -------------------------------------------------------------------------- */
+
+struct token_check {
+    struct auth_keyring *keyring;
+    const struct statedb_view *view;
+    enum jwt_token_type type;
+    struct arena *arena;
+    struct auth_token *token;
+    bool is_foreign; /* made with a key of a telephony cluster */
+    int store_rc;
+};
+
+static const struct jwt_key *token_find_key(const char *id, void *arg)
+{
+    struct token_check *check = arg;
+    struct oauth_key stored;
+    check->store_rc = oauth_keys_find(check->view, id, check->arena, &stored);
+    if (check->store_rc == 0)
+        check->token->unknown_key = id;
+    if (check->store_rc <= 0 ||
+        (stored.role != OAUTH_KEY_SESSION) != token_is_oauth(check->type))
+        return NULL;
+    check->is_foreign = check->is_foreign || stored.cluster[0];
+    return keyring_import(check->keyring, &stored);
+}
+
+static enum auth_verdict token_verdict(struct token_check *check, enum auth_verdict verdict,
+                                       const char *reason)
+{
+    const bool has_failed = check->store_rc < 0;
+    check->token->reason = has_failed ? "The store cannot be read" : reason;
+    return has_failed ? AUTH_UNAVAILABLE : verdict;
+}
+
+/* Whether the OAuth client and the application user that obtained the token still exist. */
+static bool token_has_sponsors(struct token_check *check)
+{
+    const struct jwt_claims *claims = &check->token->claims;
+    struct auth_account other;
+    if (claims->application[0]) {
+        check->store_rc =
+            auth_account_find(check->view, AUTH_ACCOUNT_APPLICATION,
+                              span_text(claims->application), check->arena, &other);
+        return check->store_rc == 1 && other.is_im_enabled;
+    }
+    if (check->is_foreign || !token_is_oauth(check->type))
+        return true;
+    check->store_rc = auth_account_find(check->view, AUTH_ACCOUNT_CLIENT,
+                                        span_text(claims->client_id), check->arena, &other);
+    return check->store_rc == 1;
+}
+
+static enum auth_verdict token_check_subject(struct token_check *check)
+{
+    const struct jwt_claims *claims = &check->token->claims;
+    struct auth_account *account = &check->token->account;
+    const enum auth_account_key key =
+        check->type == JWT_TOKEN_APP_SESSION ? AUTH_ACCOUNT_APPLICATION : AUTH_ACCOUNT_ADDRESS;
+    check->store_rc = check->is_foreign
+                          ? auth_account_map(check->view, claims->user_id,
+                                             claims->directory_uri, check->arena, account)
+                          : auth_account_find(check->view, key, span_text(claims->subject),
+                                              check->arena, account);
+    if (check->store_rc <= 0)
+        return token_verdict(check, AUTH_REFUSED, "The token's user is not in this cluster");
+    if (account->is_disabled)
+        return token_verdict(check, AUTH_DISABLED, "The account is disabled");
+    if (!check->is_foreign && account->credentials_index != claims->credentials_index)
+        return token_verdict(check, AUTH_REFUSED, "The user's credentials have changed");
+    check->store_rc = oauth_revocation_applies(check->view, claims, account->name);
+    if (check->store_rc != 0 || !token_has_sponsors(check))
+        return token_verdict(check, AUTH_REFUSED, "The token has been revoked");
+    return token_verdict(check, AUTH_ACCEPTED, "");
+}
+
+enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token_type type,
+                                    struct span text, struct arena *arena,
+                                    struct auth_token *ret_token)
+{
+    struct token_check check = {keyring, keyring_begin(keyring), type, arena, ret_token, false,
+                                0};
+    const struct jwt_token_reader reader = {token_find_key, &check,
+                                            monoclock_wall_us() / 1000000, arena};
+    *ret_token = (struct auth_token){0};
+    const int rc = jwt_token_parse(text, type, &reader, &ret_token->claims);
+    if (rc == ERR_TIMEOUT)
+        return token_verdict(&check, AUTH_EXPIRED, "The token has expired");
+    if (ret_token->unknown_key)
+        return token_verdict(&check, AUTH_REFUSED, "The token was made with an unknown key");
+    if (rc < 0 || (check.is_foreign && type != JWT_TOKEN_ACCESS))
+        return token_verdict(&check, AUTH_REFUSED, "The token is not valid");
+    if (token_is_oauth(type) && !check.is_foreign && !oauth_keys_is_enabled(check.view))
+        return token_verdict(&check, AUTH_REFUSED, "OAuth is disabled in this cluster");
+    return token_check_subject(&check);
+}
+
+/* ---- Issuing ---------------------------------------------------------------------------- */
+
+struct jwt_claims auth_token_new_claims(const struct auth_account *account, struct arena *arena)
+{
+    uint8_t id[TOKEN_ID_SIZE];
+    char digits[2 * TOKEN_ID_SIZE];
+    entropy_fill(id, sizeof(id));
+    return (struct jwt_claims){
+        .subject = account->name,
+        .user_id = account->directory.user_id,
+        .directory_uri = account->directory_uri,
+        .id = arena_text(arena, hex_write(span_of(id, sizeof(id)), digits)),
+        .login_ms = monoclock_wall_us() / 1000,
+        .credentials_index = account->credentials_index};
+}
+
+static const struct jwt_key *keyring_current(struct auth_keyring *keyring,
+                                             enum oauth_key_role role, struct arena *arena)
+{
+    struct oauth_key stored;
+    return oauth_keys_current(replica_view(keyring->replica), role, arena, &stored) == 1
+               ? keyring_import(keyring, &stored)
+               : NULL;
+}
+
+const char *auth_token_issue(struct auth_keyring *keyring, enum jwt_token_type type,
+                             struct jwt_claims *claims, uint64_t lifetime_s,
+                             struct arena *arena)
+{
+    CLEANUP(arena_wipe) struct arena scratch = {0};
+    CLEANUP(strbuf_wipe) struct strbuf text = {0};
+    const bool is_oauth = token_is_oauth(type);
+    (void)keyring_begin(keyring);
+    const struct jwt_key *signing =
+        is_oauth ? keyring_current(keyring, OAUTH_KEY_SIGNING, &scratch) : NULL;
+    const struct jwt_key *encryption =
+        keyring_current(keyring, is_oauth ? OAUTH_KEY_ENCRYPTION : OAUTH_KEY_SESSION, &scratch);
+    claims->issued_s = monoclock_wall_us() / 1000000;
+    claims->expires_s = claims->issued_s + lifetime_s;
+    if (!encryption || (is_oauth && !signing) ||
+        jwt_token_write(type, claims, signing, encryption, &text) < 0)
+        return NULL;
+    return arena_text(arena, strbuf_span(&text));
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Issues and verifies tokens (proto/auth/jwt/jwt_token.h) with the replicated keys.
+ *
+ * Both read only the local store, so they work on every node and without a quorum. A keyring
+ * caches imported keys; the store is still asked each time whether a key exists.
+ *
+ * Threads: one keyring per thread. */
+#pragma once
+
+#include "node/auth/auth_account.h"
+#include "node/auth/auth_service.h"
+#include "proto/auth/jwt/jwt_token.h"
+
+struct auth_keyring;
+struct replica;
+
+struct auth_keyring *auth_token_keyring_new(struct replica *replica);
+void auth_token_keyring_free(struct auth_keyring *keyring); /* NULL is allowed */
+
+struct auth_token {
+    struct jwt_claims claims;
+    struct auth_account account; /* the subject, in this cluster */
+    const char *reason;          /* a constant sentence; never NULL */
+    const char *unknown_key;     /* the key ID, if that is why it was refused; else NULL */
+};
+
+/* Checks signature, type, lifetime and revocations, and that the subject exists, is not
+ * disabled and has the same password as when the token was issued. Texts live in the arena. */
+enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token_type type,
+                                    struct span text, struct arena *arena,
+                                    struct auth_token *ret_token);
+
+/* The claims for an account that has just authenticated, with a new random ID. */
+struct jwt_claims auth_token_new_claims(const struct auth_account *account,
+                                        struct arena *arena);
+
+/* Sets the times in claims and writes the token. Returns it, in the arena, or NULL if the
+ * cluster has no key for it yet. */
+const char *auth_token_issue(struct auth_keyring *keyring, enum jwt_token_type type,
+                             struct jwt_claims *claims, uint64_t lifetime_s,
+                             struct arena *arena);
