@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/epas/epas_call.h"
+
+#include "admin/directory/directory_user.h"
+#include "base/cleanup.h"
+#include "base/err.h"
+#include "proto/auth/address.h"
+#include "replication/replica.h"
+
+struct epas_call *epas_call_new(struct httpd_request *http)
+{
+    struct epas_call *call = arena_zeroed(&http->message.arena, sizeof(*call));
+    call->http = http;
+    call->web = http->context;
+    call->view = replica_view(call->web->replica);
+    call->arena = &http->message.arena;
+    call->envelope.version = SOAP_ENVELOPE_12;
+    return call;
+}
+
+/* The reply frees the call, so the builder is moved out of it first. */
+static void epas_call_send(struct epas_call *call, int status)
+{
+    CLEANUP(xml_builder_done) struct xml_builder out = call->out;
+    httpd_reply(call->http, status, soap_envelope_content_type(call->envelope.version),
+                xml_builder_finish(&out));
+}
+
+void epas_call_reply(struct epas_call *call)
+{
+    epas_call_send(call, 200);
+}
+
+void epas_call_fault(struct epas_call *call, enum soap_envelope_fault fault, const char *reason)
+{
+    xml_builder_done(&call->out);
+    call->out = (struct xml_builder){0};
+    epas_call_send(call, soap_envelope_write_fault(&call->out, call->envelope.version, fault,
+                                                   reason, SPAN_NONE));
+}
+
+static struct epas_status epas_status_of(int rc, const Store__Result *result)
+{
+    static const struct {
+        const char *reason, *text;
+    } refusals[] = {
+        {"over-quota", "The user's limit is reached"},
+        {"self", "A user cannot list their own address"},
+        {"remote-server-not-found", "The contact's domain is not reachable"},
+        {"blocked-by-sender", "The contact is on the user's block list"},
+    };
+    if (rc == ERR_UNKNOWN)
+        return (struct epas_status){EPAS_UNAVAILABLE, "The change may or may not be stored"};
+    if (rc < 0)
+        return (struct epas_status){EPAS_UNAVAILABLE, "The cluster cannot store changes now"};
+    const Store__Result__Outcome outcome = result->n_rows ? result->rows[0] : result->outcome;
+    if (outcome == STORE__RESULT__OUTCOME__DONE)
+        return (struct epas_status){EPAS_OK, "success"};
+    if (outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        return (struct epas_status){EPAS_NOT_FOUND, "There is no such entry"};
+    if (outcome == STORE__RESULT__OUTCOME__MALFORMED)
+        return (struct epas_status){EPAS_INVALID, "A name is too long, or there are too many"};
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (span_is(span_text(result->reason), refusals[i].reason))
+            return (struct epas_status){EPAS_REFUSED, refusals[i].text};
+    return (struct epas_status){EPAS_REFUSED, "The change was refused"};
+}
+
+static void epas_call_answered(struct proposal *proposal, void *owner)
+{
+    struct epas_call *call = (struct epas_call *)proposal;
+    const struct epas_status status = epas_status_of(proposal->rc, proposal->result);
+    (void)owner;
+    proposal_release(proposal);
+    call->committed(call, status);
+}
+
+bool epas_call_propose(struct epas_call *call, const Store__Command *command,
+                       void (*committed)(struct epas_call *call, struct epas_status status),
+                       struct epas_status *ret_status)
+{
+    call->committed = committed;
+    call->proposal = (struct proposal){.home = call->web->loop, .answered = epas_call_answered};
+    proposal_fill(&call->proposal, command);
+    const int rc = replica_propose(call->web->replica, &call->proposal);
+    if (rc >= 0)
+        return true;
+    proposal_release(&call->proposal);
+    *ret_status = epas_status_of(rc, NULL);
+    return false;
+}
+
+const char *epas_call_text(struct epas_call *call, const struct xml_node *element)
+{
+    struct span text = element ? xml_node_text(element, call->arena) : SPAN("");
+    while (text.size > 0 && (unsigned char)text.ptr[0] <= ' ')
+        text = span_from(text, 1);
+    while (text.size > 0 && (unsigned char)text.ptr[text.size - 1] <= ' ')
+        text.size--;
+    return arena_copy(call->arena, text).ptr;
+}
+
+const char *epas_call_attribute(struct epas_call *call, const struct xml_node *element,
+                                const char *name)
+{
+    const struct span value = element ? xml_node_attr(element, name) : SPAN_NONE;
+    return value.size ? arena_text(call->arena, value) : "";
+}
+
+const char *epas_call_address(struct epas_call *call, const char *name, const char *domain)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    struct address address;
+    if (strncmp(name, "sip:", strlen("sip:")) == 0)
+        name += strlen("sip:");
+    const bool is_address = strchr(name, '@') != NULL;
+    if (!is_address && !domain[0] &&
+        directory_user_by_id(call->view, span_text(name), call->arena, &user) == 1)
+        return user->address;
+    strbuf_add_text(&text, name);
+    if (!is_address)
+        strbuf_printf(&text, "@%s", domain[0] ? domain : strchr(call->user, '@') + 1);
+    if (address_parse_in(strbuf_span(&text), call->arena, &address) < 0 ||
+        !address_is_bare(&address))
+        return NULL;
+    return arena_text(call->arena, address_bare(&address));
+}
+
+void epas_call_close_status(struct epas_call *call, struct epas_status status)
+{
+    xml_builder_attr_number(&call->out, "ret-code", status.code);
+    xml_builder_text(&call->out, span_text(status.text));
+    xml_builder_close(&call->out);
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/epas/epas_config.h"
+
+#include <stdio.h>
+
+#include "admin/directory/directory_domain.h"
+#include "admin/node_config.h"
+#include "base/decimal.h"
+#include "cluster/cluster.h"
+#include "cluster/signpost.h"
+#include "node/soap/epas/epas_preferences.h"
+#include "proto/auth/address.h"
+#include "replication/replica.h"
+
+enum { CONFIG_SERVERS_MAX = 3, CONFIG_NAME_SIZE = 64 };
+
+static void config_add_property(struct epas_call *call, const char *name, struct span value)
+{
+    xml_builder_open(&call->out, "epas:property");
+    xml_builder_attr(&call->out, "name", span_text(name));
+    xml_builder_text(&call->out, value);
+    xml_builder_close(&call->out);
+}
+
+/* ---- The user's servers ----------------------------------------------------------------- */
+
+struct config_servers {
+    const struct signpost_node *nodes[CONFIG_SERVERS_MAX];
+    size_t count;
+};
+
+static void config_add_server(struct config_servers *servers, const struct signpost_node *node)
+{
+    for (size_t i = 0; i < servers->count; i++)
+        if (servers->nodes[i] == node)
+            return;
+    if (servers->count < CONFIG_SERVERS_MAX)
+        servers->nodes[servers->count++] = node;
+}
+
+/* Whether this node has a link to it. That shows a crash seconds before the log does. */
+static bool config_is_linked(const struct cluster_nodes *known, uint64_t id)
+{
+    for (size_t i = 0; known && i < known->count; i++)
+        if (known->nodes[i].id == id)
+            return known->nodes[i].is_up;
+    return true;
+}
+
+/* The user's home node and its backup, then the others; nodes that serve now come first. */
+static struct config_servers config_choose_servers(struct epas_call *call)
+{
+    struct signpost *signpost = arena_zeroed(call->arena, sizeof(*signpost));
+    const struct signpost_node *ranked[2 + PLACEMENT_NODES_MAX], *serving[PLACEMENT_NODES_MAX];
+    struct config_servers servers = {0};
+    struct replica_status status;
+    replica_status(call->web->replica, &status);
+    if (signpost_read(call->view, status.node_id, signpost) < 0)
+        return servers;
+    size_t count = signpost_homes(signpost, span_text(call->user), ranked);
+    for (size_t i = 0; i < signpost->count; i++)
+        ranked[count++] = &signpost->nodes[i];
+    const size_t serving_count = signpost_open(signpost, serving);
+    struct cluster_nodes *known = call->web->cluster ? cluster_nodes(call->web->cluster) : NULL;
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; k < serving_count; k++)
+            if (ranked[i] == serving[k] && config_is_linked(known, ranked[i]->id))
+                config_add_server(&servers, ranked[i]);
+    if (known)
+        published_unref(&known->value);
+    for (size_t i = 0; i < count; i++)
+        config_add_server(&servers, ranked[i]);
+    return servers;
+}
+
+static void config_write_server(struct epas_call *call, const char *rank, const char *address,
+                                unsigned port)
+{
+    const struct {
+        const char *name;
+        struct span value;
+    } parts[] = {{"Address", span_text(address)},
+                 {"Port", decimal_text(call->arena, port)},
+                 {"Protocol", SPAN("TLS")}};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        char name[CONFIG_NAME_SIZE];
+        (void)snprintf(name, sizeof(name), "Presence.%s.%s", rank, parts[i].name);
+        config_add_property(call, name, parts[i].value);
+    }
+}
+
+/* ---- The sections ----------------------------------------------------------------------- */
+
+static struct span config_boolean(bool value)
+{
+    return value ? SPAN("true") : SPAN("false");
+}
+
+static void config_write_system(struct epas_call *call)
+{
+    static const char *const ranks[CONFIG_SERVERS_MAX] = {"Primary", "Backup", "Backup2"};
+    const struct config_servers servers = config_choose_servers(call);
+    for (size_t i = 0; i < servers.count; i++)
+        config_write_server(call, ranks[i], servers.nodes[i]->address, servers.nodes[i]->port);
+    if (servers.count == 0)
+        config_write_server(call, ranks[0], call->http->local_address,
+                            call->web->node->listeners.xmpp.port);
+    config_add_property(call, "Presence.Domain", address_domain_of(span_text(call->user)));
+    config_add_property(call, "Presence.UserAddress", span_text(call->user));
+    config_add_property(call, "Presence.enableGlobal", SPAN("true"));
+    config_add_property(call, "IM.enable", config_boolean(call->settings.has_messages));
+    config_add_property(call, "OfflineIM.suppress",
+                        config_boolean(!call->settings.has_offline));
+}
+
+static void config_write_domains(struct epas_call *call)
+{
+    const struct directory_domain_list domains = directory_domain_all(call->view, call->arena);
+    for (size_t i = 0; i < domains.count; i++)
+        xml_builder_leaf(&call->out, "epas:domain", domains.names[i]);
+}
+
+void epas_config_get_all(struct epas_call *call)
+{
+    static const struct {
+        const char *request, *response;
+        void (*write)(struct epas_call *call); /* NULL: this server has no such data */
+    } sections[] = {
+        {"system-config", "epas:get-system-config-resp", config_write_system},
+        {"user-config", "epas:get-user-config-resp", epas_preferences_write},
+        {"federated-domains", "epas:get-federated-domains-resp", NULL},
+        {"non-presence-aware-contacts", "epas:get-non-presence-aware-contacts-resp", NULL},
+        {"contact-info", "epas:get-contact-info-resp", NULL},
+        {"im-domains", "epas:get-im-domains-resp", config_write_domains},
+    };
+    const struct xml_node *request = call->envelope.operation;
+    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+        if (xml_node_child_count(request) > 0 &&
+            !xml_node_child(request, sections[i].request, NULL))
+            continue;
+        xml_builder_open(&call->out, sections[i].response);
+        if (sections[i].write)
+            sections[i].write(call);
+        xml_builder_close(&call->out);
+    }
+    epas_call_reply(call);
+}
+
+void epas_config_get_system(struct epas_call *call)
+{
+    config_write_system(call);
+    epas_call_reply(call);
+}
+
+void epas_config_get_user(struct epas_call *call)
+{
+    epas_preferences_write(call);
+    epas_call_reply(call);
+}
+
+void epas_config_get_domains(struct epas_call *call)
+{
+    config_write_domains(call);
+    epas_call_reply(call);
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One request to an OAuth endpoint, and what the endpoints share: parameters, client
+ * authentication, JSON replies and store writes. Threads: the web services' loop. */
+#pragma once
+
+#include <jansson.h>
+
+#include "admin/object/object_batch.h"
+#include "node/auth/auth_token.h"
+#include "node/soap/web_context.h"
+#include "presenced/admin/v1/oauth.pb-c.h"
+#include "replication/proposal.h"
+
+#define OAUTH_CALL_AUTHORIZE_PATH "/ssosp/oauth/authorize"
+#define OAUTH_CALL_TOKEN_PATH     "/ssosp/oauth/token"
+#define OAUTH_CALL_REVOKE_PATH    "/ssosp/oauth/revoke"
+#define OAUTH_CALL_SCOPE          "UnifiedCommunications:readwrite"
+
+/* Lives in the request's arena, so it ends with the reply. */
+struct oauth_call {
+    struct proposal proposal; /* must stay first */
+    struct httpd_request *http;
+    struct web_context *web;
+    const struct statedb_view *view;
+    struct arena *arena;
+    struct span form;          /* the query of a GET, the body of a POST */
+    const char *bad_parameter; /* the first one that was repeated or badly encoded */
+    const Presenced__Admin__V1__OauthClient *client;
+    struct auth_token token;
+    void (*next)(struct oauth_call *call);
+    void *state; /* of the endpoint */
+};
+
+struct oauth_call *oauth_call_new(struct httpd_request *http);
+
+/* Replies with an error and returns false while oauth.enabled is false. */
+bool oauth_call_is_enabled(struct oauth_call *call);
+
+/* The value of a parameter; "" if it is absent, empty or bad. */
+const char *oauth_call_parameter(struct oauth_call *call, const char *name);
+
+/* Looks up a client and sets call->client. */
+bool oauth_call_find_client(struct oauth_call *call, const char *client_id);
+
+/* Identifies the client of a POST and checks its secret (RFC 6749, 2.3.1). Calls next with
+ * call->client set, or replies with an error. */
+void oauth_call_authenticate(struct oauth_call *call, void (*next)(struct oauth_call *call));
+
+/* Commits the batch. Calls next, or replies 503. */
+void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
+                       void (*next)(struct oauth_call *call));
+
+/* This node's URL for a path, with the host name that the client used. */
+const char *oauth_call_url(struct httpd_request *http, const char *path);
+
+/* Both end the call. The reference to json is taken over. */
+void oauth_call_reply(struct oauth_call *call, int status, json_t *json);
+void oauth_call_fail(struct oauth_call *call, int status, const char *error,
+                     const char *description);
+
+/* Ends the call for a verdict that refuses HTTP Basic credentials. */
+void oauth_call_refuse(struct oauth_call *call, const struct auth_result *result,
+                       const char *error);
