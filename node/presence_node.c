@@ -606,6 +606,7 @@ static void node_done(struct presence_node *node)
     replica_free(node->replica);
     cluster_free(node->cluster);
     pool_free(node->pool);
+    credentials_halt(node->credentials);
     crew_free(node->crew);
     web_server_free(node->web);
     credentials_free(node->credentials);
