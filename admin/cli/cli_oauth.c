@@ -68,7 +68,7 @@ static int oauth_run_revoke(struct cli_command *command)
 }
 
 static const struct cli_flag rotate_flags[] = {
-    {"revoke", .help = "Delete the older keys, which ends all tokens made with them."},
+    {"revoke", .help = "Delete the older keys, which ends all tokens and SOAP sessions."},
     {0},
 };
 

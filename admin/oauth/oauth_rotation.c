@@ -21,7 +21,7 @@
 #include "replication/read.h"
 #include "replication/replica.h"
 
-enum { ROTATION_POLL_MS = 100, ROTATION_UUID_BYTES = 16 };
+enum { ROTATION_POLL_MS = 100, ROTATION_UUID_BYTES = 16, ROTATION_NEW_KEYS = 2 };
 
 /* The first keys of a cluster. */
 struct rotation_first {
@@ -231,7 +231,7 @@ static size_t rotation_stage_old(const struct rotation_job *job,
     size_t count = 0;
     for (size_t i = 0; i < own->count; i++) {
         Presenced__Admin__V1__TokenKey *row = own->rows[i];
-        if (row->role == OAUTH_KEY_SESSION)
+        if (row->role == OAUTH_KEY_SESSION && !job->is_revoking)
             continue;
         count += !job->is_revoking;
         if (job->is_revoking) {
@@ -259,11 +259,12 @@ static void rotation_generated(struct message *message, void *owner)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has no keys yet; the leader makes them once every node is "
                       "upgraded");
-    else if (rotation_stage_old(job, &own, &batch) + OAUTH_KEY_SESSION > OAUTH_KEYS_MAX)
+    else if (rotation_stage_old(job, &own, &batch) + ROTATION_NEW_KEYS > OAUTH_KEYS_MAX)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "wait until older keys expire, or: presencectl oauth rotate --revoke",
                       "a cluster has at most %d keys", OAUTH_KEYS_MAX);
-    else if (!rotation_stage_new(job, OAUTH_KEY_SESSION, &batch))
+    else if (!rotation_stage_new(job, job->is_revoking ? OAUTH_KEY_ROLES : OAUTH_KEY_SESSION,
+                                 &batch))
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the keys could not be generated");
     else
         admin_propose(call, object_batch_command(&batch), rotation_committed);

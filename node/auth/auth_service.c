@@ -115,7 +115,8 @@ void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
                                              .credentials_index = account->credentials_index,
                                              .account = account,
                                              .claims = is_token ? &check->token.claims : NULL};
-    if (check->result.verdict != AUTH_ACCEPTED && check->request.peer)
+    if (check->result.verdict != AUTH_ACCEPTED && check->request.peer &&
+        check->request.secret.size)
         log_info("auth: refused", LOG_STR("account", check->has_account ? account->name : ""),
                  LOG_STR("reason", check->result.reason));
     check->is_pinned = true;

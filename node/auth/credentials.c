@@ -143,7 +143,7 @@ void credentials_cancel(struct credentials_check *check)
     free(check);
 }
 
-static void check_answer(struct credentials_check *check, enum sasl_exchange_action next)
+static void check_deliver(struct credentials_check *check, enum sasl_exchange_action next)
 {
     const credentials_answered_fn answered = check->answered;
     void *const arg = check->arg;
@@ -172,7 +172,7 @@ static void check_authenticated(const struct auth_result *result, void *arg)
     if (next == SASL_EXCHANGE_FAILURE && !x->why && result->verdict >= AUTH_DISABLED)
         x->why = result->reason;
     check->auth = NULL;
-    check_answer(check, next);
+    check_deliver(check, next);
 }
 
 static void check_secret(struct credentials_check *check)
@@ -224,7 +224,7 @@ static void check_due(struct wheel_timer *timer, void *arg)
         check->need == SASL_EXCHANGE_NEED_BEARER)
         check_secret(check);
     else
-        check_answer(check, check_account(check));
+        check_deliver(check, check_account(check));
 }
 
 static void check_start_free(struct message *message)

@@ -397,6 +397,8 @@ static bool c2s_serves(struct span domain, void *arg)
 {
     const struct c2s *c = arg;
     const struct c2s_config *config = &c->service->config;
+    if (c->sign_in) /* its mechanisms were offered for one domain */
+        return span_equal(domain, xmpp_stream_domain(c->xmpp));
     return span_is(domain, config->domain) ||
            directory_domain_is_served(im_view(config->im), domain);
 }
@@ -408,8 +410,9 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
         c->sign_in = sign_in_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
                                  c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
     sign_in_offer(c->sign_in, ret_offer);
-    ret_offer->has_registration =
-        c->service->config.admin && c->service->config.limits.has_registration;
+    ret_offer->has_registration = c->service->config.admin &&
+                                  c->service->config.limits.has_registration &&
+                                  span_is(domain, c->service->config.domain);
     c2s_hints_homes(c, ret_offer);
 }
 

@@ -109,7 +109,10 @@ void c2s_register_start(struct c2s *c)
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);
     const struct c2s_limits *limits = &c->service->config.limits;
 
-    if (!limits->has_registration || !register_is_free(limits, request->username))
+    if (!span_is(xmpp_stream_domain(c->xmpp), c->service->config.domain))
+        register_answer(c, STANZA_ERROR_NOT_ALLOWED,
+                        "only the default domain has registration");
+    else if (!limits->has_registration || !register_is_free(limits, request->username))
         register_answer(c, STANZA_ERROR_NOT_ALLOWED, "this name cannot be taken");
     else if (!newcomers_take(c->service->config.newcomers, &c->peer, limits->registrations_max,
                              loop_now_ms(c->service->config.loop)))

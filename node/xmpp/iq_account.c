@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/pool.h"
 #include "base/strbuf.h"
+#include "node/auth/auth_account.h"
 #include "node/im/im.h"
 #include "node/xmpp/iq_command.h"
 #include "node/xmpp/xmpp_front_state.h"
@@ -110,6 +111,13 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
 {
     struct xmpp_front *f = iq->front;
     struct admin_settings settings;
+    struct auth_account account;
+    if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->asker, iq->arena,
+                          &account) == 1 &&
+        account.uses_ldap) {
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* the password is the directory's */
+        return;
+    }
     (void)admin_settings_load(&settings, xmpp_iq_view(iq)); /* what is unreadable: default */
 
     struct iq_account_change *change = mem_zeroed(1, sizeof(*change));

@@ -31,7 +31,6 @@ static const struct sasl_mechanism sasl_mechanisms[] = {
     {"SCRAM-SHA-256", FAMILY_SCRAM, SCRAM_VERIFIER_SHA_256, false},
     {"SCRAM-SHA-1", FAMILY_SCRAM, SCRAM_VERIFIER_SHA_1, false},
     {"PLAIN", FAMILY_PLAIN, 0, false},
-    /* Last, because a client that has only a password cannot use them. */
     {"OAUTHBEARER", FAMILY_OAUTH, 0, false},
     {"CISCO-VTG-TOKEN", FAMILY_VTG, 0, false},
 };
@@ -418,8 +417,27 @@ static enum sasl_exchange_action finish_scram(struct sasl_exchange *x, struct sp
     return exchange_succeeded(x);
 }
 
+/* What a verdict that was asked for comes to. */
 static enum sasl_exchange_action exchange_judged(struct sasl_exchange *x,
-                                                 enum sasl_exchange_verdict verdict);
+                                                 enum sasl_exchange_verdict verdict)
+{
+    const bool is_plain = x->asked == SASL_EXCHANGE_NEED_PLAIN_CHECK;
+    switch (verdict) {
+    case SASL_EXCHANGE_RIGHT:
+        return exchange_succeeded(x);
+    case SASL_EXCHANGE_DISABLED:
+        return exchange_failed(x, SASL_CONDITION_ACCOUNT_DISABLED, NULL);
+    case SASL_EXCHANGE_UNAVAILABLE:
+        return exchange_failed(x, SASL_CONDITION_TEMPORARY_AUTH_FAILURE, NULL);
+    case SASL_EXCHANGE_EXPIRED:
+        return exchange_failed(x, SASL_CONDITION_CREDENTIALS_EXPIRED, NULL);
+    case SASL_EXCHANGE_WRONG:
+        break;
+    }
+    /* A certificate is no guess, and nobody guesses a token. */
+    return is_plain ? exchange_guessed(x)
+                    : exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED, NULL);
+}
 
 static enum sasl_exchange_action exchange_refuse_bearer(struct sasl_exchange *x)
 {
@@ -481,28 +499,6 @@ enum sasl_exchange_action sasl_exchange_credentials(
     x->is_account_disabled = verdict == SASL_EXCHANGE_DISABLED;
     x->state = SASL_EXCHANGE_AWAITS_FINAL;
     return SASL_EXCHANGE_CHALLENGE;
-}
-
-/* What a verdict that was asked for comes to. */
-static enum sasl_exchange_action exchange_judged(struct sasl_exchange *x,
-                                                 enum sasl_exchange_verdict verdict)
-{
-    const bool is_plain = x->asked == SASL_EXCHANGE_NEED_PLAIN_CHECK;
-    switch (verdict) {
-    case SASL_EXCHANGE_RIGHT:
-        return exchange_succeeded(x);
-    case SASL_EXCHANGE_DISABLED:
-        return exchange_failed(x, SASL_CONDITION_ACCOUNT_DISABLED, NULL);
-    case SASL_EXCHANGE_UNAVAILABLE:
-        return exchange_failed(x, SASL_CONDITION_TEMPORARY_AUTH_FAILURE, NULL);
-    case SASL_EXCHANGE_EXPIRED:
-        return exchange_failed(x, SASL_CONDITION_CREDENTIALS_EXPIRED, NULL);
-    case SASL_EXCHANGE_WRONG:
-        break;
-    }
-    /* A certificate is no guess, and nobody guesses a token. */
-    return is_plain ? exchange_guessed(x)
-                    : exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED, NULL);
 }
 
 enum sasl_exchange_action sasl_exchange_verdict(struct sasl_exchange *x, uint64_t question,

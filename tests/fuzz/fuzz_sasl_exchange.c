@@ -25,6 +25,14 @@ static void check_user(struct span user)
     assert(address_local(user, &storage, &again) == 0 && span_equal(again, user));
 }
 
+/* A token may come without a name. */
+static bool fuzz_has_user(const struct sasl_exchange *x)
+{
+    return x->state == SASL_EXCHANGE_DONE ||
+           (x->state == SASL_EXCHANGE_AWAITS_ANSWER &&
+            (x->asked != SASL_EXCHANGE_NEED_BEARER || x->user.size > 0));
+}
+
 static void check_after(const struct sasl_exchange *x, enum sasl_exchange_action action,
                         bool was_answered_right)
 {
@@ -32,7 +40,7 @@ static void check_after(const struct sasl_exchange *x, enum sasl_exchange_action
     assert((action == SASL_EXCHANGE_FAILURE) == (x->condition != SASL_CONDITION_NONE) ||
            action == SASL_EXCHANGE_WAIT);
     assert(!x->is_guess || x->condition == SASL_CONDITION_NOT_AUTHORIZED);
-    if (x->state == SASL_EXCHANGE_AWAITS_ANSWER)
+    if (fuzz_has_user(x))
         check_user(x->user);
     assert(x->password.size == 0 || x->state == SASL_EXCHANGE_AWAITS_ANSWER);
 }
@@ -64,6 +72,10 @@ static enum sasl_exchange_action one_event(struct sasl_exchange *x, struct curso
     default:
         *ret_is_right = x->state == SASL_EXCHANGE_AWAITS_ANSWER && question == x->question &&
                         x->asked != SASL_EXCHANGE_NEED_CREDENTIALS && !(event & 8U);
+        if (x->asked == SASL_EXCHANGE_NEED_BEARER)
+            return sasl_exchange_bearer(x, question,
+                                        event & 8U ? SASL_EXCHANGE_WRONG : SASL_EXCHANGE_RIGHT,
+                                        SPAN("a@demo.example"), NULL);
         return sasl_exchange_verdict(x, question,
                                      event & 8U ? SASL_EXCHANGE_WRONG : SASL_EXCHANGE_RIGHT);
     }
@@ -76,6 +88,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                         .is_tls = true,
                                         .kinds = SCRAM_VERIFIER_ALL,
                                         .has_plain = true,
+                                        .has_oauth = true,
+                                        .has_vtg = true,
                                         .certificate = &certificate};
     struct cursor in = cursor_of(bytes, size);
     struct sasl_exchange x;

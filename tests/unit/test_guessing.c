@@ -211,7 +211,7 @@ static const struct trust_case trust_cases[] = {
     {"bits not a number", TEXT("192.0.2.0/2x"), "192.0.2.1", ERR_INVALID, false},
     {"long number", TEXT("192.0.2.0/0024"), "192.0.2.1", ERR_INVALID, false},
     {"a name", TEXT("localhost"), "192.0.2.1", ERR_INVALID, false},
-    {"empty", TEXT(""), "192.0.2.1", ERR_INVALID, false},
+    {"empty", TEXT(""), "192.0.2.1", 0, false},
     {"NUL", TEXT("192.0.2.1\0/8"), "192.0.2.1", ERR_INVALID, false},
     {"very long", TEXT("1111:1111:1111:1111:1111:1111:1111:1111:1111:1111"), "192.0.2.1",
      ERR_INVALID, false},

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/oauth/oauth_authorize.h"
 
-#include <strings.h>
-
 #include "base/cleanup.h"
 #include "node/auth/single_use.h"
 #include "node/soap/oauth/oauth_call.h"
@@ -188,18 +186,6 @@ static void authorize_checked(const struct auth_result *result, void *arg)
                            "The cluster has no token keys yet");
 }
 
-/* Browsers say where a form was submitted from. Other clients send neither header, and cannot
- * be made to submit by another site. */
-static bool authorize_is_cross_site(struct oauth_call *call)
-{
-    const struct span site = httpmsg_find(&call->http->message, "sec-fetch-site");
-    const struct span origin = httpmsg_find(&call->http->message, "origin");
-    if (!span_is_none(site))
-        return !span_is(site, "same-origin") && !span_is(site, "none");
-    return !span_is_none(origin) &&
-           strcasecmp(arena_text(call->arena, origin), oauth_call_url(call->http, "")) != 0;
-}
-
 void oauth_authorize_handle(struct httpd_request *request)
 {
     struct oauth_call *call = oauth_call_new(request);
@@ -220,7 +206,7 @@ void oauth_authorize_handle(struct httpd_request *request)
     }
     if (!a->is_basic && !a->username[0])
         authorize_show_form(call, 200, "");
-    else if (is_post && authorize_is_cross_site(call))
+    else if (is_post && oauth_call_is_cross_site(call))
         oauth_call_fail(call, 403, "access_denied", "The form was submitted from another site");
     else
         (void)auth_service_check(call->web->auth, &login, authorize_checked, call);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/oauth/oauth_call.h"
 
+#include <strings.h>
+
 #include "admin/oauth/oauth_keys.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/object/object_store.h"
@@ -37,7 +39,8 @@ void oauth_call_reply(struct oauth_call *call, int status, json_t *json)
     CLEANUP(strbuf_wipe) struct strbuf body = {0};
     (void)json_dump_callback(json, oauth_call_add_json, &body, JSON_COMPACT);
     json_decref(json);
-    httpd_add_header(call->http, "pragma", SPAN("no-cache")); /* RFC 6749, 5.1 */
+    httpd_add_header(call->http, "pragma", SPAN("no-cache"));               /* RFC 6749, 5.1 */
+    httpd_add_header(call->http, "access-control-allow-origin", SPAN("*")); /* no cookies */
     httpd_reply(call->http, status, "application/json", strbuf_span(&body));
 }
 
@@ -196,4 +199,14 @@ const char *oauth_call_url(struct httpd_request *http, const char *path)
         http_params_origin(&url, "https", http->local_address, http->local_port);
     strbuf_add_text(&url, path);
     return arena_text(&http->message.arena, strbuf_span(&url));
+}
+
+bool oauth_call_is_cross_site(struct oauth_call *call)
+{
+    const struct span site = httpmsg_find(&call->http->message, "sec-fetch-site");
+    const struct span origin = httpmsg_find(&call->http->message, "origin");
+    if (!span_is_none(site))
+        return !span_is(site, "same-origin") && !span_is(site, "none");
+    return !span_is_none(origin) &&
+           strcasecmp(arena_text(call->arena, origin), oauth_call_url(call->http, "")) != 0;
 }

@@ -53,6 +53,10 @@ void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
 /* This node's URL for a path, with the host name that the client used. */
 const char *oauth_call_url(struct httpd_request *http, const char *path);
 
+/* Whether a browser says that another site caused the request. Other clients say nothing, and
+ * cannot be made to send a request by a site. */
+bool oauth_call_is_cross_site(struct oauth_call *call);
+
 /* Both end the call. The reference to json is taken over. */
 void oauth_call_reply(struct oauth_call *call, int status, json_t *json);
 void oauth_call_fail(struct oauth_call *call, int status, const char *error,

@@ -15,7 +15,7 @@ static const char page_head[] =
     "</style></head>\n<body><main><h1>Sign in</h1>\n";
 
 /* Appends markup, then a value as text that is safe in content and in a quoted attribute. */
-static void page_add(struct strbuf *out, const char *markup, const char *value)
+static void page_add_escaped(struct strbuf *out, const char *markup, const char *value)
 {
     strbuf_add_text(out, markup);
     for (const char *c = value; *c; c++) {
@@ -30,10 +30,10 @@ void oauth_page_reply(struct httpd_request *request, int status, const struct oa
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     strbuf_add_text(&out, page_head);
-    page_add(&out, "<p>to continue to <strong>", page->client);
+    page_add_escaped(&out, "<p>to continue to <strong>", page->client);
     strbuf_add_text(&out, "</strong></p>\n");
     if (page->error[0]) {
-        page_add(&out, "<p role=\"alert\">", page->error);
+        page_add_escaped(&out, "<p role=\"alert\">", page->error);
         strbuf_add_text(&out, "</p>\n");
     }
     /* The relative action also works behind a proxy that adds a path prefix. */
@@ -41,15 +41,15 @@ void oauth_page_reply(struct httpd_request *request, int status, const struct oa
     for (size_t i = 0; i < page->hidden_count; i++) {
         if (!page->hidden[i].value[0])
             continue;
-        page_add(&out, "<input type=\"hidden\" name=\"", page->hidden[i].name);
-        page_add(&out, "\" value=\"", page->hidden[i].value);
+        page_add_escaped(&out, "<input type=\"hidden\" name=\"", page->hidden[i].name);
+        page_add_escaped(&out, "\" value=\"", page->hidden[i].value);
         strbuf_add_text(&out, "\">\n");
     }
-    page_add(&out,
-             "<label for=\"username\">User ID or address</label>\n"
-             "<input id=\"username\" name=\"username\" autocomplete=\"username\" "
-             "autocapitalize=\"none\" required autofocus value=\"",
-             page->username);
+    page_add_escaped(&out,
+                     "<label for=\"username\">User ID or address</label>\n"
+                     "<input id=\"username\" name=\"username\" autocomplete=\"username\" "
+                     "autocapitalize=\"none\" required autofocus value=\"",
+                     page->username);
     strbuf_add_text(&out, "\">\n<label for=\"password\">Password</label>\n"
                           "<input id=\"password\" name=\"password\" type=\"password\" "
                           "autocomplete=\"current-password\" required>\n"

@@ -88,6 +88,11 @@ void oauth_revoke_user(struct httpd_request *request)
 {
     struct oauth_call *call = oauth_call_new(request);
     const struct auth_request login = {.method = AUTH_APPLICATION, .peer = &request->peer};
+    if (oauth_call_is_cross_site(
+            call)) { /* a browser would add the credentials it has cached */
+        oauth_call_fail(call, 403, "access_denied", "The request came from another site");
+        return;
+    }
     if (call->form.size == 0)
         call->form = request->message.query;
     (void)auth_service_check_header(call->web->auth, &login,
