@@ -139,6 +139,8 @@ struct admin_hooks {
     uint64_t (*session_count)(uint64_t *ret_clients, void *arg);
     /* Fills at most max rows; returns how many. Ready means: all ok. */
     size_t (*checks)(struct admin_hooks_check *rows, size_t max, void *arg);
+    /* The default listeners that could not be opened, as a sentence; "" if there are none. */
+    const char *(*listener_warning)(void *arg);
     /* 0, or a negative error. */
     int (*write_piece)(struct admin_hooks_piece *piece, const struct statedb_view *view);
     int (*read_piece)(struct admin_hooks_restore *piece);

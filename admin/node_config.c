@@ -356,6 +356,11 @@ const char *node_config_client_address(const struct node_config *config)
     return is_any_address(listener->address) ? config->addresses[0] : listener->address;
 }
 
+const char *node_config_kind_name(const struct node_config *config)
+{
+    return kinds[config->kind];
+}
+
 void node_config_socket(const struct node_config *config, struct strbuf *out)
 {
     strbuf_printf(out, "%s/admin.sock", config->run_dir);

@@ -113,6 +113,9 @@ size_t node_config_link_addresses(const struct node_config *config,
  * telephony node use the services listener. Borrowed. */
 const char *node_config_client_address(const struct node_config *config);
 
+/* "central" or "telephony". */
+const char *node_config_kind_name(const struct node_config *config);
+
 /* Adds the path of the admin socket. */
 void node_config_socket(const struct node_config *config, struct strbuf *out);
 

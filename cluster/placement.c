@@ -1,20 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/placement.h"
 
+#include "presenced/admin/v1/directory.pb-c.h"
+#include "replication/object/read_object.h"
 #include "replication/read_group.h"
 #include "replication/read_node.h"
 
 /* ---- The tables ------------------------------------------------------------------------- */
-
-static bool placement_take_node(const Store__NodeRow *row, void *arg)
-{
-    struct placement *p = arg;
-    if (!row->is_removed && row->epoch > 0 && row->role == STORE__NODE_ROLE__NODE_FULL)
-        p->nodes[p->count++] = (struct placement_node){
-            .id = row->node_id,
-            .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
-    return p->count < PLACEMENT_NODES_MAX;
-}
 
 /* FNV-1a, and a last stir, for its high bits know little of the last bytes. */
 static uint64_t placement_hash(struct span text, uint64_t number)
@@ -26,6 +18,17 @@ static uint64_t placement_hash(struct span text, uint64_t number)
     hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9U;
     hash = (hash ^ (hash >> 27)) * 0x94d049bb133111ebU;
     return hash ^ (hash >> 31);
+}
+
+static bool placement_take_node(const Store__NodeRow *row, void *arg)
+{
+    struct placement *p = arg;
+    if (!row->is_removed && row->epoch > 0 && row->role == STORE__NODE_ROLE__NODE_FULL)
+        p->nodes[p->count++] = (struct placement_node){
+            .id = row->node_id,
+            .name = placement_hash(span_text(row->name), 0),
+            .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
+    return p->count < PLACEMENT_NODES_MAX;
 }
 
 static bool placement_take_group(const Store__GroupRow *row, void *arg)
@@ -49,7 +52,7 @@ static bool placement_take_group(const Store__GroupRow *row, void *arg)
 
 int placement_read(const struct statedb_view *view, struct placement *ret_placement)
 {
-    struct placement p = {.count = 0};
+    struct placement p = {.view = view};
     int rc = read_node_table(view, placement_take_node, &p);
     if (rc == 0)
         rc = read_group_table(view, placement_take_group, &p);
@@ -98,13 +101,26 @@ static uint64_t placement_group(const struct placement *p, struct span user, boo
     return best;
 }
 
-struct placement_home placement_find(const struct placement *p, struct span user)
+static const struct placement_node *
+placement_home_node(const struct placement *p, struct span user, const char *assignment)
 {
+    const uint64_t name = placement_hash(span_text(assignment), 0);
+    for (size_t i = 0; assignment[0] && i < p->count; i++)
+        if (p->nodes[i].name == name)
+            return &p->nodes[i];
+    if (strcmp(assignment, PLACEMENT_UNASSIGNED) == 0)
+        return NULL;
     bool is_found = false;
     const uint64_t group = placement_group(p, user, &is_found);
-    const struct placement_node *home = is_found ? placement_best(p, user, group, 0) : NULL;
+    return is_found ? placement_best(p, user, group, 0) : NULL;
+}
+
+struct placement_home placement_find_assigned(const struct placement *p, struct span user,
+                                              const char *assignment)
+{
+    const struct placement_node *home = placement_home_node(p, user, assignment);
     const struct placement_node *backup =
-        home ? placement_best(p, user, group, home->id) : NULL;
+        home ? placement_best(p, user, home->group, home->id) : NULL;
     struct placement_home found = {.home = home ? home->id : 0,
                                    .backup = backup ? backup->id : 0};
     if (home && failover_is_serving(home->state))
@@ -115,4 +131,20 @@ struct placement_home placement_find(const struct placement *p, struct span user
         if (failover_is_serving(p->nodes[i].state))
             found.serving = p->nodes[i].id;
     return found;
+}
+
+struct placement_home placement_find(const struct placement *p, struct span user)
+{
+    Store__ObjectRow *row = NULL;
+    Presenced__Admin__V1__EndUser *entry = NULL;
+    /* The key may be a socket address (signpost_detour), which is no valid name in the store.
+     */
+    if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
+        read_object(p->view, READ_OBJECT_USER, user, &row) == 1)
+        entry = presenced__admin__v1__end_user__unpack(NULL, row->data.len, row->data.data);
+    const struct placement_home home =
+        placement_find_assigned(p, user, entry ? entry->presence_server : "");
+    presenced__admin__v1__end_user__free_unpacked(entry, NULL);
+    store__object_row__free_unpacked(row, NULL);
+    return home;
 }

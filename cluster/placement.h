@@ -6,7 +6,7 @@
  * A user belongs to a group, by a hash; within it to one of its nodes, as the group's
  * assignment says. As long as there is no group, all full nodes are one.
  *
- * Plain data; placement_read() reads the store, the rest is pure. */
+ * An administrator may assign a user to a node instead (EndUser.presence_server). */
 #pragma once
 
 #include <stdbool.h>
@@ -20,8 +20,11 @@ struct statedb_view;
 
 enum { PLACEMENT_NODES_MAX = 64 };
 
+#define PLACEMENT_UNASSIGNED "none" /* in place of a node name: the user has no home */
+
 struct placement_node {
     uint64_t id;
+    uint64_t name; /* its hash */
     enum failover_state state;
     uint64_t group;         /* hash of its name; 0: in none */
     bool is_first;          /* of its group: the active one */
@@ -33,6 +36,7 @@ struct placement {
     struct placement_node nodes[PLACEMENT_NODES_MAX];
     size_t count;
     bool has_groups;
+    const struct statedb_view *view; /* for users' assignments; NULL: there are none */
 };
 
 struct placement_home {
@@ -45,3 +49,8 @@ int placement_read(const struct statedb_view *view, struct placement *ret_placem
 
 /* user: bare address, prepared. */
 struct placement_home placement_find(const struct placement *p, struct span user);
+
+/* The same for a known assignment: a node name, PLACEMENT_UNASSIGNED, or "". An assignment to a
+ * node that is not in the cluster counts as "". Pure. */
+struct placement_home placement_find_assigned(const struct placement *p, struct span user,
+                                              const char *assignment);

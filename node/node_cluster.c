@@ -28,7 +28,7 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .clients = {node_config_client_address(node), client_port(&node->listeners.xmpp),
                     client_port(&node->listeners.xmpps)},
         .is_witness = node->role == NODE_CONFIG_WITNESS,
-        .kind = node->kind == NODE_CONFIG_TELEPHONY ? "telephony" : "central",
+        .kind = node_config_kind_name(node),
         .version = version,
         .look = events->look,
         .closed = events->closed,

@@ -4,6 +4,8 @@
 #include "admin/node_config.h"
 #include "base/err.h"
 #include "base/listener.h"
+#include "base/tlsctx.h"
+#include "node/xmpp/c2s.h"
 
 /* SO_REUSEPORT would let two servers share a port in silence. */
 int node_ports_probe(const struct node_config *config, struct strbuf *why)
@@ -21,4 +23,27 @@ int node_ports_probe(const struct node_config *config, struct strbuf *why)
         }
     }
     return 0;
+}
+
+int node_ports_open_tls(const struct node_config *node, struct tlsctx **contexts,
+                        struct strbuf *why)
+{
+    struct tlsctx_config config = {.cert_file = node->tls.cert,
+                                   .key_file = node->tls.key,
+                                   .sni_directory = node->tls.sni_dir,
+                                   .client_ca_file =
+                                       node->tls.client_ca[0] ? node->tls.client_ca : NULL,
+                                   .alpn = {"xmpp-client"},
+                                   .session_id_context = "xmpp-client"};
+    int rc = tlsctx_new(&config, &contexts[C2S_DOOR_STARTTLS], why);
+    config.session_id_context = "xmpps-client";
+    config.is_alpn_required = true;
+    if (rc == 0)
+        rc = tlsctx_new(&config, &contexts[C2S_DOOR_TLS], why);
+    config.session_id_context = "web-client";
+    config.alpn[0] = "http/1.1";
+    config.client_ca_file = NULL; /* a browser would ask its user for a certificate */
+    if (rc == 0)
+        rc = tlsctx_new(&config, &contexts[C2S_DOOR_WEB], why);
+    return rc;
 }

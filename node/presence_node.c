@@ -7,7 +7,6 @@
 
 #include "admin/admin_hooks.h"
 #include "admin/admin_server.h"
-#include "admin/admin_settings.h"
 #include "admin/admin_status.h"
 #include "admin/node_config.h"
 #include "base/cell.h"
@@ -28,6 +27,7 @@
 #include "node/node_jobs.h"
 #include "node/node_portable.h"
 #include "node/node_ports.h"
+#include "node/node_report.h"
 #include "node/node_watch.h"
 #include "node/web/web_server.h"
 #include "node/xmpp/c2s.h"
@@ -56,8 +56,8 @@ struct presence_node {
     struct cell phase;    /* enum node_phase; set on the main thread, read by the admin's */
     struct cell still_ms; /* the watch's, read by the cluster's */
     enum presence_node_exit exit;
-    bool is_waiting_told;                      /* that `cluster init` is missing */
-    char status[NODE_CONFIG_DOMAIN_SIZE + 64]; /* as last reported to systemd */
+    bool is_waiting_told; /* that `cluster init` is missing */
+    struct node_report report;
     uint64_t started_ms;
 
     struct loop *main;
@@ -87,39 +87,13 @@ static enum node_phase node_phase_of(const struct presence_node *node)
 
 /* ---- Serving ----------------------------------------------------------------------------- */
 
-static void node_describe(const struct presence_node *node, struct strbuf *out)
-{
-    struct replica_status status;
-    Store__ClusterRow *cluster = NULL;
-    replica_status(node->replica, &status);
-    const bool has_cluster = read_cluster(replica_view(node->replica), &cluster) > 0;
-    store__cluster_row__free_unpacked(cluster, NULL);
-
-    if (node_phase_of(node) == NODE_SERVING)
-        strbuf_printf(out, "serving %s%s", crew_domain(node->crew),
-                      status.is_ready ? "" : ", no quorum");
-    else if (node_phase_of(node) == NODE_VOTING)
-        strbuf_printf(out, "witness%s", status.is_ready ? "" : ", no quorum");
-    else if (has_cluster)
-        strbuf_add_text(out, status.is_ready ? "starting" : "waiting for a quorum");
-    else if (status.last_index > 0 && !status.is_ready)
-        strbuf_add_text(out, "waiting for a quorum");
-    else
-        strbuf_add_text(out, "waiting for presencectl cluster init or node join");
-}
-
-/* For systemd the node is ready once it can be administered: a cluster or a quorum may take an
- * administrator to appear. STATUS says what it is waiting for. */
 static void node_notify(struct presence_node *node)
 {
-    CLEANUP(strbuf_done) struct strbuf status = {0};
-    if (node_phase_of(node) == NODE_STOPPING)
-        return;
-    node_describe(node, &status);
-    if (strcmp(node->status, status.data) == 0)
-        return;
-    (void)snprintf(node->status, sizeof(node->status), "%s", status.data);
-    (void)sd_notifyf(0, "READY=1\nSTATUS=%s", node->status);
+    const enum node_phase phase = node_phase_of(node);
+    if (phase != NODE_STOPPING)
+        node_report_status(&node->report, node->replica,
+                           phase == NODE_SERVING ? crew_domain(node->crew) : NULL,
+                           phase == NODE_VOTING);
 }
 
 static void node_crew_opened(int rc, const char *why, void *arg)
@@ -225,6 +199,12 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
     return 1;
 }
 
+static const char *node_listener_warning(void *arg)
+{
+    const struct presence_node *node = arg;
+    return node->web ? web_server_warning(node->web) : "";
+}
+
 static int node_ask(struct admin_hooks_ask *ask, void *arg)
 {
     const struct presence_node *node = arg;
@@ -261,19 +241,6 @@ static void node_reload_certificates(void *arg)
                  LOG_U64("not_after_seconds", tlsctx_not_after(node->tls[0])));
 }
 
-/* replica NULL: before there is one, node.yaml alone decides. */
-static void node_apply_log(const struct node_config *config, struct replica *replica)
-{
-    const bool is_terminal = isatty(STDERR_FILENO) == 1;
-    enum log_level level = (enum log_level)config->log.level; /* the same order */
-    if (replica)
-        level = admin_settings_log_level(replica_view(replica), level);
-    (void)log_set_level(NULL, level);
-    log_set_format(config->log.format == 2 || (config->log.format == 0 && !is_terminal)
-                       ? LOG_JSON
-                       : LOG_LOGFMT);
-}
-
 static void node_reload(struct presence_node *node)
 {
     struct node_config *config = NULL;
@@ -283,7 +250,7 @@ static void node_reload(struct presence_node *node)
         log_error("node: configuration refused, the former stays in force",
                   LOG_STR("why", strbuf_span(&faults).ptr));
     else
-        node_apply_log(config, node->replica);
+        node_report_configure_log(config, node->replica);
     node_config_free(config);
     node_reload_certificates(node);
 }
@@ -292,19 +259,7 @@ static void node_debug_ended(struct wheel_timer *timer, void *arg)
 {
     const struct presence_node *node = arg;
     (void)timer;
-    node_apply_log(node->config, node->replica);
-}
-
-static void node_dump(const struct presence_node *node)
-{
-    struct replica_status status;
-    uint64_t client_count = 0;
-    replica_status(node->replica, &status);
-    log_info("node: state", LOG_INT("phase", node_phase_of(node)),
-             LOG_U64("sessions", crew_session_count(node->crew, &client_count)),
-             LOG_U64("applied", status.applied_index), LOG_U64("last", status.last_index),
-             LOG_BOOL("leader", status.is_leader),
-             LOG_U64("in_flight", status.in_flight_count));
+    node_report_configure_log(node->config, node->replica);
 }
 
 static void node_signalled(enum node_watch_signal signal, void *arg)
@@ -325,7 +280,7 @@ static void node_signalled(enum node_watch_signal signal, void *arg)
                   loop_now_ms(node->main) + NODE_DEBUG_MS);
         break;
     case NODE_WATCH_DUMP:
-        node_dump(node);
+        node_report_dump(node->replica, node->crew, (int)node_phase_of(node));
         break;
     }
 }
@@ -439,28 +394,6 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
 }
 
 /* ---- Starting: from the ground up -------------------------------------------------------- */
-
-static int node_open_tls(struct presence_node *node, struct strbuf *why)
-{
-    struct tlsctx_config config = {
-        .cert_file = node->config->tls.cert,
-        .key_file = node->config->tls.key,
-        .sni_directory = node->config->tls.sni_dir,
-        .client_ca_file = node->config->tls.client_ca[0] ? node->config->tls.client_ca : NULL,
-        .alpn = {"xmpp-client"},
-        .session_id_context = "xmpp-client"};
-    int rc = tlsctx_new(&config, &node->tls[C2S_DOOR_STARTTLS], why);
-    config.session_id_context = "xmpps-client";
-    config.is_alpn_required = true;
-    if (rc == 0)
-        rc = tlsctx_new(&config, &node->tls[C2S_DOOR_TLS], why);
-    config.session_id_context = "web-client";
-    config.alpn[0] = "http/1.1";
-    config.client_ca_file = NULL; /* a browser would ask its user for a certificate */
-    if (rc == 0)
-        rc = tlsctx_new(&config, &node->tls[C2S_DOOR_WEB], why);
-    return rc;
-}
 
 static void node_send(uint64_t to, struct span message, void *arg)
 {
@@ -579,7 +512,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = pool_new(uv_available_parallelism(), NODE_POOL_QUEUE_MAX, &node->pool);
     if (rc == 0)
-        rc = node_open_tls(node, why);
+        rc = node_ports_open_tls(node->config, node->tls, why);
     if (rc == 0)
         rc = node_ports_probe(node->config, why);
     if (rc == 0)
@@ -630,6 +563,7 @@ int presence_node_run(const struct node_config *config, const char *version)
                                       .ask = node_ask,
                                       .session_count = node_session_count,
                                       .checks = node_checks,
+                                      .listener_warning = node_listener_warning,
                                       .write_piece = node_portable_write,
                                       .read_piece = node_portable_read,
                                       .trace = node_trace,
@@ -640,7 +574,7 @@ int presence_node_run(const struct node_config *config, const char *version)
     node.farewell_end = (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};
     log_set_node(config->name);
-    node_apply_log(config, NULL);
+    node_report_configure_log(config, NULL);
 
     const int rc = node_open(&node, &why);
     if (rc < 0) {

@@ -1,4 +1,211 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/telephony/telephony_module.h"
 
-const struct admin_module telephony_module = {0};
+#include "admin/admin_api.h"
+#include "admin/admin_propose.h"
+#include "admin/admin_settings.h"
+#include "admin/node_config.h"
+#include "admin/oauth/oauth_keys.h"
+#include "admin/object/object_rpc.h"
+#include "admin/telephony/service_profile.h"
+#include "admin/telephony/telephony_audit.h"
+#include "admin/telephony/telephony_check.h"
+#include "admin/telephony/telephony_remote.h"
+#include "admin/telephony/telephony_sync.h"
+#include "base/cleanup.h"
+#include "base/err.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "replication/read.h"
+#include "replication/replica.h"
+
+/* ---- Telephony clusters ----------------------------------------------------------------- */
+
+static bool telephony_stage_cluster(struct object_edit *edit)
+{
+    Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
+    const Presenced__Admin__V1__TelephonyCluster *former = edit->former;
+    if (!cluster) {
+        (void)object_edit_put(edit);
+        const int rc = oauth_keys_stage_drop(edit->view, span_text(former->uuid), edit->batch);
+        return rc >= 0 || object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
+                                            "the store cannot be read: %s", err_name(rc));
+    }
+    if (edit->node && edit->node->kind != NODE_CONFIG_CENTRAL)
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                 "run the command on a node of the central cluster",
+                                 "only a central cluster can have telephony clusters");
+    if (strchr(cluster->axl_user, ':'))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "axl_user cannot contain a colon");
+    if (cluster->ca_certificate[0] && !strstr(cluster->ca_certificate, "BEGIN CERTIFICATE"))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "ca_certificate holds no PEM certificate");
+    if (strstr(cluster->ca_certificate, "PRIVATE KEY"))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
+                                 "give the certificate alone",
+                                 "ca_certificate holds a private key");
+    cluster->status = arena_text(
+        edit->arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
+    cluster->reason = arena_text(edit->arena, SPAN("the first sync has not finished"));
+    return object_edit_put(edit);
+}
+
+/* A call that is answered after a sync; in its arena. */
+struct telephony_call {
+    struct rpc_call *call;
+    struct object_edit edit;
+    bool is_saved; /* the call has changed the cluster, so it succeeds in any case */
+};
+
+static void telephony_synced(const struct object_error *error, void *arg)
+{
+    struct telephony_call *c = arg;
+    struct object_edit *edit = &c->edit;
+    const Presenced__Admin__V1__TelephonyCluster *asked = edit->object, *now = NULL;
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    if (error && !c->is_saved) {
+        object_rpc_fail(c->call, error);
+        return;
+    }
+    if (error)
+        strbuf_add_text(&notice, error->text);
+    else if (object_store_read(edit->view, edit->kind, span_text(asked->name), edit->arena,
+                               &now) == 1)
+        strbuf_printf(&notice, "%s%s%s", now->status, now->reason[0] ? ": " : "", now->reason);
+    edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+    object_rpc_reply(c->call, edit);
+}
+
+static void telephony_sync_and_reply(struct rpc_call *call, const char *name, bool is_saved)
+{
+    Presenced__Admin__V1__TelephonyCluster *cluster =
+        object_rpc_read(call, &kinds_telephony_cluster, name);
+    if (!cluster)
+        return;
+    struct admin_api *api = admin_api_of(call);
+    struct telephony_call *c = arena_zeroed(&call->arena, sizeof(*c));
+    *c = (struct telephony_call){.call = call,
+                                 .edit = {.view = replica_view(api->replica),
+                                          .arena = &call->arena,
+                                          .kind = &kinds_telephony_cluster,
+                                          .object = cluster},
+                                 .is_saved = is_saved};
+    telephony_sync_run(api, cluster->uuid, telephony_synced, c);
+}
+
+static void telephony_committed(struct rpc_call *call, const struct object_edit *edit)
+{
+    if (edit->object)
+        telephony_sync_and_reply(call, *object_value_name(edit->object), true);
+    else
+        object_rpc_reply(call, edit);
+}
+
+static void telephony_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    telephony_sync_and_reply(call, *object_value_name(request), false);
+}
+
+static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct admin_api *api = admin_api_of(call);
+    const struct statedb_view *view = replica_view(api->replica);
+    Presenced__Admin__V1__TokenKeyExport answer = PRESENCED__ADMIN__V1__TOKEN_KEY_EXPORT__INIT;
+    CLEANUP(strbuf_wipe) struct strbuf keys = {0};
+    struct admin_settings settings;
+    (void)request;
+    if (!admin_api_has_directory(call))
+        return;
+    int rc = admin_settings_load(&settings, view);
+    if (rc == 0)
+        rc = oauth_keys_export(view, &keys);
+    if (rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the keys cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    answer.cluster_id = settings.cluster_id;
+    answer.cluster_kind = arena_text(&call->arena, span_text(node_config_kind_name(api->node)));
+    answer.version = arena_text(&call->arena, span_text(api->version));
+    answer.key_count = (uint32_t)rc;
+    answer.keys = keys.data;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- Descriptions of redundancy groups -------------------------------------------------- */
+
+static void telephony_described(struct rpc_call *call, const Store__Result *result)
+{
+    (void)result;
+    rpc_call_finish(call, call->request);
+}
+
+static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct object_kind *kind = &kinds_telephony_group_description;
+    const Presenced__Admin__V1__GroupDescription *ask = (const void *)request;
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    Presenced__Admin__V1__GroupDescription note = PRESENCED__ADMIN__V1__GROUP_DESCRIPTION__INIT;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Store__GroupRow *group = NULL;
+    void *stored = NULL;
+    if (!admin_api_has_directory(call))
+        return;
+    if (!ask->description[0]) {
+        if (object_store_read(view, kind, span_text(ask->name), &call->arena, &stored) != 1) {
+            rpc_call_finish(call, request);
+            return;
+        }
+        (void)object_batch_delete(&batch, kind, span_text(ask->name));
+    } else if (strlen(ask->description) > OBJECT_TEXT_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "description is longer than %d bytes", OBJECT_TEXT_MAX);
+        return;
+    } else if (strlen(ask->name) > OBJECT_TEXT_MAX ||
+               read_group(view, ask->name, &group) != 1) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
+                      "there is no group %.128s", ask->name);
+        return;
+    } else {
+        store__group_row__free_unpacked(group, NULL);
+        note.name = ask->name;
+        note.description = ask->description;
+        (void)object_batch_put(&batch, kind, &note, OBJECT_BATCH_PUT);
+    }
+    admin_propose(call, object_batch_command(&batch), telephony_described);
+}
+
+/* ---- The module ------------------------------------------------------------------------- */
+
+static const struct rpc_method telephony_methods[] = {
+    ADMIN_METHOD("TelephonyClusterService", "Sync", object_request, telephony_cluster, OPERATOR,
+                 telephony_handle_sync),
+    /* Called every minute, so only failures are logged. */
+    {.path = "/presenced.admin.v1.TelephonyClusterService/ExportTokenKeys",
+     .in = &presenced__admin__v1__export_token_keys_request__descriptor,
+     .out = &presenced__admin__v1__token_key_export__descriptor,
+     .role = RPC_ROLE_ADMIN,
+     .is_piece = true,
+     .handle = telephony_export_keys},
+    ADMIN_METHOD("GroupDescriptionService", "Set", group_description, group_description,
+                 OPERATOR, telephony_describe_group),
+};
+
+static const struct object_hooks telephony_hooks[] = {
+    {&kinds_telephony_service, .stage = service_profile_stage_service},
+    {&kinds_telephony_profile, .stage = service_profile_stage},
+    {&kinds_telephony_cluster, .stage = telephony_stage_cluster,
+     .committed = telephony_committed},
+};
+
+static const struct admin_check_family telephony_checks[] = {
+    {"ports", telephony_check_listeners, true},
+    {"telephony", telephony_audit_clusters, true},
+    {"telephony", telephony_check_users, false},
+};
+
+const struct admin_module telephony_module = {
+    ADMIN_METHODS(telephony_methods), ADMIN_HOOKS(telephony_hooks),
+    ADMIN_CHECKS(telephony_checks),   .open = telephony_sync_open,
+    .close = telephony_sync_close,    .free = telephony_sync_free,
+};

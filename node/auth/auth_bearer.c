@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "admin/oauth/oauth_keys.h"
+#include "admin/telephony/telephony_sync.h"
 #include "base/loop.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
@@ -31,6 +32,7 @@ static uint64_t bearer_request_key(struct auth_check *check)
         return BEARER_REPLICATION_WAIT_MS;
     if (!s->admin || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
         return 0;
+    telephony_sync_request(s->admin, span_text(known.cluster));
     return BEARER_SYNC_WAIT_MS;
 }
 

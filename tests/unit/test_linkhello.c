@@ -48,9 +48,26 @@ static void checking(void **state)
     strbuf_done(&why);
 }
 
+static void kinds_must_match(void **state)
+{
+    (void)state;
+    struct linkhello_self self = {.name = {.node_id = 1, .name = "n1"}, .kind = "central"};
+    struct linkhello_self other = {.name = {.node_id = 2, .name = "n2"}, .kind = "telephony"};
+    struct strbuf why = {0};
+    Link__Hello hello;
+    linkhello_fill(&other, &hello);
+    assert_int_equal(linkhello_check(&self, &other.name, &hello, &why), ERR_DENIED);
+    assert_non_null(strstr(why.data, "n2 is a telephony node and n1 is a central node"));
+    other.kind = NULL; /* an older version */
+    linkhello_fill(&other, &hello);
+    assert_int_equal(linkhello_check(&self, &other.name, &hello, &why), LINKHELLO_VERSION_MAX);
+    strbuf_done(&why);
+}
+
 int main(void)
 {
-    struct CMUnitTest rows[COUNT_OF(cases)];
+    struct CMUnitTest rows[COUNT_OF(cases) + 1] = {[COUNT_OF(cases)] =
+                                                       cmocka_unit_test(kinds_must_match)};
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = checking, .initial_state = (void *)&cases[i]};

@@ -124,6 +124,14 @@ static void the_tables_are_read(void **state)
     assert_string_equal(store_apply(&s, STORE_COMMAND(GROUP_PUT, group_put, &put)).reason, "");
     assert_int_equal(placement_read(store_view(&s), &p), 0);
     assert_true(p.has_groups && of(&p, 1).home == 2 && of(&p, 1).backup == 3);
+
+    const struct span user = SPAN("user1@demo.example");
+    const struct placement_home assigned = placement_find_assigned(&p, user, "n3");
+    assert_true(assigned.home == 3 && assigned.backup == 2 && assigned.serving == 3);
+    assert_int_equal(placement_find_assigned(&p, user, "n1").backup, 0); /* it is in no group */
+    assert_int_equal(placement_find_assigned(&p, user, "w").home, 2);
+    const struct placement_home none = placement_find_assigned(&p, user, PLACEMENT_UNASSIGNED);
+    assert_true(none.home == 0 && none.serving != 0);
     store_close(&s);
 }
 

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/node_report.h"
+
+#include <stdio.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include "admin/admin_settings.h"
+#include "base/cleanup.h"
+#include "base/log.h"
+#include "node/crew.h"
+#include "replication/read.h"
+#include "replication/replica.h"
+
+void node_report_status(struct node_report *report, struct replica *replica, const char *domain,
+                        bool is_voting)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct replica_status status;
+    Store__ClusterRow *cluster = NULL;
+    replica_status(replica, &status);
+    const bool has_cluster = read_cluster(replica_view(replica), &cluster) > 0;
+    const char *quorum = status.is_ready ? "" : ", no quorum";
+    store__cluster_row__free_unpacked(cluster, NULL);
+
+    if (domain)
+        strbuf_printf(&text, "serving %s%s", domain, quorum);
+    else if (is_voting)
+        strbuf_printf(&text, "witness%s", quorum);
+    else if (has_cluster)
+        strbuf_add_text(&text, status.is_ready ? "starting" : "waiting for a quorum");
+    else
+        strbuf_add_text(&text, "waiting for presencectl cluster init or node join");
+    if (strcmp(report->status, text.data) == 0)
+        return;
+    (void)snprintf(report->status, sizeof(report->status), "%s", text.data);
+    (void)sd_notifyf(0, "READY=1\nSTATUS=%s", report->status);
+}
+
+void node_report_configure_log(const struct node_config *config, struct replica *replica)
+{
+    const bool is_terminal = isatty(STDERR_FILENO) == 1;
+    enum log_level level = (enum log_level)config->log.level; /* the same order */
+    if (replica)
+        level = admin_settings_log_level(replica_view(replica), level);
+    (void)log_set_level(NULL, level);
+    log_set_format(config->log.format == 2 || (config->log.format == 0 && !is_terminal)
+                       ? LOG_JSON
+                       : LOG_LOGFMT);
+}
+
+void node_report_dump(struct replica *replica, const struct crew *crew, int phase)
+{
+    struct replica_status status;
+    uint64_t client_count = 0;
+    replica_status(replica, &status);
+    log_info("node: state", LOG_INT("phase", phase),
+             LOG_U64("sessions", crew_session_count(crew, &client_count)),
+             LOG_U64("applied", status.applied_index), LOG_U64("last", status.last_index),
+             LOG_BOOL("leader", status.is_leader),
+             LOG_U64("in_flight", status.in_flight_count));
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a node reports on itself: to systemd, and in its log. Threads: the main thread. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "admin/node_config.h"
+
+struct crew;
+struct replica;
+
+/* The status that systemd was last given. Ready when zeroed. */
+struct node_report {
+    char status[NODE_CONFIG_DOMAIN_SIZE + 64];
+};
+
+/* Sends READY=1 and a STATUS, if that has changed. For systemd a node is ready once it can be
+ * administered, because a cluster or a quorum may need an administrator first.
+ * domain: what the node serves, or NULL. is_voting: it has started as a witness. */
+void node_report_status(struct node_report *report, struct replica *replica, const char *domain,
+                        bool is_voting);
+
+/* Sets level and format of the log. replica NULL: node.yaml alone decides. */
+void node_report_configure_log(const struct node_config *config, struct replica *replica);
+
+/* Logs the node's state, for SIGUSR2. */
+void node_report_dump(struct replica *replica, const struct crew *crew, int phase);
