@@ -9,6 +9,10 @@
 
 #include "cluster/web/httpd.h"
 
+/* The release of Unified CM whose AXL and UDS interfaces are followed. Clients choose their
+ * schema by it. */
+#define WEB_CONTEXT_API_VERSION "14.0.1"
+
 struct admin_server;
 struct auth_service;
 struct cluster;

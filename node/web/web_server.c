@@ -11,8 +11,11 @@
 #include "node/auth/auth_service.h"
 #include "node/errand.h"
 #include "node/node_watch.h"
+#include "node/soap/axl/axl_routes.h"
 #include "node/soap/epas/epas_routes.h"
 #include "node/soap/oauth/oauth_routes.h"
+#include "node/soap/uds/profile_file.h"
+#include "node/soap/uds/uds_routes.h"
 
 enum {
     WEB_MAILBOX_MAX = 16384,
@@ -24,11 +27,10 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service,
-    &epas_routes_service,
-    NULL,
+    &oauth_routes_service, &epas_routes_service, &axl_routes_service, &uds_routes_service, NULL,
 };
 static const struct web_service *const web_profile_services[] = {
+    &profile_file_service,
     NULL,
 };
 

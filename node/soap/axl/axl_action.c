@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/axl/axl_action.h"
+
+#include "base/cleanup.h"
+#include "node/auth/auth_service.h"
+#include "node/soap/axl/axl_object.h"
+#include "presenced/admin/v1/job.pb-c.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/object/object_value.h"
+
+static void axl_get_version(struct axl_call *call)
+{
+    axl_call_begin(call);
+    xml_builder_open(&call->out, "componentVersion");
+    xml_builder_leaf(&call->out, "version", WEB_CONTEXT_API_VERSION ".10000(1)");
+    axl_call_finish(call);
+}
+
+/* ---- doAuthenticateUser ----------------------------------------------------------------- */
+
+static void axl_user_checked(const struct auth_result *result, void *arg)
+{
+    struct axl_call *call = arg;
+    const bool is_accepted = result->verdict == AUTH_ACCEPTED;
+    const int status = (int)auth_service_http_status(result->verdict);
+    if (status == 429 || status == 503) {
+        axl_call_refuse(call, status, result->reason);
+        return;
+    }
+    axl_call_begin(call);
+    xml_builder_leaf_bool(&call->out, "userAuthenticated", is_accepted);
+    xml_builder_leaf_number(&call->out, "code", is_accepted ? 0 : 1);
+    xml_builder_leaf_number(&call->out, "daysToExpiry", 0); /* passwords do not expire */
+    axl_call_finish(call);
+}
+
+static void axl_authenticate_user(struct axl_call *call)
+{
+    const char *user = axl_call_require(call, "userid");
+    if (!user)
+        return;
+    if (axl_call_child_text(call->arguments, "pin")[0]) {
+        (void)axl_call_fail(call, AXL_INVALID_VALUE, "users have no PIN; send a password");
+        return;
+    }
+    const struct auth_request request = {
+        .method = AUTH_PASSWORD,
+        .name = span_text(user),
+        .secret = span_text(axl_call_child_text(call->arguments, "password")),
+        .peer = &call->request->peer};
+    (void)auth_service_check(call->context->auth, &request, axl_user_checked, call);
+}
+
+/* ---- LDAP sync -------------------------------------------------------------------------- */
+
+static void axl_sync_started(struct axl_call *call, const void *job)
+{
+    (void)job;
+    axl_call_finish_text(call, "Sync initiated successfully");
+}
+
+static void axl_sync_cancelled(struct axl_call *call, const void *job)
+{
+    (void)job;
+    axl_call_finish_text(call, "Sync cancelled successfully");
+}
+
+static void axl_do_ldap_sync(struct axl_call *call)
+{
+    const char *target = axl_call_target(call, "name");
+    if (!target)
+        return;
+    const int start =
+        object_value_boolean(span_text(axl_call_child_text(call->arguments, "sync")));
+    if (start < 0) {
+        (void)axl_call_fail(call, AXL_INVALID_VALUE, "sync must be true or false");
+        return;
+    }
+    void *request =
+        object_value_new(start ? &presenced__admin__v1__ldap_sync_request__descriptor
+                               : &presenced__admin__v1__object_request__descriptor,
+                         call->arena);
+    *object_value_name(request) = arena_text(call->arena, span_text(target));
+    axl_call_ask(call, "LdapService", start ? "Sync" : "CancelSync", request,
+                 &presenced__admin__v1__job__descriptor,
+                 start ? axl_sync_started : axl_sync_cancelled);
+}
+
+static void axl_got_sync_status(struct axl_call *call, const void *reply)
+{
+    static const char *const sentences[][2] = {
+        {"never", "Sync is not performed yet"},
+        {"queued", "Sync is currently under process"},
+        {"running", "Sync is currently under process"},
+        {"succeeded", "Sync is performed successfully"},
+        {"cancelled", "Sync is cancelled"},
+    };
+    const Presenced__Admin__V1__LdapSyncStatus *status = reply;
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++)
+        if (strcmp(status->state, sentences[i][0]) == 0)
+            strbuf_add_text(&text, sentences[i][1]);
+    if (text.size == 0)
+        strbuf_printf(&text, "Sync failed: %s",
+                      status->job && status->job->message[0] ? status->job->message
+                                                             : status->state);
+    axl_call_finish_text(call, text.data);
+}
+
+static void axl_get_sync_status(struct axl_call *call)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    const char *target = axl_call_target(call, "name");
+    if (!target)
+        return;
+    request.name = arena_text(call->arena, span_text(target));
+    axl_call_ask(call, "LdapService", "GetSyncStatus", &request,
+                 &presenced__admin__v1__ldap_sync_status__descriptor, axl_got_sync_status);
+}
+
+/* ---- Key sync --------------------------------------------------------------------------- */
+
+static void axl_got_token_keys(struct axl_call *call, const void *reply)
+{
+    const Presenced__Admin__V1__TokenKeyExport *export = reply;
+    axl_call_begin(call);
+    xml_builder_leaf(&call->out, "clusterId", export->cluster_id);
+    xml_builder_leaf(&call->out, "clusterKind", export->cluster_kind);
+    xml_builder_leaf(&call->out, "version", export->version);
+    xml_builder_leaf_number(&call->out, "keyCount", export->key_count);
+    xml_builder_leaf(&call->out, "keys", export->keys);
+    axl_call_finish(call);
+}
+
+/* The keys decrypt tokens but cannot sign them, so read-only AXL access is enough, and a
+ * central cluster need not store a password that can change this one. */
+static void axl_get_token_keys(struct axl_call *call)
+{
+    const Presenced__Admin__V1__ExportTokenKeysRequest request =
+        PRESENCED__ADMIN__V1__EXPORT_TOKEN_KEYS_REQUEST__INIT;
+    call->inquiry.caller.role = RPC_ROLE_ADMIN;
+    axl_call_ask(call, "TelephonyClusterService", "ExportTokenKeys", &request,
+                 &presenced__admin__v1__token_key_export__descriptor, axl_got_token_keys);
+}
+
+const struct axl_operation axl_action_operations[] = {
+    {"getCCMVersion", axl_get_version},   {"doAuthenticateUser", axl_authenticate_user},
+    {"doLdapSync", axl_do_ldap_sync},     {"getLdapSyncStatus", axl_get_sync_status},
+    {"getTokenKeys", axl_get_token_keys}, {0},
+};

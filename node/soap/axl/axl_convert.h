@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The AXL tags whose shape differs from the fields behind them (axl_tag.read and .write). */
+#pragma once
+
+#include "node/soap/axl/axl_entity.h"
+
+/* A user's status: 1 active, 2 disabled. */
+void axl_convert_write_status(const struct axl_output *out, const struct axl_tag *tag);
+
+/* An application user's roles as user groups. */
+void axl_convert_write_roles(const struct axl_output *out, const struct axl_tag *tag);
+bool axl_convert_read_roles(struct axl_input *in, const struct axl_tag *tag,
+                            const struct xml_node *element);
+
+/* repeatable and intervalValue share one field, in which 0 means no repetition. */
+void axl_convert_write_repeatable(const struct axl_output *out, const struct axl_tag *tag);
+bool axl_convert_read_repeatable(struct axl_input *in, const struct axl_tag *tag,
+                                 const struct xml_node *element);
+bool axl_convert_read_interval(struct axl_input *in, const struct axl_tag *tag,
+                               const struct xml_node *element);
+
+/* LDAP URIs as host name, port and TLS flag. */
+void axl_convert_write_servers(const struct axl_output *out, const struct axl_tag *tag);
+bool axl_convert_read_servers(struct axl_input *in, const struct axl_tag *tag,
+                              const struct xml_node *element);
+
+/* One entry of an LDAP directory's attribute map; tag->field is the user's field. */
+void axl_convert_write_attribute(const struct axl_output *out, const struct axl_tag *tag);
+bool axl_convert_read_attribute(struct axl_input *in, const struct axl_tag *tag,
+                                const struct xml_node *element);
+
+/* The sections of a service profile. */
+void axl_convert_write_sections(const struct axl_output *out, const struct axl_tag *tag);
+bool axl_convert_read_sections(struct axl_input *in, const struct axl_tag *tag,
+                               const struct xml_node *element);

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/axl/axl_object.h"
+
+#include <strings.h>
+
+#include "admin/object/object_store.h"
+#include "base/cleanup.h"
+#include "node/soap/axl/axl_record.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/object/object_value.h"
+
+enum { AXL_PAGE_SIZE = 1000, AXL_TAGS_MAX = 256 };
+
+static const struct object_field *axl_tag_rules(const struct axl_entity *entity,
+                                                const struct axl_tag *tag)
+{
+    static const struct object_field none = {0};
+    const struct object_field *rules =
+        tag->field ? object_kind_field(entity->kind, span_text(tag->field)) : NULL;
+    return rules ? rules : &none;
+}
+
+/* Translates a choice; side 0 is AXL's spelling, side 1 ours. Other text passes unchanged. */
+static const char *axl_translate(const struct axl_tag *tag, const char *text, size_t from)
+{
+    for (const char *const *pair = tag->choices; pair && *pair; pair += 2)
+        if (strcasecmp(pair[from], text) == 0)
+            return pair[1 - from];
+    return text;
+}
+
+/* ---- From objects to records ------------------------------------------------------------ */
+
+static void axl_write_tag(const struct axl_call *call, const struct axl_output *out,
+                          const struct axl_tag *tag)
+{
+    const struct object_field *rules = axl_tag_rules(call->entity, tag);
+    const char *text =
+        axl_translate(tag, object_value_text(out->object, tag->field, 0, out->arena), 1);
+    void *other = NULL;
+    if (rules->refers && text[0] &&
+        object_store_read(axl_call_view(call), object_kind_by_id(rules->refers),
+                          span_text(text), out->arena, &other) == 1)
+        axl_record_add_reference(out->arena, out->record, tag->name, text,
+                                 *object_value_uuid(other));
+    else
+        (void)axl_record_add(out->arena, out->record, tag->name, text);
+}
+
+static struct xml_node *axl_record_of(const struct axl_call *call, const void *object,
+                                      bool is_listed, struct arena *arena)
+{
+    const struct axl_entity *entity = call->entity;
+    const struct axl_output out = {
+        arena, object,
+        axl_record_new(arena, entity->element,
+                       entity->key ? *object_value_uuid(object) : NULL)};
+    for (const struct axl_tag *tag = entity->tags; tag->name; tag++) {
+        if (is_listed && tag->is_get_only)
+            continue;
+        if (tag->write)
+            tag->write(&out, tag);
+        else
+            axl_write_tag(call, &out, tag);
+    }
+    return out.record;
+}
+
+/* ---- From requests to objects ----------------------------------------------------------- */
+
+static bool axl_read_plain(struct axl_input *in, const struct axl_tag *tag,
+                           const struct xml_node *element)
+{
+    struct axl_call *call = in->call;
+    const struct object_field *rules = axl_tag_rules(call->entity, tag);
+    const struct span uuid = xml_node_attr(element, "uuid");
+    const char *text = axl_translate(tag, axl_call_text(element), 0);
+    const bool is_update = in->parent == call->arguments;
+    if (rules->flags & OBJECT_READ_ONLY)
+        return true;
+    if (rules->refers && !text[0] && uuid.size > 0) {
+        const struct object_kind *kind = object_kind_by_id(rules->refers);
+        void *other = NULL;
+        if (object_store_read(axl_call_view(call), kind,
+                              span_text(axl_call_uuid(call->arena, uuid.ptr)), call->arena,
+                              &other) != 1)
+            return axl_call_fail(call, AXL_NOT_FOUND, "%s: the %s %.40s was not found",
+                                 tag->name, kind->title, uuid.ptr);
+        text = *object_value_name(other);
+    }
+    /* An empty tag clears a text. Replies show secrets as empty, so that must not clear them.
+     */
+    if (!text[0] &&
+        (!is_update || rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD) ||
+         object_value_field(in->object, tag->field)->type != PROTOBUF_C_TYPE_STRING))
+        return true;
+    return axl_entity_set(in, tag->name, tag->field, text);
+}
+
+static bool axl_is_in_words(const char *words, struct span word)
+{
+    for (struct span rest = span_text(words); rest.size > 0;) {
+        const size_t size = span_index(rest, ' ');
+        if (span_equal(span_first(rest, size), word))
+            return true;
+        rest = span_from(rest, size + 1);
+    }
+    return false;
+}
+
+static bool axl_read_element(struct axl_input *in, const struct xml_node *element)
+{
+    const struct axl_entity *entity = in->call->entity;
+    const char *name = element->name.ptr;
+    if (xml_node_next(element, name, NULL))
+        return axl_call_fail(in->call, AXL_INVALID_VALUE, "%s is given more than once", name);
+    if (in->parent == in->call->arguments && entity->key) {
+        if (strcmp(name, entity->key) == 0 || strcmp(name, "uuid") == 0)
+            return true;
+        if (strcmp(name, entity->new_key) == 0)
+            return !element->first_child ||
+                   axl_entity_set(in, name, "name", axl_call_text(element));
+    }
+    for (const struct axl_tag *tag = entity->tags; tag->name; tag++) {
+        if (strcmp(tag->name, name) != 0)
+            continue;
+        if (tag->read)
+            return tag->read(in, tag, element);
+        return tag->write || axl_read_plain(in, tag, element);
+    }
+    return !element->first_child || axl_is_in_words(entity->ignored, element->name) ||
+           axl_call_fail(in->call, AXL_INVALID_VALUE, "%s is not a supported tag of %s", name,
+                         entity->element);
+}
+
+static bool axl_read_object(struct axl_call *call, const struct xml_node *parent,
+                            struct axl_input *in)
+{
+    const struct axl_entity *entity = call->entity;
+    *in = (struct axl_input){.call = call,
+                             .object = object_value_new(entity->kind->type, call->arena),
+                             .parent = parent};
+    if (xml_node_child_count(parent) > AXL_TAGS_MAX)
+        return axl_call_fail(call, AXL_INVALID_VALUE, "more than %d tags", AXL_TAGS_MAX);
+    for (const struct axl_tag *tag = entity->tags; tag->name; tag++)
+        if (parent != call->arguments && tag->add_default)
+            (void)axl_entity_set(in, tag->name, tag->field, tag->add_default);
+    for (const struct xml_node *element = xml_node_child(parent, NULL, NULL); element;
+         element = xml_node_next(element, NULL, NULL))
+        if (!axl_read_element(in, element))
+            return false;
+    return true;
+}
+
+/* ---- The admin API ---------------------------------------------------------------------- */
+
+void axl_object_ask(struct axl_call *call, const struct object_kind *kind, const char *method,
+                    const char *name, axl_call_then_fn then)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    request.name = arena_text(call->arena, span_text(name));
+    axl_call_ask(call, kind->service, method, &request, kind->type, then);
+}
+
+void axl_object_save(const struct axl_input *in, const struct object_kind *kind,
+                     const char *name, axl_call_then_fn then)
+{
+    struct axl_call *call = in->call;
+    void *request = object_value_new(kind->request, call->arena);
+    *object_value_name(request) =
+        name ? arena_text(call->arena, span_text(name)) : *object_value_name(in->object);
+    *(void **)object_value_at(request, "object") = in->object;
+    *(char *const **)object_value_at(request, "fields") = in->fields;
+    *object_value_count_at(request, "fields") = in->field_count;
+    axl_call_ask(call, kind->service, name ? "Update" : "Create", request, kind->type, then);
+}
+
+void axl_object_finish_uuid(struct axl_call *call, const void *object)
+{
+    const char *uuid = *object_value_uuid(object);
+    if (!uuid[0]) /* a singleton that was never stored */
+        uuid = axl_call_derive_uuid(call->arena, "singleton", *object_value_name(object));
+    axl_call_finish_text(call, axl_call_uuid(call->arena, uuid));
+}
+
+struct axl_walk {
+    const struct object_kind *kind;
+    axl_object_each_fn each;
+    void (*done)(struct axl_call *call);
+};
+
+static void axl_walk_page(struct axl_call *call, const void *page);
+
+static void axl_walk_from(struct axl_call *call, char *token)
+{
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    request.page_size = AXL_PAGE_SIZE;
+    request.page_token = token;
+    axl_call_ask(call, call->walk->kind->service, "List", &request, call->walk->kind->list,
+                 axl_walk_page);
+}
+
+static void axl_walk_page(struct axl_call *call, const void *page)
+{
+    CLEANUP(arena_done) struct arena scratch = {0};
+    void *const *objects = *(void *const **)object_value_at(page, "objects");
+    char *token = *(char **)object_value_at(page, "next_page_token");
+    const size_t count = *object_value_count_at(page, "objects");
+    bool wants_more = true;
+    for (size_t i = 0; i < count && wants_more; i++) {
+        wants_more = call->walk->each(call, objects[i], &scratch);
+        arena_reset(&scratch);
+    }
+    if (wants_more && token[0])
+        axl_walk_from(call, token);
+    else
+        call->walk->done(call);
+}
+
+void axl_object_walk(struct axl_call *call, const struct object_kind *kind,
+                     axl_object_each_fn each, void (*done)(struct axl_call *call))
+{
+    call->walk = arena_zeroed(call->arena, sizeof(*call->walk));
+    *call->walk = (struct axl_walk){kind, each, done};
+    axl_walk_from(call, arena_text(call->arena, SPAN("")));
+}
+
+/* ---- The operations --------------------------------------------------------------------- */
+
+static const char *axl_entity_target(struct axl_call *call, const struct axl_entity *entity)
+{
+    return entity->key ? axl_call_target(call, entity->key) : OBJECT_SINGLETON_NAME;
+}
+
+static void axl_add(struct axl_call *call, const struct axl_entity *entity)
+{
+    const struct xml_node *element = xml_node_child(call->arguments, entity->element, NULL);
+    struct axl_input in;
+    if (!axl_call_child_text(element, entity->key)[0])
+        (void)axl_call_fail(call, AXL_INVALID_VALUE, "%s/%s is required", entity->element,
+                            entity->key);
+    else if (axl_read_object(call, element, &in))
+        axl_object_save(&in, entity->kind, NULL, axl_object_finish_uuid);
+}
+
+static void axl_got(struct axl_call *call, const void *object)
+{
+    axl_record_finish(call, axl_record_of(call, object, false, call->arena));
+}
+
+static void axl_get(struct axl_call *call, const struct axl_entity *entity)
+{
+    const char *target = axl_entity_target(call, entity);
+    if (target)
+        axl_object_ask(call, entity->kind, "Get", target, axl_got);
+}
+
+static bool axl_list_object(struct axl_call *call, const void *object, struct arena *scratch)
+{
+    return axl_record_list_add(call->state, axl_record_of(call, object, true, scratch));
+}
+
+static void axl_listed(struct axl_call *call)
+{
+    axl_record_list_finish(call->state);
+}
+
+static void axl_list(struct axl_call *call, const struct axl_entity *entity)
+{
+    struct axl_list *list = axl_record_list_begin(call);
+    if (!list)
+        return;
+    call->state = list;
+    axl_object_walk(call, entity->kind, axl_list_object, axl_listed);
+}
+
+static void axl_update(struct axl_call *call, const struct axl_entity *entity)
+{
+    const char *target = axl_entity_target(call, entity);
+    struct axl_input in;
+    if (!target || !axl_read_object(call, call->arguments, &in))
+        return;
+    if (in.field_count == 0)
+        axl_object_ask(call, entity->kind, "Get", target, axl_object_finish_uuid);
+    else
+        axl_object_save(&in, entity->kind, target, axl_object_finish_uuid);
+}
+
+static void axl_remove(struct axl_call *call, const struct axl_entity *entity)
+{
+    const char *target = axl_entity_target(call, entity);
+    if (target)
+        axl_object_ask(call, entity->kind, "Delete", target, axl_object_finish_uuid);
+}
+
+bool axl_object_run(struct axl_call *call)
+{
+    static const struct {
+        const char *prefix;
+        void (*run)(struct axl_call *call, const struct axl_entity *entity);
+        bool needs_key;
+    } verbs[] = {{"add", axl_add, true},
+                 {"get", axl_get, false},
+                 {"list", axl_list, true},
+                 {"update", axl_update, false},
+                 {"remove", axl_remove, true}};
+    const struct span name = call->arguments->name;
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        const struct span prefix = span_text(verbs[i].prefix);
+        for (const struct axl_entity *e = axl_entity_table; e->name; e++) {
+            if (!span_has_prefix(name, prefix) ||
+                !span_is(span_from(name, prefix.size), e->name) ||
+                (verbs[i].needs_key && !e->key))
+                continue;
+            call->entity = e;
+            verbs[i].run(call, e);
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/axl/axl_record.h"
+
+#include <inttypes.h>
+#include <sqlite3.h>
+
+#include "base/decimal.h"
+
+enum { AXL_CRITERION_MAX = 256, AXL_CRITERIA_MAX = 16, AXL_RETURNED_TAGS_MAX = 256 };
+
+struct xml_node *axl_record_new(struct arena *arena, const char *name, const char *uuid)
+{
+    struct xml_node *record = xml_node_new(arena, name, NULL);
+    if (uuid && uuid[0])
+        xml_node_set(arena, record, "uuid", span_text(axl_call_uuid(arena, uuid)));
+    return record;
+}
+
+struct xml_node *axl_record_add(struct arena *arena, struct xml_node *parent, const char *tag,
+                                const char *text)
+{
+    struct xml_node *child = xml_node_add_new(arena, parent, tag, NULL);
+    if (text && text[0])
+        xml_node_add_text(arena, child, span_text(text));
+    return child;
+}
+
+void axl_record_add_reference(struct arena *arena, struct xml_node *parent, const char *tag,
+                              const char *name, const char *uuid)
+{
+    struct xml_node *child = axl_record_add(arena, parent, tag, name);
+    if (uuid && uuid[0])
+        xml_node_set(arena, child, "uuid", span_text(axl_call_uuid(arena, uuid)));
+}
+
+/* wanted: the element of returnedTags that stands for node; NULL or empty: all of its tags. */
+static void axl_record_write(struct xml_builder *out, const struct xml_node *node,
+                             const struct xml_node *wanted)
+{
+    const bool wants_all = !wanted || !xml_node_child(wanted, NULL, NULL);
+    xml_builder_open(out, node->name.ptr);
+    xml_builder_attr(out, "uuid", xml_node_attr(node, "uuid"));
+    for (const struct xml_node *child = node->first_child; child; child = child->next) {
+        if (child->kind == XML_NODE_TEXT) {
+            xml_builder_text(out, child->text);
+            continue;
+        }
+        const struct xml_node *tag =
+            wants_all ? NULL : xml_node_child(wanted, child->name.ptr, NULL);
+        if (wants_all || tag)
+            axl_record_write(out, child, tag);
+    }
+    xml_builder_close(out);
+}
+
+static const struct xml_node *axl_returned_tags(const struct axl_call *call)
+{
+    return xml_node_child(call->arguments, "returnedTags", NULL);
+}
+
+void axl_record_finish(struct axl_call *call, const struct xml_node *record)
+{
+    axl_call_begin(call);
+    axl_record_write(&call->out, record, axl_returned_tags(call));
+    axl_call_finish(call);
+}
+
+/* ---- Lists ------------------------------------------------------------------------------ */
+
+static const struct xml_node *axl_first_criterion(const struct axl_call *call)
+{
+    const struct xml_node *criteria = xml_node_child(call->arguments, "searchCriteria", NULL);
+    return criteria ? xml_node_child(criteria, NULL, NULL) : NULL;
+}
+
+static bool axl_read_count(struct axl_call *call, const char *name, uint64_t *count)
+{
+    const char *text = axl_call_child_text(call->arguments, name);
+    return !text[0] || decimal_u64(span_text(text), count) == 0 ||
+           axl_call_fail(call, AXL_INVALID_VALUE, "%s must be a non-negative integer", name);
+}
+
+static bool axl_check_list_request(struct axl_call *call)
+{
+    const struct xml_node *tags = axl_returned_tags(call);
+    size_t count = 0;
+    for (const struct xml_node *c = axl_first_criterion(call); c;
+         c = xml_node_next(c, NULL, NULL))
+        if (++count > AXL_CRITERIA_MAX || strlen(axl_call_text(c)) > AXL_CRITERION_MAX)
+            return axl_call_fail(call, AXL_INVALID_VALUE,
+                                 "searchCriteria may hold at most %d values of %d bytes",
+                                 AXL_CRITERIA_MAX, AXL_CRITERION_MAX);
+    return !tags || xml_node_child_count(tags) <= AXL_RETURNED_TAGS_MAX ||
+           axl_call_fail(call, AXL_INVALID_VALUE, "returnedTags may hold at most %d tags",
+                         AXL_RETURNED_TAGS_MAX);
+}
+
+struct axl_list *axl_record_list_begin(struct axl_call *call)
+{
+    struct axl_list *list = arena_zeroed(call->arena, sizeof(*list));
+    *list = (struct axl_list){.call = call, .first = UINT64_MAX};
+    if (!axl_check_list_request(call) || !axl_read_count(call, "skip", &list->skip) ||
+        !axl_read_count(call, "first", &list->first))
+        return NULL;
+    axl_call_begin(call);
+    return list;
+}
+
+/* Criteria are SQL LIKE patterns. An empty one matches everything. */
+static bool axl_record_matches(const struct axl_call *call, const struct xml_node *record)
+{
+    for (const struct xml_node *c = axl_first_criterion(call); c;
+         c = xml_node_next(c, NULL, NULL)) {
+        const char *pattern = axl_call_text(c);
+        if (pattern[0] &&
+            sqlite3_strlike(pattern, axl_call_child_text(record, c->name.ptr), '\\') != 0)
+            return false;
+    }
+    return true;
+}
+
+bool axl_record_list_add(struct axl_list *list, const struct xml_node *record)
+{
+    struct axl_call *call = list->call;
+    if (list->matched == list->first)
+        return false;
+    if (!axl_record_matches(call, record))
+        return true;
+    if (list->skip > 0) {
+        list->skip--;
+        return true;
+    }
+    if (call->out.out.size <= AXL_RECORD_REPLY_MAX) {
+        axl_record_write(&call->out, record, axl_returned_tags(call));
+        list->written++;
+    }
+    return ++list->matched < list->first;
+}
+
+void axl_record_list_finish(struct axl_list *list)
+{
+    if (list->call->out.out.size > AXL_RECORD_REPLY_MAX)
+        axl_record_fail_too_large(list->call, list->matched, list->written);
+    else
+        axl_call_finish(list->call);
+}
+
+void axl_record_fail_too_large(struct axl_call *call, uint64_t matched, uint64_t fitting)
+{
+    /* Later rows may be longer than those that fitted. */
+    const uint64_t suggested = fitting - fitting / 10;
+    (void)axl_call_fail(call, AXL_FAILED,
+                        "Query request too large. Total rows matched: %" PRIu64
+                        " rows. Suggestive Row Fetch: less than %" PRIu64 " rows",
+                        matched, suggested);
+}

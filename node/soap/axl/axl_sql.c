@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/axl/axl_sql.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "admin/node_config.h"
+#include "base/decimal.h"
+#include "base/monoclock.h"
+#include "base/pool.h"
+#include "node/soap/axl/axl_record.h"
+#include "node/soap/axl/axl_sql_tables.h"
+
+enum {
+    SQL_TEXT_MAX = 16 << 10,  /* bytes of a query */
+    SQL_VALUE_MAX = 64 << 10, /* bytes of a value or a row */
+    SQL_HEAP_MAX = 256 << 20,
+    SQL_COLUMNS_MAX = 256,
+    SQL_PATTERN_MAX = 256,
+    SQL_DEADLINE_MS = 15000, /* the wait in the queue included */
+    SQL_STEPS_PER_TICK = 1000,
+    SQL_TICKS_MAX = 100000,
+};
+
+/* While a pool thread works on it, that thread owns the call. */
+struct sql_query {
+    struct pool_job job; /* must stay first */
+    struct axl_call *call;
+    struct axl_sql_source source;
+    const char *text;
+    uint64_t skip, first;
+    uint32_t tables; /* a bit for each one that the query reads */
+    uint64_t ticks, matched, written;
+    char error[256];
+};
+
+/* ---- Informix's SKIP and FIRST ---------------------------------------------------------- */
+
+/* What follows the word at the start of text, or NULL if it is another word. */
+static const char *sql_after_word(const char *text, const char *word)
+{
+    static const char spaces[] = " \t\r\n";
+    const size_t size = strlen(word);
+    text += strspn(text, spaces);
+    if (strncasecmp(text, word, size) != 0 || strspn(text + size, spaces) == 0)
+        return NULL;
+    return text + size + strspn(text + size, spaces);
+}
+
+static const char *sql_take_count(const char *text, const char *word, uint64_t *count)
+{
+    const char *digits = sql_after_word(text, word);
+    const size_t size = digits ? strspn(digits, "0123456789") : 0;
+    return size > 0 && decimal_u64(span_of(digits, size), count) == 0 ? digits + size : text;
+}
+
+static void sql_take_paging(struct sql_query *q, const char *text)
+{
+    const char *rest = sql_after_word(text, "select");
+    q->text = text;
+    q->first = UINT64_MAX;
+    if (!rest)
+        return;
+    rest = sql_take_count(rest, "skip", &q->skip);
+    rest = sql_take_count(rest, "first", &q->first);
+    rest = sql_take_count(rest, "limit", &q->first);
+    const size_t size = strlen(rest) + sizeof("SELECT ");
+    char *plain = arena_zeroed(q->call->arena, size);
+    (void)snprintf(plain, size, "SELECT %s", rest);
+    q->text = plain;
+}
+
+/* ---- Running, on the pool --------------------------------------------------------------- */
+
+static int sql_authorize(void *arg, int action, const char *table, const char *column,
+                         const char *database, const char *view)
+{
+    struct sql_query *q = arg;
+    (void)column, (void)database, (void)view;
+    if (action == SQLITE_SELECT || action == SQLITE_FUNCTION || action == SQLITE_RECURSIVE)
+        return SQLITE_OK;
+    if (action != SQLITE_READ) {
+        (void)snprintf(q->error, sizeof(q->error), "only SELECT is allowed");
+        return SQLITE_DENY;
+    }
+    for (unsigned i = 0; axl_sql_tables[i].name; i++) {
+        if (strcasecmp(axl_sql_tables[i].name, table) != 0)
+            continue;
+        if (q->call->inquiry.caller.role < axl_sql_tables[i].role) {
+            (void)snprintf(q->error, sizeof(q->error),
+                           "the table %s needs more than read-only AXL access", table);
+            return SQLITE_DENY;
+        }
+        q->tables |= 1U << i;
+    }
+    return SQLITE_OK;
+}
+
+static int sql_tick(void *arg)
+{
+    struct sql_query *q = arg;
+    return ++q->ticks > SQL_TICKS_MAX || monoclock_ms() > q->source.deadline_ms;
+}
+
+/* A column's name as an element name: "count(*)" is count, other expressions are expression. */
+static const char *sql_element_name(const char *column, struct arena *arena)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789_";
+    char *name = arena_text(arena, span_text(column ? column : ""));
+    for (char *c = name; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+    const size_t size = strspn(name, allowed);
+    if (strncmp(name, "count(", 6) == 0)
+        return "count";
+    return size > 0 && !name[size] && !isdigit((unsigned char)name[0]) ? name : "expression";
+}
+
+static int sql_write_rows(struct sql_query *q, sqlite3_stmt *statement)
+{
+    struct xml_builder *out = &q->call->out;
+    const char *names[SQL_COLUMNS_MAX];
+    const int count = sqlite3_column_count(statement);
+    int rc = SQLITE_DONE;
+    for (int i = 0; i < count; i++)
+        names[i] = sql_element_name(sqlite3_column_name(statement, i), q->call->arena);
+    while (q->matched < q->first && (rc = sqlite3_step(statement)) == SQLITE_ROW) {
+        if (q->skip > 0) {
+            q->skip--;
+            continue;
+        }
+        q->matched++;
+        if (out->out.size > AXL_RECORD_REPLY_MAX)
+            continue;
+        q->written++;
+        xml_builder_open(out, "row");
+        for (int i = 0; i < count; i++)
+            xml_builder_leaf(out, names[i], (const char *)sqlite3_column_text(statement, i));
+        xml_builder_close(out);
+    }
+    return rc == SQLITE_DONE || rc == SQLITE_ROW ? SQLITE_OK : rc;
+}
+
+static int sql_prepare(struct sql_query *q, sqlite3 *db, sqlite3_stmt **ret_statement)
+{
+    const char *tail = "";
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 1, NULL);
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FTS3_TOKENIZER, 0, NULL);
+    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);
+    (void)sqlite3_drop_modules(db, NULL);
+    (void)sqlite3_limit(db, SQLITE_LIMIT_LENGTH, SQL_VALUE_MAX);
+    (void)sqlite3_limit(db, SQLITE_LIMIT_COLUMN, SQL_COLUMNS_MAX);
+    (void)sqlite3_limit(db, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, SQL_PATTERN_MAX);
+    (void)sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
+    int rc = sqlite3_exec(db, "PRAGMA temp_store = MEMORY; BEGIN", NULL, NULL, NULL);
+    if (rc == SQLITE_OK)
+        rc = axl_sql_tables_create(db);
+    if (rc != SQLITE_OK)
+        return rc;
+    (void)sqlite3_set_authorizer(db, sql_authorize, q);
+    rc = sqlite3_prepare_v2(db, q->text, -1, ret_statement, &tail);
+    if (rc != SQLITE_OK)
+        return rc;
+    (void)sqlite3_set_authorizer(db, NULL, NULL);
+    if (*ret_statement && !tail[strspn(tail, "; \t\r\n")] &&
+        sqlite3_stmt_readonly(*ret_statement) && !sqlite3_stmt_isexplain(*ret_statement))
+        return SQLITE_OK;
+    (void)snprintf(q->error, sizeof(q->error),
+                   "the query must be exactly one SELECT statement");
+    return SQLITE_ERROR;
+}
+
+static int sql_fill(struct sql_query *q, sqlite3 *db)
+{
+    int rc = SQLITE_OK;
+    for (unsigned i = 0; rc == SQLITE_OK && axl_sql_tables[i].name; i++)
+        if (q->tables & 1U << i)
+            rc = axl_sql_tables_fill(db, &axl_sql_tables[i], &q->source);
+    return rc;
+}
+
+static void sql_work(struct pool_job *job)
+{
+    struct sql_query *q = (struct sql_query *)job;
+    sqlite3 *db = NULL;
+    sqlite3_stmt *statement = NULL;
+    (void)sqlite3_hard_heap_limit64(SQL_HEAP_MAX);
+    int rc = sqlite3_open(":memory:", &db);
+    if (rc == SQLITE_OK)
+        rc = sql_prepare(q, db, &statement);
+    if (rc == SQLITE_OK)
+        rc = sql_fill(q, db);
+    if (rc == SQLITE_OK) {
+        sqlite3_progress_handler(db, SQL_STEPS_PER_TICK, sql_tick, q);
+        rc = sql_write_rows(q, statement);
+    }
+    if (rc != SQLITE_OK && !q->error[0])
+        (void)snprintf(q->error, sizeof(q->error), "%s",
+                       rc == SQLITE_INTERRUPT ? "the query exceeds the limit on work or time"
+                       : rc == SQLITE_NOMEM   ? "the query exceeds the limit on memory"
+                       : rc == SQLITE_ERROR   ? sqlite3_errmsg(db)
+                                              : sqlite3_errstr(rc));
+    (void)sqlite3_finalize(statement);
+    (void)sqlite3_close(db);
+}
+
+/* ---- The operations --------------------------------------------------------------------- */
+
+static void sql_worked(struct message *message, void *owner)
+{
+    const struct sql_query *q = (struct sql_query *)message;
+    (void)owner;
+    if (q->error[0])
+        (void)axl_call_fail(q->call, AXL_SQL_ERROR, "%s", q->error);
+    else if (q->call->out.out.size > AXL_RECORD_REPLY_MAX)
+        axl_record_fail_too_large(q->call, q->matched, q->written);
+    else
+        axl_call_finish(q->call);
+}
+
+/* The pool and the loop end only after the last request was replied to. */
+static void sql_discarded(struct message *message)
+{
+    (void)message;
+    abort();
+}
+
+static void sql_execute_query(struct axl_call *call)
+{
+    const char *text = axl_call_require(call, "sql");
+    if (!text)
+        return;
+    if (strlen(text) > SQL_TEXT_MAX) {
+        (void)axl_call_fail(call, AXL_SQL_ERROR, "the query is longer than %d bytes",
+                            SQL_TEXT_MAX);
+        return;
+    }
+    struct sql_query *q = arena_zeroed(call->arena, sizeof(*q));
+    q->job = (struct pool_job){.done = {.deliver = sql_worked, .discard = sql_discarded},
+                               .work = sql_work,
+                               .home = call->context->loop};
+    q->call = call;
+    q->source.view = axl_call_view(call);
+    q->source.is_central = call->context->node->kind == NODE_CONFIG_CENTRAL;
+    q->source.deadline_ms = monoclock_ms() + SQL_DEADLINE_MS;
+    sql_take_paging(q, text);
+    axl_call_begin(call);
+    if (pool_submit(call->sql_pool, &q->job) < 0)
+        axl_call_refuse(call, 503, "too many SQL queries are waiting; try again");
+}
+
+static void sql_execute_update(struct axl_call *call)
+{
+    (void)axl_call_fail(
+        call, AXL_UNKNOWN_REQUEST,
+        "executeSQLUpdate is not supported: the tables are read-only copies; use "
+        "the add, update and remove operations");
+}
+
+const struct axl_operation axl_sql_operations[] = {
+    {"executeSQLQuery", sql_execute_query},
+    {"executeSQLUpdate", sql_execute_update},
+    {0},
+};

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/soap/uds/uds_discovery.h"
+
+#include "admin/directory/directory_user.h"
+#include "admin/telephony/topology.h"
+#include "base/cleanup.h"
+#include "proto/http/http_params.h"
+
+void uds_discovery_version(struct uds_call *call)
+{
+    uds_call_begin(call, "versionInformation");
+    xml_builder_leaf(&call->out, "version", WEB_CONTEXT_API_VERSION);
+    xml_builder_open(&call->out, "capabilities");
+    xml_builder_leaf_bool(&call->out, "usersResourceAuthEnabled", call->search_needs_login);
+    uds_call_finish(call);
+}
+
+/* Clients try the servers in order, so nodes that are down come last. */
+void uds_discovery_servers(struct uds_call *call)
+{
+    struct topology topology;
+    if (topology_read(call->view, call->arena, &topology) < 0) {
+        uds_call_fail_store(call);
+        return;
+    }
+    uds_call_begin(call, "servers");
+    for (int down = 0; down <= 1; down++)
+        for (size_t i = 0; i < topology.count; i++)
+            if (topology.nodes[i].is_down == down)
+                xml_builder_leaf(&call->out, "server", topology.nodes[i].address);
+    uds_call_finish(call);
+}
+
+/* ---- clusterUser ------------------------------------------------------------------------ */
+
+static int uds_find_by_mail(const struct statedb_view *view, struct span mail,
+                            struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+{
+    const int rc = directory_user_by_field(view, "mail", mail, arena, ret_user);
+    return rc != 0 ? rc : directory_user_by_field(view, "directory_uri", mail, arena, ret_user);
+}
+
+static void uds_write_home_cluster(struct uds_call *call,
+                                   const Presenced__Admin__V1__EndUser *user,
+                                   const struct topology *topology)
+{
+    struct xml_builder *out = &call->out;
+    size_t at = 0; /* the publisher, or the next node while it is down */
+    while (at < topology->count && topology->nodes[at].is_down)
+        at++;
+    xml_builder_attr(out, "uri", uds_call_user_url(call, user, ""));
+    xml_builder_attr(out, "version", SPAN(WEB_CONTEXT_API_VERSION));
+    xml_builder_close(out);
+    xml_builder_open(out, "homeCluster");
+    xml_builder_attr(out, "serversUri", uds_call_url(call, "servers"));
+    xml_builder_text(out, span_text(at < topology->count ? topology->nodes[at].address
+                                                         : call->request->local_address));
+    xml_builder_close(out);
+    xml_builder_open(out, "homeClusterDetails");
+    xml_builder_leaf_bool(out, "selfProvisioningSecureMode", false);
+    xml_builder_leaf_bool(out, "adminProvisionMode", false);
+}
+
+void uds_discovery_cluster_user(struct uds_call *call)
+{
+    static const struct {
+        const char *parameter;
+        int (*find)(const struct statedb_view *view, struct span value, struct arena *arena,
+                    Presenced__Admin__V1__EndUser **ret_user);
+    } lookups[] = {{"username", directory_user_by_id},
+                   {"email", uds_find_by_mail},
+                   {"useridentifier", directory_user_find}};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    struct topology topology;
+    bool has_parameter = false;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < sizeof(lookups) / sizeof(lookups[0]); i++) {
+        struct span value;
+        if (http_params_find(call->request->message.query, lookups[i].parameter, call->arena,
+                             &value) != 1 ||
+            value.size == 0)
+            continue;
+        has_parameter = true;
+        rc = lookups[i].find(call->view, value, call->arena, &user);
+    }
+    if (!has_parameter) {
+        uds_call_fail(call, 400, "give username, email or useridentifier, once and in UTF-8");
+        return;
+    }
+    if (rc < 0 || topology_read(call->view, call->arena, &topology) < 0) {
+        uds_call_fail_store(call);
+        return;
+    }
+    const bool is_found = rc == 1 && uds_call_is_home(user);
+    uds_call_begin(call, "clusterUser");
+    xml_builder_open(&call->out, "result");
+    xml_builder_attr(&call->out, "found", is_found ? SPAN("true") : SPAN("false"));
+    if (is_found)
+        uds_write_home_cluster(call, user, &topology);
+    uds_call_finish(call);
+}
+
+/* ---- Options ---------------------------------------------------------------------------- */
+
+/* The choices for phone settings. There are no phones here, so most lists are empty. */
+static const struct {
+    const char *name;
+    const char *const *options; /* pairs of value and name, ended by NULL */
+} uds_option_lists[] = {
+    {"installedLocales", (const char *const[]){"1", "English United States", NULL}},
+    {"models", (const char *const[]){NULL}},
+    {"timeZones", (const char *const[]){NULL}},
+    {"timeOfDay", (const char *const[]){NULL}},
+    {"dayOfWeek", (const char *const[]){NULL}},
+};
+enum { UDS_OPTION_LISTS = sizeof(uds_option_lists) / sizeof(uds_option_lists[0]) };
+
+void uds_discovery_options(struct uds_call *call)
+{
+    uds_call_begin(call, "options");
+    for (size_t i = 0; i < UDS_OPTION_LISTS; i++) {
+        CLEANUP(strbuf_done) struct strbuf path = {0};
+        strbuf_printf(&path, "options/%s", uds_option_lists[i].name);
+        xml_builder_open(&call->out, uds_option_lists[i].name);
+        xml_builder_attr(&call->out, "uri", uds_call_url(call, path.data));
+        xml_builder_close(&call->out);
+    }
+    uds_call_finish(call);
+}
+
+void uds_discovery_option_list(struct uds_call *call)
+{
+    const struct span name = span_from(call->request->rest, sizeof("options/") - 1);
+    for (size_t i = 0; i < UDS_OPTION_LISTS; i++) {
+        if (!span_is(name, uds_option_lists[i].name))
+            continue;
+        uds_call_begin(call, uds_option_lists[i].name);
+        for (const char *const *o = uds_option_lists[i].options; *o; o += 2) {
+            xml_builder_open(&call->out, "option");
+            xml_builder_leaf(&call->out, "value", o[0]);
+            xml_builder_leaf(&call->out, "name", o[1]);
+            xml_builder_close(&call->out);
+        }
+        uds_call_finish(call);
+        return;
+    }
+    uds_call_fail(call, 404, "there is no such list of options");
+}
+
+void uds_discovery_phone_services(struct uds_call *call)
+{
+    uds_call_begin(call, "phoneServices");
+    uds_call_finish(call);
+}

@@ -1,0 +1,252 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""AXL against a running cluster: roles, faults, lists, assignment, parameters and SQL. The shape of
+the replies is checked against the schema in tests/interop/axl_clients.py."""
+import functools
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from provisioning import (
+    AXL_NS,
+    Axl,
+    add_app_user,
+    axl_envelope,
+    ctl_json,
+    expect_fault,
+    web_session,
+)
+from server import DOMAIN, Cluster
+from wire import Wire, can_sign_in
+
+COUNT_TO = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n {}) "
+
+
+@functools.cache
+def cluster():
+    nodes = Cluster(2)
+    add_app_user(nodes.nodes[0], "axl", "axl")
+    nodes.wait_well()
+    return nodes
+
+
+def node():
+    return cluster().nodes[0]
+
+
+@functools.cache
+def axl():
+    return Axl(node())
+
+
+def close():
+    if cluster.cache_info().currsize:
+        cluster().close()
+
+
+def user_ids(operation="listUser", **tags):
+    return [r.findtext("userid") for r in getattr(axl(), operation)(returnedTags={"userid": ""}, **tags)]
+
+
+@case
+def only_application_users_with_a_role():
+    node().add_users("mallory")
+    add_app_user(node(), "reader", "axl-read-only")
+    add_app_user(node(), "app", "presence-api")
+    for client, status in ((Axl(node(), password="wrong"), 401), (Axl(node(), password=""), 401),
+                           (Axl(node(), "mallory"), 401), (Axl(node(), "app"), 403)):
+        expect(expect_fault("", client.getCCMVersion).status == status)
+    with web_session(node()) as session:
+        answer = session.get(axl().url, timeout=60)
+    expect(answer.status_code == 401 and answer.headers["www-authenticate"].startswith("Basic"))
+
+    reader = Axl(node(), "reader")
+    expect(reader.getUser(userid="mallory").findtext("user/userid") == "mallory")
+    expect_fault("read-only", reader.removeUser, userid="mallory")
+    expect_fault("read-only", reader.updateAppUser, userid="reader", password="mine")
+    expect_fault("read-only", reader.rows, "select * from rosters")
+    axl().removeAppUser(userid="reader")
+    expect(expect_fault("", reader.getCCMVersion).status == 401)
+    expect(re.search(r"AppUserService/Delete.*AXL user axl", node().log.read_text()), node().tail())
+
+
+@case
+def malformed_soap_gets_a_fault():
+    good = axl_envelope("getCCMVersion", "")
+    for body, words in (
+            (b"", "malformed XML"), (good[:-3], "malformed XML"), (b"\xff\xfe\0", "malformed XML"),
+            (b"<a/>", "not a SOAP"), (b"<a>" * 100, "too deeply"),
+            (b'<!DOCTYPE a [<!ENTITY e "x">]>' + good, "document type"),
+            (good.replace(AXL_NS.encode(), b"urn:other"), "namespace"),
+            (axl_envelope("addPhone", ""), "addPhone is not supported"),
+            (axl_envelope("getUser", ""), "userid or uuid is required"),
+            (good + b" " * (3 << 20), "larger than 1 MiB"),
+            (iter([good, b" " * (3 << 20)]), "larger than 1 MiB")):
+        expect_fault(words, axl().post, body)
+    for body in (b"\xef\xbb\xbf<?xml version='1.0'?><!-- hello -->" + good, good + b" " * 1000000,
+                 good.decode().encode("utf-16"), iter([good[:20], good[20:]])):
+        expect(axl().post(body).findtext("componentVersion/version").startswith("14."))
+
+
+@case
+def bad_values_change_nothing():
+    axl().addUser(user={"userid": "victor", "lastName": "Before"})
+    for words, tags in (("homeCluster", {"homeCluster": "perhaps"}),
+                        ("lastname is not a supported tag", {"lastname": "x"}),
+                        ("more than once", {"title": ["a", "b"]}),
+                        ("title", {"title": "x" * 5000}),
+                        ("directory_uri", {"directoryUri": "no-domain"})):
+        expect_fault(words, axl().updateUser, userid="victor", lastName="After", **tags)
+    expect(axl().getUser(userid="victor").findtext("user/lastName") == "Before")
+    expect(expect_fault("", axl().addUser, user={"userid": "VICTOR"}).code == -239)
+    expect(expect_fault("not found", axl().getUser, userid="nobody").code == 5007)
+    expect(expect_fault("not found", axl().getUser, uuid="{x}").code == 5007)
+    expect_fault("skip", axl().listUser, skip=-1)
+
+
+@case
+def t25_steps_name_their_prerequisite():
+    section = {"profileName": "IM and Presence Profile", "primary": "absent"}
+    expect_fault("no UC service absent", axl().addServiceProfile, serviceProfile={
+        "name": "p", "serviceProfileInfos": {"serviceProfileInfo": section}})
+    expect_fault("no service profile absent", axl().addUser,
+                 user={"userid": "u", "serviceProfile": "absent"})
+    expect_fault("no feature group template absent", axl().addLdapDirectory, ldapDirectory={
+        "name": "d", "userSearchBase": "dc=test", "featureGroupTemplate": "absent",
+        "servers": {"server": {"hostName": node().address, "sslEnabled": True}}})
+    expect_fault("no LDAP directory absent", axl().doLdapSync, name="absent", sync=True)
+
+
+@case
+def an_added_user_logs_in():
+    name = "<O'Neil> & \"Søn\""
+    uuid = axl().addUser(user={"userid": "oscar", "lastName": name, "password": "first"}).text
+    expect(not can_sign_in(node(), "oscar", "first"), "IM is on without imAndPresenceEnable")
+    axl().updateUser(uuid=uuid, imAndPresenceEnable=True, password="")
+    expect(can_sign_in(node(), "oscar", "first"))
+    user = axl().getUser(uuid=uuid.lower().strip("{}")).find("user")
+    expect(user.get("uuid") == uuid and user.findtext("lastName") == name)
+    expect(user.findtext("password") == "")
+    for password, verdict in (("first", "true"), ("second", "false"), ("", "false")):
+        answer = axl().doAuthenticateUser(userid="OSCAR", password=password)
+        expect(answer.findtext("userAuthenticated") == verdict, password)
+    axl().updateUser(userid="oscar", newUserid="oskar", lastName="")
+    expect(ctl_json(node(), "enduser", "show", "oskar")["lastName"] == "")
+    expect(axl().removeUser(userid="oskar").text == uuid)
+    expect(not can_sign_in(node(), "oscar", "first"))
+
+
+@case
+def lists_filter_and_page():
+    names = [f"page{i:02}" for i in range(12)]
+    for name in names:
+        axl().addUser(user={"userid": name, "department": "odd" if int(name[4:]) % 2 else "even"})
+    expect(user_ids(searchCriteria={"userid": "PAGE%"}) == names)
+    expect(user_ids(searchCriteria={"userid": "page%"}, skip=10, first=5) == names[10:])
+    expect(user_ids(searchCriteria={"userid": "page0_", "department": "odd"}, skip=1, first=2)
+           == ["page03", "page05"])
+    expect(user_ids(searchCriteria={"userid": "page"}) == user_ids(first=0) == [])
+    record = axl().listUser(searchCriteria={"userid": "page00"},
+                            returnedTags={"department": "", "userid": "", "pin": ""})[0]
+    expect([tag.tag for tag in record] == ["userid", "department"])
+
+
+def announced_home(user):
+    """The home node that XMPP clients are told (XEP-0233)."""
+    wire = Wire(node(), is_direct=True)
+    wire.open(sender=f"{user}@{DOMAIN}")
+    names = [e.text for e in wire.features().iter() if e.tag.endswith("}hostname")]
+    wire.cut()
+    return names[0]
+
+
+@case
+def groups_and_assignment():
+    node().add_users("paula")
+    axl().addPresenceRedundancyGroup(presenceRedundancyGroup={
+        "name": "pair", "server1": "n1", "server2": cluster().nodes[1].address, "haEnabled": True})
+    expect(ctl_json(node(), "group", "list")["groups"][0]["isHa"])
+    for server in cluster().nodes:
+        axl().assignPresenceUser(userid="paula", server=server.name)
+        expect("paula" in user_ids("listAssignedPresenceUsers", searchCriteria={
+            "server": server.name, "presenceRedundancyGroup": "pair"}))
+        wait_for("home node", lambda server=server: announced_home("paula") == server.address)
+    axl().unassignPresenceUser(userid="paula")
+    expect(user_ids("listUnassignedPresenceUsers") == ["paula"])
+    expect("paula" not in user_ids("listAssignedPresenceUsers"))
+    expect_fault("server n9 was not found", axl().assignPresenceUser, userid="paula", server="n9")
+    axl().addUser(user={"userid": "phone-only"})
+    expect_fault("not enabled for IM", axl().assignPresenceUser, userid="phone-only", server="n1")
+    expect_fault("cannot be renamed", axl().updatePresenceRedundancyGroup, name="pair", newName="x")
+    axl().removePresenceRedundancyGroup(name="pair")
+
+
+@case
+def parameters_are_settings():
+    where = {"processNodeName": "EnterpriseWideData", "service": "Enterprise Wide"}
+    for name, value, setting, stored in (
+            ("ClusterID", "Central", "cluster.id", "Central"),
+            ("OAuthWithRefreshLoginFlow", "T", "oauth.enabled", "true"),
+            ("OAuthAccessTokenExpiryTimer", "90", "oauth.access_token_lifetime", "90m")):
+        axl().updateServiceParameter(name=name, value=value, **where)
+        expect(ctl_json(node(), "setting", "get", setting)["value"] == stored, setting)
+        expect(axl().getServiceParameter(name=name, **where).findtext("*/value") == value, name)
+    expect_fault("", axl().updateServiceParameter, name="OAuthAccessTokenExpiryTimer", value=9999)
+    expect_fault("not found", axl().getServiceParameter, name="ClusterID", service="Cisco Tftp")
+    axl().updateServiceParameter(name="calls.secret", value="not-to-be-shown")
+    expect("not-to-be-shown" not in "".join(axl().listServiceParameter().itertext()))
+    axl().doEnterpriseParametersReset()
+    expect(ctl_json(node(), "setting", "get", "cluster.id")["value"] == "StandAloneCluster")
+
+
+@case
+def sql_answers_the_queries_of_known_tools():
+    node().add_users("quinn", "rita")
+    node().ctl("roster", "link", "quinn", "rita")
+    axl().addServiceProfile(serviceProfile={"name": "Sales"})
+    axl().updateUser(userid="quinn", serviceProfile="Sales")
+    for sql, rows in (
+            ("SELECT count(*) from processnode WHERE systemnode='f' and tknodeusage= 0", [{"count": "1"}]),
+            ('SELECT name FROM processnode WHERE tkprocessnoderole = 2 AND name != "n1"', [{"name": "n2"}]),
+            ("select SKIP 1 FIRST 1 NAME from processnode order by nodeid;", [{"name": "n1"}]),
+            ("select u.userid as id, p.name as profile from enduser u left join ucserviceprofile p "
+             "on u.fkucserviceprofile = p.pkid where lower(u.userid) like 'qui%'",
+             [{"id": "quinn", "profile": "Sales"}]),
+            ("select contact_jid, state, group_name from rosters r join enduser u on r.user_id = "
+             "u.xcp_user_id left join groups g on g.roster_id = r.roster_id where userid = 'rita'",
+             [{"contact_jid": f"quinn@{DOMAIN}", "state": "3", "group_name": None}]),
+            ("select '<' as \"a b\"", [{"expression": "<"}])):
+        expect(axl().rows(sql) == rows, sql, axl().rows(sql))
+    for table in ("enterprisesubcluster", "ucservice", "applicationuser"):
+        expect(axl().rows(f"select count(*) from {table}")[0]["count"].isdigit())
+
+
+@case
+def sql_is_read_only_and_bounded():
+    expect_fault("not supported", axl().executeSQLUpdate, sql="delete from enduser")
+    for sql, words in (("delete from enduser", "only SELECT"), ("pragma page_size", "only SELECT"),
+                       ("attach ':memory:' as x", "only SELECT"), ("select 1; select 2", "exactly one"),
+                       ("select * from device", "no such table"), ("select from", "syntax error"),
+                       ("select zeroblob(1000000)", "too big"), ("select " + "1" * 20000, "longer than"),
+                       (COUNT_TO.format("") + "SELECT count(*) FROM n", "limit on work")):
+        expect_fault(words, axl().rows, sql)
+    wide = "* FROM (" + COUNT_TO.format("WHERE i < 1000") + "SELECT hex(zeroblob(5000)) AS v FROM n)"
+    fault = expect_fault("Query request too large. Total rows matched: 1000 rows.", axl().rows,
+                         f"SELECT {wide}")
+    page = int(re.search(r"Suggestive Row Fetch: less than (\d+) rows", str(fault))[1])
+    expect(len(axl().rows(f"SELECT SKIP 0 FIRST {page} {wide}")) == page)
+
+
+@case
+def requests_are_counted():
+    axl().getCCMVersion()
+    with web_session(node()) as session:
+        metrics = session.get(f"https://{node().address}:9443/metrics", timeout=60).text
+    expect(re.search(r'http_requests_total\{service="axl",status="2xx"\} [1-9]', metrics))
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))
