@@ -26,6 +26,7 @@ static void id_must_be_the_thumbprint(void **state)
         "{" RFC_KEY ",\"kid\":\"a b:" RFC_HASH "\"}",
         "{\"kty\":\"RSA\",\"e\":\"AQAB\",\"n\":\"AQAB\",\"kid\":\"a:b\"}",
         "{\"kty\":\"oct\",\"k\":\"AAAA\",\"kid\":\"a:b\"}",
+        "{\"kty\":\"RSA\",\"e\":\"AQAB\",\"n\":\"AQABA=BAQAB\",\"kid\":\"a:b\"}",
         "{\"kty\":\"EC\",\"kid\":\"a:b\"}",
     };
     (void)state;

@@ -87,19 +87,42 @@ struct jwt_key *jwt_key_generate(enum jwt_key_use use, struct span issuer)
                          issuer);
 }
 
-static bool jwt_key_has_text(const json_t *json, const char *name)
+bool jwt_key_is_base64url(struct span text)
 {
-    return json_string_length(json_object_get(json, name)) > 0;
+    static const char alphabet[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    for (size_t i = 0; i < text.size; i++) {
+        const unsigned char c = (unsigned char)text.ptr[i];
+        if ((unsigned)(c | 0x20U) - 'a' >= 26 && (unsigned)c - '0' >= 10 && c != '-' &&
+            c != '_')
+            return false;
+    }
+    if (text.size % 4 == 0)
+        return true;
+    const size_t last = span_index(span_text(alphabet), text.ptr[text.size - 1]);
+    return text.size % 4 != 1 && last % (text.size % 4 == 2 ? 16 : 4) == 0;
+}
+
+/* Whether the members that cjose decodes are well-formed, and those the type needs are there.
+ */
+static bool jwt_key_has_members(const json_t *json)
+{
+    static const char *const names[] = {"k", "n", "e", "d", "p", "q", "dp", "dq", "qi"};
+    const struct span type = span_text(json_string_value(json_object_get(json, "kty")));
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const json_t *member = json_object_get(json, names[i]);
+        const struct span text = span_text(json_string_value(member));
+        if (member && (text.size == 0 || !jwt_key_is_base64url(text)))
+            return false;
+    }
+    return span_is(type, "RSA") ? json_object_get(json, "n") && json_object_get(json, "e")
+                                : span_is(type, "oct") && json_object_get(json, "k");
 }
 
 static struct jwt_key *jwt_key_from_json(json_t *json)
 {
     const char *id = json_string_value(json_object_get(json, "kid"));
-    const struct span type = span_text(json_string_value(json_object_get(json, "kty")));
-    const bool is_complete = span_is(type, "RSA")
-                                 ? jwt_key_has_text(json, "n") && jwt_key_has_text(json, "e")
-                                 : span_is(type, "oct") && jwt_key_has_text(json, "k");
-    if (!id || !is_complete)
+    if (!id || !jwt_key_has_members(json))
         return NULL;
     struct jwt_key *key =
         jwt_key_adopt(cjose_jwk_import_json(json, NULL), jwt_key_issuer(span_text(id)));

@@ -42,6 +42,10 @@ void jwt_key_free(struct jwt_key *key);
  * private part only if is_private. */
 void jwt_key_write(const struct jwt_key *key, bool is_private, struct strbuf *out);
 
+/* Unpadded base64url with the unused bits zero. Check this before cjose decodes anything: it
+ * aborts on a misplaced '=', and accepts several spellings of the same bytes. */
+bool jwt_key_is_base64url(struct span text);
+
 /* The issuer part of a key ID; borrowed. */
 struct span jwt_key_issuer(struct span id);
 

@@ -145,24 +145,6 @@ struct jwt_reading {
     json_t *payload;    /* of the layer that was opened last */
 };
 
-/* Unpadded base64url with the unused bits zero. cjose accepts other spellings of the same
- * bytes, which would let a changed token pass. */
-static bool jwt_is_canonical(struct span part)
-{
-    static const char alphabet[] =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    for (size_t i = 0; i < part.size; i++) {
-        const unsigned char c = (unsigned char)part.ptr[i];
-        if ((unsigned)(c | 0x20U) - 'a' >= 26 && (unsigned)c - '0' >= 10 && c != '-' &&
-            c != '_')
-            return false;
-    }
-    if (part.size % 4 == 0)
-        return true;
-    const size_t last = span_index(span_text(alphabet), part.ptr[part.size - 1]);
-    return part.size % 4 != 1 && last % (part.size % 4 == 2 ? 16 : 4) == 0;
-}
-
 /* The number of parts, or 0 if this is no compact serialization. */
 static size_t jwt_count_parts(struct span token)
 {
@@ -172,7 +154,7 @@ static size_t jwt_count_parts(struct span token)
     for (size_t at = 0; at <= token.size; count++) {
         const struct span rest = span_from(token, at);
         const struct span part = span_first(rest, span_index(rest, '.'));
-        if (!jwt_is_canonical(part))
+        if (!jwt_key_is_base64url(part))
             return 0;
         at += part.size + 1;
     }
