@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable
 from typing import TypeVar
 from urllib.parse import parse_qs, urlencode, urlsplit
 from xml.etree import ElementTree
-from xml.etree.ElementTree import Element
+from xml.etree.ElementTree import Element, XMLPullParser
 from xml.sax.saxutils import escape, quoteattr
 
 import dns.exception
@@ -69,7 +69,7 @@ class XmppStream:
 
     def restart(self) -> Element:
         """Opens a stream and returns its features."""
-        self.parser: ElementTree.XMLPullParser[Element] = ElementTree.XMLPullParser(["start", "end"])
+        self.parser: XMLPullParser[Element] = XMLPullParser(["start", "end"])
         self.depth = 0
         return self.ask(f"<stream:stream to={quoteattr(self.domain)} version='1.0' "
                         "xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>")
@@ -142,9 +142,11 @@ class Login:
         return home, result.attrib["uri"]
 
     def get_token(self, home: str) -> None:
-        server = json.loads(self.request(url_of(home, "/.well-known/oauth-authorization-server"))[0])
+        metadata, _ = self.request(url_of(home, "/.well-known/oauth-authorization-server"))
+        server = json.loads(metadata)
         verifier, state = secrets.token_urlsafe(48), secrets.token_urlsafe(16)
-        challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).rstrip(b"=")
+        digest = hashlib.sha256(verifier.encode()).digest()
+        challenge = base64.urlsafe_b64encode(digest).rstrip(b"=")
         basic = base64.b64encode(f"{self.user}:{self.password}".encode()).decode()
         client = {"client_id": CLIENT_ID, "redirect_uri": REDIRECT_URI}
         query = urlencode({**client, "response_type": "code", "state": state,
@@ -156,8 +158,8 @@ class Login:
             raise Refused(f"no authorization code: {location}")
         form = urlencode({**client, "grant_type": "authorization_code", "code": answer["code"][0],
                           "code_verifier": verifier})
-        tokens = json.loads(self.request(
-            server["token_endpoint"], form, {"Content-Type": "application/x-www-form-urlencoded"})[0])
+        headers = {"Content-Type": "application/x-www-form-urlencoded"}
+        tokens = json.loads(self.request(server["token_endpoint"], form, headers)[0])
         self.token = tokens["access_token"]
         show("3 OAuth", f"code grant with PKCE at {home}: access token for {tokens['expires_in']} s"
              + (", and a refresh token" if "refresh_token" in tokens else ""))
@@ -169,8 +171,8 @@ class Login:
         url = text_at(user, "serviceProfile/uri")
         found = self.get_xml(url).iterfind(".//IMandPresence/*/Address")
         hosts = [address.text for address in found if address.text]
-        show("4 service profile", f"{url}: " + ", ".join(
-            f"{rank} {host}" for rank, host in zip(("primary", "secondary", "tertiary"), hosts)))
+        ranked = zip(("primary", "secondary", "tertiary"), hosts, strict=False)
+        show("4 service profile", f"{url}: " + ", ".join(" ".join(pair) for pair in ranked))
         return hosts
 
     def soap(self, host: str, body: str, session_key: str = "") -> Element:
