@@ -131,9 +131,6 @@ endforeach()
 add_test(NAME tidy.faults COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_faults.py)
 add_test(NAME tidy.systemd COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_systemd.sh
          ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.python COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_python.py)
+set_tests_properties(tidy.python PROPERTIES LABELS tidy TIMEOUT 600)
 set_tests_properties(tidy.faults tidy.systemd PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
-
-# clang-tidy takes minutes: `ctest -C lint` (tests/run does it), not every ctest.
-add_test(NAME lint.clang_tidy CONFIGURATIONS lint
-         COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target lint)
-set_tests_properties(lint.clang_tidy PROPERTIES LABELS lint TIMEOUT 1200)

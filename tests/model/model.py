@@ -3,7 +3,8 @@
 """Searches the model of messages, sessions and resumption: every state that its rules allow, and
 that each mutant is refuted. README.md says what is modelled and what each mutant breaks.
 
-    model.py [--long] [--list] [SEARCH...]     --long: larger bounds too, some minutes
+    model.py [--long|--quick] [--list] [SEARCH...]
+    --long: larger bounds too, some minutes; --quick: of the mutants only the first of each rule
 """
 import os
 import re
@@ -102,7 +103,7 @@ def main():
     for rule in RULES_LONG if is_long else ():
         add_case(*rule, level="-O2")
     for name, file, defined in RULES:
-        for mutant in MUTANTS[name]:
+        for mutant in list(MUTANTS[name])[:1 if "--quick" in sys.argv else None]:
             add_case(f"{file}_{mutant}", file, f"{defined} {mutant.upper()}",
                      is_mutant=True)
     return cases.main()

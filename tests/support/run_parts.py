@@ -19,21 +19,41 @@ ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build" / "tests"
 CORES = os.cpu_count() or 2
 TAIL_LINES = 40
-FUZZ_WALL_S = 180  # all fuzzers together, in a run of everything
+FUZZ_WALL_S = 180  # all fuzzers together, with --all
+FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
 BY_NAME = ("desktop",)  # scripts that run when they are asked for
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
-SCRIPT_LIMIT_S = 480
+SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
-CTEST_LIMIT_S = 900
+CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
 OTHERS = {"release": ("presenced_tomorrow", "presenced_later", "failing_sync"),
           "dev": ("prober", "judge")}  # programs that scenarios want beside ours
 MODEL = ROOT / "tests" / "model" / "model.py"
-LIVES, LIVES_LONG = 2000, 50000
+# By default, with --all, and when asked for by name.
+LIVES = (200, 2000, 50000)
 MUTANT_LIVES = 2000  # at most, for each
-SERVICES, SERVICES_LONG = 1600, 10000  # lives with clients
-CRASHES, CRASHES_LONG = 2, 100  # lives over the real RocksDB, with 120 power cuts each
+SERVICES = (160, 1600, 10000)  # lives with clients
+CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
+LONG_ONLY = ROOT / "tests" / "long_only.txt"
+is_all = False  # --all
+background = ThreadPoolExecutor(1)
+started = {}  # what runs there: futures by name
+
+
+def seed_ranges(name, counts, is_named):
+    """Splits the seeds of a simulation over the cores."""
+    count = counts[2 if is_named else is_all]
+    jobs = min(count, CORES)
+    return [(f"{name}{i + 1}", ["--from", 1 + i * (count // jobs), "--count", count // jobs])
+            for i in range(jobs)]
+
+
+def long_only(script):
+    """The cases of a script that the default run leaves out."""
+    names = [line.split()[0] for line in LONG_ONLY.read_text().splitlines() if line[:1].isalpha()]
+    return [name.partition(".")[2] for name in names if name.startswith(script.stem + ".")]
 
 
 class Result:
@@ -69,7 +89,7 @@ def run(command, log, limit_s, env=None):
 built = {}
 
 
-def build(preset, targets=()):
+def build(preset, targets=(), prefix=()):
     """Configures and builds once; returns a failed Result, or None."""
     key = (preset, tuple(targets))
     if key not in built:
@@ -81,7 +101,7 @@ def build(preset, targets=()):
         built[key] = None
         configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]  # the demo may say OFF
         for step in (configure, command):
-            if run(step, log, BUILD_LIMIT_S) != 0:
+            if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1)) != 0:
                 built[key] = Result(f"build.{preset}", "failed", log=log,
                                     again=" ".join(step))
                 break
@@ -108,20 +128,20 @@ def ctest_outcome(case, log, again):
     return results
 
 
-def ctest(preset, label, names, extra=(), again=None):
+def ctest(preset, label, names, targets=()):
     """Runs the ctest entries of one label in one build."""
-    failure = build(preset)
+    failure = build(preset, targets)
     if failure:
         yield failure
         return
-    stem = f"{label}.{preset}" + ("." + extra[-1] if extra else "")
+    stem = f"{label}.{preset}"
     log, junit = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
     for old in (log, junit):
         old.unlink(missing_ok=True)
     pattern = "|".join(re.escape(n) for n in names)
     select = ["-R", rf"^{label}\.({pattern})$"] if names else []
     jobs = CORES * (2 if label == "unit" else 1)  # units wait for the disk half of their time
-    run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *extra, *select,
+    run(["ctest", "--preset", preset, "-L", f"^{label}$", "-j", str(jobs), *select,
          "--output-junit", str(junit), "--test-output-size-passed", "1000000",
          "--test-output-size-failed", "1000000"], log, CTEST_LIMIT_S,
         {"TSAN_OPTIONS": "ignore_noninstrumented_modules=1 halt_on_error=1"})
@@ -132,7 +152,7 @@ def ctest(preset, label, names, extra=(), again=None):
     for case in ElementTree.parse(junit).getroot().iter("testcase"):
         one = LOGS / f"{case.get('name')}.{preset}.log"
         one.write_text(case.findtext("system-out") or "")
-        yield from ctest_outcome(case, one, again or f"ctest --preset {preset} "
+        yield from ctest_outcome(case, one, f"ctest --preset {preset} "
                                  f"--output-on-failure -R '^{case.get('name')}$'")
 
 
@@ -147,13 +167,15 @@ def starts_threads(test):
 
 
 def part_unit(names, is_fast):
-    """Unit tests under the sanitizers: all for memory and undefined behaviour, those with threads
-    for races. In a hurry, or by name, also as built for development."""
+    """Unit tests under the sanitizers: all for memory and undefined behaviour, with --all those
+    with threads for races. In a hurry, or by name, also as built for development."""
     if is_fast or names:
         yield from ctest("dev", "unit", names)
     if is_fast:
         return
     yield from ctest("asan", "unit", names)
+    if not names and not is_all:
+        return
     failure = build("tsan")
     if failure:
         yield failure
@@ -174,9 +196,7 @@ def sim_lives(name, arguments, program="sim_lives"):
 
 def service_jobs(is_named):
     """Lives of the whole service (tests/sim/service), and its mutants when it is asked for."""
-    share = (SERVICES_LONG if is_named else SERVICES) // CORES
-    runs = [(f"services{i + 1}", ["--from", 1 + i * share, "--count", share])
-            for i in range(CORES)]
+    runs = seed_ranges("services", SERVICES, is_named)
     runs.append(("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"]))
     if is_named:
         runs.append(("services.mutants", ["--mutants", "--count", MUTANT_LIVES]))
@@ -185,8 +205,7 @@ def service_jobs(is_named):
 
 def crash_jobs(is_named):
     """Power cuts over the real RocksDB (tests/sim/crash), and its mutants when it is asked for."""
-    share = (CRASHES_LONG if is_named else CRASHES) // CORES
-    runs = [(f"crash{i + 1}", ["--from", 1 + i * share, "--count", share]) for i in range(CORES)]
+    runs = seed_ranges("crash", CRASHES, is_named)
     if is_named:
         runs.append(("crash.mutants", ["--mutants", "--count", 20]))
     return [(*job, "sim_crash") for job in runs]
@@ -198,7 +217,8 @@ def part_sim(names, is_fast):
     if of_model or not names:
         cases = [n.partition(".")[2] for n in of_model if "." in n]
         yield from tap("sim", MODEL, cases, SCRIPT_LONG_LIMIT_S,
-                       ["--long"] if of_model and not cases else [], "./tests/run sim")
+                       ["--long"] if of_model and not cases else [] if names or is_all else ["--quick"],
+                       "./tests/run sim")
     others = [n for n in names if n not in of_model]
     if others or not names:
         yield from simulated(others)
@@ -206,9 +226,9 @@ def part_sim(names, is_fast):
 
 def simulated(names):
     """Clusters in a simulated world, that world's own tests, and the storage in it."""
-    whole = [n for n in SIM_WHOLE if not names or n in names]
+    whole = [n for n in SIM_WHOLE if n in names or (not names and (is_all or n != "mutants"))]
     if len(whole) < len(names) or not names:
-        for preset in ("dev", "asan"):
+        for preset in ("dev", "asan") if names or is_all else ("asan",):
             yield from ctest(preset, "sim", [n for n in names if n not in whole])
     failure = build("release", ("sim_lives", "sim_services", "sim_crash")) if whole else None
     if failure:
@@ -216,9 +236,7 @@ def simulated(names):
         return
     jobs = []
     if "lives" in whole:
-        share = (LIVES_LONG if names else LIVES) // CORES
-        jobs += [(f"lives{i + 1}", ["--from", 1 + i * share, "--count", share])
-                 for i in range(CORES)]
+        jobs += seed_ranges("lives", LIVES, bool(names))
         jobs.append(("seeds", ["--seeds", "tests/sim/seeds.txt"]))
     if "mutants" in whole:
         jobs.append(("mutants", ["--mutants", "--count", MUTANT_LIVES]))
@@ -233,20 +251,42 @@ def simulated(names):
             yield result
 
 
+def lint(is_whole, prefix=()):
+    """clang-tidy on every C file of the dev build; its path analyzer takes most of the time."""
+    log = LOGS / "lint.log"
+    log.unlink(missing_ok=True)
+    command = [*prefix, "run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
+               *([] if is_whole else ["-checks=-clang-analyzer-*"]),
+               re.escape(str(ROOT)) + "/(base|proto|replication|cluster|admin|node|tests)/"]
+    code = run(command, log, SCRIPT_LONG_LIMIT_S)
+    return Result("tidy.lint", "failed" if code else "passed", "", log, "./tests/run tidy lint")
+
+
+def start_background():
+    """Lint and the fuzzers' build use the processor time that waiting tests leave."""
+    prefix = ("nice", "-n", "19")
+    if not build("dev", script_programs("dev")):
+        started["lint"] = background.submit(lint, is_all, prefix)
+    started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
+
+
 def part_tidy(names, is_fast):
     """Style as tests; clang-tidy (lint) is the slow one."""
     if names != ["lint"]:
-        yield from ctest("dev", "tidy", names)
-    if not is_fast and (not names or "lint" in names):
-        yield from ctest("dev", "lint", [], ("-C", "lint"), "./tests/run tidy lint")
+        yield from ctest("dev", "tidy", names, script_programs("dev"))
+    if "lint" in started:
+        yield started["lint"].result()
+    elif not is_fast and (not names or "lint" in names):
+        yield build("dev", script_programs("dev")) or lint(is_all or bool(names))
 
 
-def tap(part, script, cases, limit_s, arguments, again):
+def tap(part, script, cases, limit_s, arguments, again, omitted=()):
     """Runs one script that speaks TAP; yields one Result a line."""
     stem = f"{part}.{script.stem}" + ".".join(["", *cases])
     log = LOGS / f"{stem}.log"
     log.unlink(missing_ok=True)
-    code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s)
+    code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
+               {"PRESENCED_OMIT": " ".join(omitted)})
     count = failed = 0
     for line in log.read_text(errors="replace").splitlines():
         found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
@@ -266,10 +306,14 @@ def scripts(part):
     return sorted(p for p in (ROOT / "tests" / part).glob("*.py") if os.access(p, os.X_OK))
 
 
+def script_programs(preset):
+    return ("presenced", "presencectl", "xmpp_load", *OTHERS.get(preset, ()))
+
+
 def part_scripts(part, names, presets):
     """Scripts of tests/PART against a running server. NAME is SCRIPT or SCRIPT.CASE."""
     for preset in presets:
-        failure = build(preset, ("presenced", "presencectl", "xmpp_load", *OTHERS.get(preset, ())))
+        failure = build(preset, script_programs(preset))
         if failure:
             yield failure
             return
@@ -282,24 +326,26 @@ def part_scripts(part, names, presets):
         is_long = names and not chosen[script.stem]
         return list(tap(part, script, chosen[script.stem],
                         SCRIPT_LONG_LIMIT_S if is_long else SCRIPT_LIMIT_S,
-                        ["--long"] if is_long else [], f"./tests/run {part}"))
+                        ["--long"] if is_long else [], f"./tests/run {part}",
+                        () if names or is_all else long_only(script)))
 
     # Each has addresses of its own, and mostly waits.
-    with ThreadPoolExecutor(CORES) as pool:
+    with ThreadPoolExecutor(CORES + 1) as pool:
         for results in pool.map(results_of, [s for s in scripts(part) if s.stem in chosen]):
             yield from results
 
 
 def part_scenario(names, is_fast):
     """Real processes on loopback: crashes, hostile clients, leaks, races."""
-    yield from part_scripts("scenario", names, ("release", "dev", "asan", "tsan"))
+    has_races = is_all or any(name.startswith("leak") for name in names)
+    yield from part_scripts("scenario", names, ("release", "dev", "asan", *["tsan"] * has_races))
 
 
 def part_interop(names, is_fast):
     """Clients nobody here wrote."""
     programs = [n for n in names if n in interop_programs()]
     if programs or not names:
-        yield from ctest("dev", "interop", programs)
+        yield from ctest("dev", "interop", programs, [f"interop_{p}" for p in interop_programs()])
     if len(programs) < len(names) or not names:
         yield from part_scripts("interop", [n for n in names if n not in programs], ("release",))
 
@@ -318,7 +364,7 @@ def fuzz_one(program, limit, patience_s):
         folder.mkdir(parents=True, exist_ok=True)
     log = LOGS / f"fuzz.{name}.log"
     log.unlink(missing_ok=True)
-    command = [str(program), limit, "-timeout=10", "-rss_limit_mb=2048",
+    command = [str(program), *limit.split(), "-timeout=10", "-rss_limit_mb=2048",
                f"-artifact_prefix={crashes}/{name}-", str(work)]
     code = run([*command, str(seeds)], log, patience_s)
     found = re.search(r"Test unit written to (\S+)", log.read_text(errors="replace"))
@@ -331,12 +377,17 @@ def fuzzers():
 
 
 def part_fuzz(names, is_fast):
-    """Every parser: a share of three minutes each, or a million runs where it is asked for."""
+    """Every parser: a short seeded run, with --all a share of three minutes, or a million runs
+    where it is asked for."""
     limit, patience_s = f"-runs={FUZZ_RUNS}", SCRIPT_LONG_LIMIT_S
     if not names:
         names = fuzzers()
         seconds = max(5, FUZZ_WALL_S * CORES // len(names))
         limit, patience_s = f"-max_total_time={seconds}", seconds + 120
+        if not is_all:
+            limit, patience_s = f"-seed=1 -runs={FUZZ_QUICK_RUNS}", SCRIPT_LIMIT_S
+    if "fuzz" in started:
+        started["fuzz"].result()
     failure = build("fuzz", [f"fuzz_{n}" for n in names])
     if failure:
         yield failure
@@ -366,7 +417,7 @@ def names_of(part):
     if part == "tidy":
         listed = subprocess.run([sys.executable, "-B", ROOT / "tests/tidy/check_source.py",
                                  "--list"], capture_output=True, text=True, check=True)
-        return ["layers", "names", "faults", "systemd", *listed.stdout.split(), "lint"]
+        return ["layers", "names", "faults", "systemd", "python", *listed.stdout.split(), "lint"]
     if part == "fuzz":
         return fuzzers()
     if part == "interop":
@@ -374,9 +425,8 @@ def names_of(part):
     return [s.stem for s in scripts(part)]
 
 
-PARTS = {"unit": part_unit, "tidy": part_tidy,
-         "sim": part_sim,
-         "scenario": part_scenario, "interop": part_interop, "fuzz": part_fuzz,
+PARTS = {"unit": part_unit, "sim": part_sim,
+         "scenario": part_scenario, "interop": part_interop, "tidy": part_tidy, "fuzz": part_fuzz,
          "bench": lambda names, is_fast: part_bench(names)}
 
 
@@ -442,6 +492,7 @@ def parse(arguments):
 
 
 def main():
+    global is_all
     arguments = sys.argv[1:]
     if {"-h", "--help"} & set(arguments):
         print((ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1])
@@ -452,10 +503,14 @@ def main():
                 print(f"{part:9} {' '.join(names_of(part))}")
         return 0
     is_fast = "--fast" in arguments
-    chosen = parse([a for a in arguments if a != "--fast"])
+    is_all = "--all" in arguments
+    words = [a for a in arguments if a not in ("--fast", "--all")]
+    chosen = parse(words)
     if is_fast:
         chosen = [c for c in chosen if c[0] in ("unit", "tidy")]
     LOGS.mkdir(parents=True, exist_ok=True)
+    if not words and not is_fast:
+        start_background()
     results = []
     for part, names in chosen:
         results += run_part(part, names, is_fast)
