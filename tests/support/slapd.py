@@ -42,11 +42,11 @@ def person_dn(uid):
     return f"uid={escaped},{PEOPLE}"
 
 
-def person(uid, mail=None, **attributes):
+def person(uid, mail=None, dn=None, **attributes):
     """An inetOrgPerson whose password is server.PASSWORD unless userPassword is given."""
     defaults = {"objectClass": "inetOrgPerson", "uid": uid, "cn": uid, "sn": "Tester",
                 "givenName": uid.capitalize(), "mail": mail, "userPassword": PASSWORD.format(uid)}
-    return entry(person_dn(uid), **{**defaults, **attributes})
+    return entry(dn or person_dn(uid), **{**defaults, **attributes})
 
 
 def group(name, *members):
