@@ -154,7 +154,7 @@ step_telephony() {
     start_process dns
     run_on n1 setting set dns.servers "$(dns_server)"
     run_on t1 setting set dns.servers "$(dns_server)"
-    finish "t1: UDS, OAuth, profiles; keys synced; DNS $(dns_server)"
+    finish "t1 with UDS and OAuth, keys synced, DNS $(dns_server)"
 }
 
 login() { # USER

@@ -16,7 +16,7 @@ enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PATH_SIZE = 128 };
 
 static bool verb_shows(const struct object_field *field)
 {
-    return !(field->flags & (OBJECT_SECRET | OBJECT_PASSWORD)) &&
+    return !(field->flags & (OBJECT_SECRET | OBJECT_PASSWORD | OBJECT_INPUT_ONLY)) &&
            strcmp(field->name, "name") != 0;
 }
 
@@ -206,30 +206,46 @@ static int verb_list(struct cli_command *command)
                                                         .arg = &columns});
 }
 
+/* "Add an LDAP directory.", "List the LDAP directories." */
+static const char *verb_help(const struct object_kind *kind, const char *action,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf help = {0};
+    const char *title = kind->title;
+    const int size = (int)strlen(title);
+    const bool is_y = title[size - 1] == 'y';
+
+    if (object_kind_is_singleton(kind))
+        strbuf_printf(&help, "%s the %s.", action, title);
+    else if (strcmp(action, "List") == 0)
+        strbuf_printf(&help, "List the %.*s%s.", size - is_y, title, is_y ? "ies" : "s");
+    else
+        strbuf_printf(&help, "%s %s %s.", action, strchr("aeioAEILO", title[0]) ? "an" : "a",
+                      title);
+    return arena_text(arena, strbuf_span(&help));
+}
+
 size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
                         struct cli_verb *ret_verbs)
 {
     const bool is_single = object_kind_is_singleton(kind);
     const size_t names = is_single ? 0 : 1;
     const struct cli_verb verbs[CLI_OBJECT_VERBS_MAX] = {
-        {kind->noun, "add", "NAME [OPTION...]", "Add one", 0, 1, 1, verb_add,
+        {kind->noun, "add", "NAME [OPTION...]", "Add", 0, 1, 1, verb_add,
          .flags = cli_object_options(kind, true, arena)},
-        {kind->noun, "list", "", "List each", 0, 0, 0, .run = verb_list},
-        {kind->noun, "remove", "NAME [--yes]", "Remove one", CLI_OPTION_YES, 1, 1,
+        {kind->noun, "list", "", "List", 0, 0, 0, .run = verb_list},
+        {kind->noun, "remove", "NAME [--yes]", "Remove", CLI_OPTION_YES, 1, 1,
          .run = verb_remove},
-        {kind->noun, "show", is_single ? "" : "NAME", is_single ? "Show" : "Show one", 0, names,
-         names, .run = verb_show},
-        {kind->noun, "update", is_single ? "OPTION..." : "NAME OPTION...",
-         is_single ? "Change" : "Change one", 0, names, names, verb_update,
-         .flags = cli_object_options(kind, false, arena)},
+        {kind->noun, "show", is_single ? "" : "NAME", "Show", 0, names, names,
+         .run = verb_show},
+        {kind->noun, "update", is_single ? "OPTION..." : "NAME OPTION...", "Change", 0, names,
+         names, verb_update, .flags = cli_object_options(kind, false, arena)},
     };
     size_t count = 0;
 
     for (size_t i = is_single ? 3 : 0; i < CLI_OBJECT_VERBS_MAX; i++) {
-        CLEANUP(strbuf_done) struct strbuf help = {0};
-        strbuf_printf(&help, "%s %s.", verbs[i].help, kind->title);
         ret_verbs[count] = verbs[i];
-        ret_verbs[count].help = arena_text(arena, strbuf_span(&help));
+        ret_verbs[count].help = verb_help(kind, verbs[i].help, arena);
         ret_verbs[count++].data = kind;
     }
     return count;

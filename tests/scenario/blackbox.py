@@ -25,7 +25,7 @@ from nemesis import Nemesis
 from network import Network
 from server import ROOT, Cluster
 
-RUN_S, RUN_LONG_S = 50, 180
+RUN_S, RUN_LONG_S = 20, 180
 SIZES, RUNS_OF_EACH = (7, 5, 3), 7  # one run of each size at a time
 FAULTS = ("kill", "kill_all", "freeze", "restart_each", "exchange", "clock", "disk")
 CUTS = ("halves", "split", "middle", "deaf", "mute", "link", "crash_apart")

@@ -126,7 +126,7 @@ def walk():
            ("127.0.2.1", "ldap://127.0.3.1:1389", "127.0.3.1:1053"), shown)
     text = demo("login", "erin")
     for step in ("_cisco-uds._tcp.demo.example", "erin is at 127.0.2.1", "PKCE at 127.0.2.1",
-                 "primary 127.0.1.1, secondary 127.0.1.2", "logged in at 127.0.1.1",
+                 "primary 127.0.1.1, secondary 127.0.1.2", "OAUTHBEARER at 127.0.1.1",
                  "contacts: frank@eu.demo.example", "Login succeeded: erin@corp.demo.example"):
         expect(step in text, step, text)
     expect("succeeded: frank@eu.demo.example" in demo("login", "frank@eu.demo.example"), "frank")

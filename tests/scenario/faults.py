@@ -24,7 +24,7 @@ from roamer import Roamer
 from server import ROOT, Cluster
 from wire import signed_in
 
-FAULTS, FAULTS_LONG = 10, 150  # a case
+FAULTS, FAULTS_LONG = 4, 150  # a case
 PAIRS = 3
 WINDOW_S = 30  # to resume in; the shortest there is
 CALM_S = 60

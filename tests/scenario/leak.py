@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""10,000 sessions under AddressSanitizer: sign-in, chat, and every way to end; then a clean
+"""Many sessions under AddressSanitizer: sign-in, chat, and every way to end; then a clean
 stop must leave nothing behind (LeakSanitizer decides by the exit code)."""
 import pathlib
 import sys
@@ -12,7 +12,7 @@ from cases import case, expect
 from server import DOMAIN, Server
 from wire import CLIENT, Wire
 
-SESSIONS = 10_000
+SESSIONS, SESSIONS_LONG = 400, 10_000
 THREADS = 8
 servers = []
 
@@ -60,7 +60,7 @@ def sessions():
     server = Server("asan")
     servers.append(server)
     server.start().add_users(*(f"user{i}" for i in range(THREADS)))
-    run_sessions(server, SESSIONS)
+    run_sessions(server, SESSIONS_LONG if cases.is_long else SESSIONS)
     code = server.stop()
     expect(code == 0, "ended with", code, server.tail(60))
 

@@ -352,6 +352,11 @@ def import_odd_files():
     file.write_text("user,password\n")
     ctl(OK, "user", "import", file, says="0 users created, 0 refused")
     ctl(OK, "user", "import", "-", stdin="odd1,x", says="1 users created, 0 refused")
+
+
+@case
+def import_large_file():
+    file = server().folder / "odd.csv"
     # Long passwords: more than one call can carry, and one that nobody may have.
     rows = [f"odd{i},{'p' * 900}x{i}" for i in range(2, 1402)]
     rows[7] = "odd9," + "p" * 3_000_000

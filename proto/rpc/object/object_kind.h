@@ -30,6 +30,8 @@ enum object_flag {
     OBJECT_COLUMN = 128, /* a column of `presencectl NOUN list` */
     OBJECT_FILE = 256,   /* may span lines; presencectl reads it from a file */
     OBJECT_TIME = 512,   /* microseconds since 1970, shown as a date */
+    OBJECT_INPUT_ONLY =
+        1024, /* the stage hook uses and clears it; presencectl does not show it */
 };
 
 enum object_format {
