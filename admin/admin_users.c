@@ -7,6 +7,8 @@
 #include "admin/admin_propose.h"
 #include "admin/admin_settings.h"
 #include "admin/admin_team.h"
+#include "admin/directory/directory_user.h"
+#include "admin/object/object_edit.h"
 #include "base/cleanup.h"
 #include "base/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -206,6 +208,10 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "the store refused it: %s",
                       result->reason);
         return;
+    case STORE__RESULT__OUTCOME__STALE:
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "try again in a moment",
+                      "%s was changed by someone else", change->name);
+        return;
     default:
         user_answer(call, change->name);
     }
@@ -277,11 +283,36 @@ static void user_propose(struct rpc_call *call, const char *name, const Store__C
     admin_propose(call, command, user_changed);
 }
 
+/* A user whom an LDAP sync disabled is from now on disabled by the administrator, and stays so
+ * when the LDAP entry returns. False if the user is not such a one. */
+static bool user_keep_disabled(struct rpc_call *call, const char *name)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    Presenced__Admin__V1__EndUser *former = NULL;
+    if (directory_user_by_address(view, span_text(name), &call->arena, &former) != 1 ||
+        !former->ldap_missing)
+        return false;
+    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &call->arena);
+    user->ldap_missing = false;
+    struct object_edit edit = {.view = view,
+                               .arena = &call->arena,
+                               .batch = &batch,
+                               .kind = &kinds_directory_user,
+                               .former = former,
+                               .object = user,
+                               .role = call->caller.role};
+    if (!object_edit_stage(&edit))
+        return false;
+    user_propose(call, name, object_batch_command(&batch));
+    return true;
+}
+
 void admin_users_switch(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__SetUserDisabledRequest *ask = (const void *)request;
     const char *name = user_to_change(call, ask->user);
-    if (!name)
+    if (!name || (ask->is_disabled && user_keep_disabled(call, name)))
         return;
     Store__UserPut body = STORE__USER_PUT__INIT;
     Store__Command command = STORE__COMMAND__INIT;
