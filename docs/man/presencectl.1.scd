@@ -42,7 +42,7 @@ client certificate whose OU names a role.
 
 *node token* [--valid _1h_]
 	Print a token that lets one new node into the cluster, until it expires. Whoever has it
-	gets a copy of everything: treat it as a password.
+	gets a copy of everything: treat it as a password. Needs the admin role.
 
 *node join* _ADDRESS_[:_PORT_] --token _TOKEN_|-
 	Run on the new node, which must belong to no cluster: join the one that any node at
@@ -91,8 +91,8 @@ client certificate whose OU names a role.
 	Add a user. The password is asked for, or read from standard input; it is never an
 	argument.
 
-*user import* _FILE_ [--format csv|xep0227]
-	Add the users of lines _user,password_. Each refused line is reported. With *--format xep0227*
+*user import* _FILE_ [--format csv|xep0227] [--encoding _NAME_]
+	Add the users of a table with user and password columns. Each refused line is reported. With *--format xep0227*
 	the file is one that *user export* or another XMPP server has written: users come with
 	credentials, contacts, vCards, private data, published items, blocked addresses, waiting
 	messages and archives. Who is there already is left alone.
@@ -183,10 +183,44 @@ client certificate whose OU names a role.
 
 *dns*
 	What the zone of the domain should say, so that clients find the nodes: SRV records, with
-	priorities by the groups, and addresses, which may be others behind a router.
+	priorities by the groups, and addresses, which may be others behind a router. Includes
+	\_cisco-uds.\_tcp once the cluster has a telephony cluster, a service profile or OAuth.
+
+*dns check* _DOMAIN_ [--server _ADDRESS_[:_PORT_]] [--expect _HOST_]
+	Check the \_cisco-uds.\_tcp record from this machine. Needs no node.
 
 *check* [_FAMILY_...]
 	Look for trouble, each finding with its fix.
+
+# CONFIGURATION OBJECTS
+
+_NOUN_ *add* _NAME_ [_OPTION_...], _NOUN_ *update* _NAME_ _OPTION_...
+	Create an object, or change the named fields. _NOUN_ *add --help* lists the fields.
+
+_NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
+	An object that another one refers to is not removed.
+
+The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *telephony*,
+*oauthclient*, *ldap* and *ldapfilter*. *ldapauth* and *ldapsystem* exist once, and have only *show*
+and *update*.
+
+*ldap preview*|*sync*|*status*|*cancel* _NAME_
+	Show what a sync would change, run one, show its progress, or stop it.
+
+*bulk update* --where _FIELD_=_PATTERN_ --_FIELD_ _VALUE_ [--dry-run]
+	Set fields of all users that a query selects.
+
+*bulk insert*|*import-contacts*|*export-contacts* _FILE_
+	Users and contact lists in the CSV layouts of Cisco's Bulk Administration Tool.
+
+*job list*, *job show*|*wait*|*cancel* _JOB_
+	LDAP syncs and bulk jobs, with their errors by line.
+
+*telephony sync* _NAME_
+	Fetch the token keys of a telephony cluster now; exit status 4 unless it is synchronized.
+
+*oauth keys*, *oauth rotate* [--revoke], *oauth revoke* _USER_ [--client _CLIENT_]
+	List the token keys, make new ones, or revoke a user's tokens.
 
 # STATES
 

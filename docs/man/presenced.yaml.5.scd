@@ -22,6 +22,7 @@ each with line and column.
 
 *kind* (choice)
 	Kind of the cluster that this node belongs to. One of central telephony. Default: central.
+	A telephony node serves AXL, UDS, OAuth and service profiles, and no IM.
 
 *role* (choice)
 	Whether this node serves clients or only votes. One of full witness. Default: full.
@@ -35,14 +36,14 @@ each with line and column.
 *run\_dir* (text)
 	Directory of admin.sock; default /run/presenced/NAME.
 
-*tls.client\_ca* (text)
-	PEM file of the CA that signs users' certificates (SASL EXTERNAL).
-
 *tls.cert* (text)
 	PEM file of the certificate that clients see, with its chain; required.
 
 *tls.key* (text)
 	PEM file of the certificate's private key; required.
+
+*tls.sni\_dir* (text)
+	Directory of further certificates, NAME.pem with NAME.key, chosen by SNI.
 
 *tls.client\_ca* (text)
 	PEM file of the CA that signs users' certificates (SASL EXTERNAL).
@@ -103,6 +104,36 @@ each with line and column.
 
 *listeners.link.port* (number)
 	Port of links between nodes; 0 lets the kernel choose. From 0 to 65535. Default: 7500.
+
+*listeners.services.enabled* (boolean)
+	Whether to listen for AXL, UDS, OAuth and EPASSoap over HTTPS. Default: true.
+
+*listeners.services.address* (text)
+	IP address of that listener; default the first of addresses.
+
+*listeners.services.port* (number)
+	Its port. From 0 to 65535. Default: 8443.
+
+*listeners.profiles.enabled* (boolean)
+	Whether to listen for service profile files over HTTPS. Default: true.
+
+*listeners.profiles.address* (text)
+	IP address of that listener; default the first of addresses.
+
+*listeners.profiles.port* (number)
+	Its port. From 0 to 65535. Default: 6972.
+
+*listeners.profiles\_http.enabled* (boolean)
+	Whether to listen for service profile files over plain HTTP. Default: false.
+
+*listeners.profiles\_http.address* (text)
+	IP address of that listener; default the first of addresses.
+
+*listeners.profiles\_http.port* (number)
+	Its port. From 0 to 65535. Default: 6970.
+
+If the file does not mention _services_ or _profiles_ and the port is taken, the node starts
+without that listener.
 
 *log.level* (choice)
 	The least that is logged. One of debug info warn error. Default: info.

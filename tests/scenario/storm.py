@@ -265,12 +265,15 @@ def a_disk_that_is_full_at_once():
         except (Ended, OSError):
             pass
         filler.join()
-        code = server.process.poll()
-        expect(code in (None, 4), "ended with", code, server.tail())
-        (server.folder / "data/ballast").unlink()
-        if code is not None:
-            server.start()
         refused |= {e.get("id") for e in alice.drain(1) if e.get("type") == "error"}
+        (server.folder / "data/ballast").unlink()
+        # The node may be ending just now. RocksDB itself aborts when its info log fails first.
+        wait_for("end or a change", lambda: server.process.poll() is not None or server.ctl(
+            "setting", "set", "archive.days", "1", may_fail=True).returncode == 0, PATIENCE_S)
+        code = server.stop()
+        expect(code in (0, 4) or "sync_without_flush_called_" in server.tail(), "ended with", code,
+               server.tail())
+        server.start()
         again = signed_in(server, "alice", has_presence=False)
         stored = [m.get("id") for _, m in again.archive(BOB)]
         print(f"# sent {sent}, acknowledged {h}, stored {len(stored)}, refused {len(refused)}, "
