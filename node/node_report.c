@@ -27,8 +27,10 @@ void node_report_status(struct node_report *report, struct replica *replica, con
         strbuf_printf(&text, "serving %s%s", domain, quorum);
     else if (is_voting)
         strbuf_printf(&text, "witness%s", quorum);
+    else if (!status.is_ready && status.last_index > 0) /* the log may not be applied yet */
+        strbuf_add_text(&text, "waiting for a quorum");
     else if (has_cluster)
-        strbuf_add_text(&text, status.is_ready ? "starting" : "waiting for a quorum");
+        strbuf_add_text(&text, "starting");
     else
         strbuf_add_text(&text, "waiting for presencectl cluster init or node join");
     if (strcmp(report->status, text.data) == 0)

@@ -141,6 +141,7 @@ static void node_try_serving(void *arg)
         return;
     }
     cell_set(&node->phase, NODE_OPENING);
+    web_server_set_available(node->web);
     const int rc = crew_open(node->crew, cluster->domain);
     store__cluster_row__free_unpacked(cluster, NULL);
     for (unsigned i = 0; i < crew_worker_count(node->crew); i++)

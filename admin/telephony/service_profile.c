@@ -56,6 +56,21 @@ int service_profile_section(const struct statedb_view *view,
     return 0;
 }
 
+/* Of several central clusters the first by name counts. */
+static int profile_central_servers(const struct statedb_view *view, struct arena *arena,
+                                   struct service_profile_servers *servers)
+{
+    Presenced__Admin__V1__CentralProfile **all = NULL;
+    size_t count = 0;
+    const int rc =
+        object_store_all(view, &kinds_telephony_central_profile, arena, &all, &count);
+    for (size_t i = 0; count > 0 && i < all[0]->n_servers && i < KINDS_TELEPHONY_RANKS; i++) {
+        servers->at[i].host = all[0]->servers[i];
+        servers->at[servers->count++].protocol = "";
+    }
+    return rc;
+}
+
 int service_profile_im_servers(const struct statedb_view *view,
                                const Presenced__Admin__V1__ServiceProfile *profile,
                                bool is_central, struct arena *arena,
@@ -71,8 +86,10 @@ int service_profile_im_servers(const struct statedb_view *view,
     if (rc >= 0)
         rc = service_profile_section(view, profile, kinds_telephony_sections, arena,
                                      ret_servers);
-    if (rc < 0 || ret_servers->count > 0 || !is_central)
+    if (rc < 0 || ret_servers->count > 0)
         return rc;
+    if (!is_central)
+        return profile_central_servers(view, arena, ret_servers);
     rc = topology_read(view, arena, &topology);
     for (size_t i = 0; i < topology.count && i < KINDS_TELEPHONY_RANKS; i++) {
         ret_servers->at[i].host = topology.nodes[i].address;

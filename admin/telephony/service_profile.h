@@ -34,8 +34,8 @@ int service_profile_section(const struct statedb_view *view,
                             struct service_profile_servers *ret_servers);
 
 /* The IM and presence servers for a profile, which may be NULL: its own, or else those of the
- * default profile, or else, in a central cluster, the cluster's first nodes. Returns 0 or a
- * store error. */
+ * default profile. Failing that, a telephony cluster uses the default of the central cluster,
+ * and a central cluster its own first nodes. Returns 0 or a store error. */
 int service_profile_im_servers(const struct statedb_view *view,
                                const Presenced__Admin__V1__ServiceProfile *profile,
                                bool is_central, struct arena *arena,

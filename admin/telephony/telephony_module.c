@@ -180,11 +180,13 @@ static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessa
 static const struct rpc_method telephony_methods[] = {
     ADMIN_METHOD("TelephonyClusterService", "Sync", object_request, telephony_cluster, OPERATOR,
                  telephony_handle_sync),
-    /* Called every minute, so only failures are logged. */
+    /* Called every minute, so only failures are logged. Consistent, because the caller drops
+     * the keys that the answer lacks. */
     {.path = "/presenced.admin.v1.TelephonyClusterService/ExportTokenKeys",
      .in = &presenced__admin__v1__export_token_keys_request__descriptor,
      .out = &presenced__admin__v1__token_key_export__descriptor,
      .role = RPC_ROLE_ADMIN,
+     .is_consistent = true,
      .is_piece = true,
      .handle = telephony_export_keys},
     ADMIN_METHOD("GroupDescriptionService", "Set", group_description, group_description,

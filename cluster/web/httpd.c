@@ -252,7 +252,11 @@ static void httpd_advance(struct httpd_connection *c)
     call->state = HTTPD_HANDLING;
     wheel_cancel(loop_wheel(c->server->config.loop), &c->deadline);
     const struct httpd_route *route = call->request.route;
-    if (!call->refusal)
+    const struct httpd_config *config = &c->server->config;
+    const char *reason = config->unavailable ? config->unavailable(config->arg) : NULL;
+    if (reason)
+        httpd_reply_text(&call->request, 503, reason);
+    else if (!call->refusal)
         route->handle(&call->request);
     else if (call->refusal == 413 && route->too_large)
         route->too_large(&call->request);

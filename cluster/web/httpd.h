@@ -69,6 +69,9 @@ struct httpd_config {
     uint32_t connections_per_address_max; /* 0: no limit */
     uint32_t request_ms; /* to send one whole request, and to read one whole reply */
     uint32_t idle_ms;    /* between the requests of a connection */
+    /* Why no request can be served now (the text of a 503), or NULL. The hook may be NULL. */
+    const char *(*unavailable)(void *arg);
+    void *arg;
 };
 
 /* May also be called before the loop runs. Returns 0 or the error of listener_open(). */

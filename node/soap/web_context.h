@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the web services of a node (OAuth, EPASSoap, AXL, UDS, service profiles) work with.
  *
- * All services of port 8443 run on one loop, the profile service on another. They start with
- * the node, before `cluster init` and without a quorum, so a handler may find an empty store.
+ * All services of port 8443 run on one loop, the profile service on another. Handlers run
+ * once the node belongs to a cluster, and also without a quorum.
  *
  * Threads: the context's loop. */
 #pragma once

@@ -2,11 +2,13 @@
 #include "node/web/web_server.h"
 
 #include "admin/node_config.h"
+#include "base/cell.h"
 #include "base/err.h"
 #include "base/listener.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mem.h"
+#include "base/monoclock.h"
 #include "base/tlsctx.h"
 #include "node/auth/auth_service.h"
 #include "node/errand.h"
@@ -16,10 +18,13 @@
 #include "node/soap/oauth/oauth_routes.h"
 #include "node/soap/uds/profile_file.h"
 #include "node/soap/uds/uds_routes.h"
+#include "replication/read.h"
+#include "replication/replica.h"
 
 enum {
     WEB_MAILBOX_MAX = 16384,
     WEB_IDLE_MS = 120000,
+    WEB_LEADER_WAIT_MS = 10000, /* after the start; then the local store is served as it is */
     WEB_THREADS = 2,
     WEB_SERVICES_MAX = 8, /* of one thread */
     WEB_PORTS_MAX = 2,    /* of one thread */
@@ -42,6 +47,7 @@ struct web_thread {
     size_t service_count;
     struct httpd *ports[WEB_PORTS_MAX];
     size_t port_count, closing_count;
+    uint64_t opened_ms;
     bool is_started;
 };
 
@@ -50,6 +56,7 @@ struct web_server {
     struct web_thread threads[WEB_THREADS];
     size_t thread_count, closing_count;
     struct strbuf warning;
+    struct cell is_available; /* set by any thread, and never cleared */
     bool is_closing;
     struct loop *home;
     void (*closed)(void *arg);
@@ -62,7 +69,8 @@ static int web_add_thread(struct web_server *server, const struct web_context *c
                           const char *name, const struct web_service *const *services)
 {
     struct web_thread *thread = &server->threads[server->thread_count];
-    *thread = (struct web_thread){.server = server, .context = *context};
+    *thread =
+        (struct web_thread){.server = server, .context = *context, .opened_ms = monoclock_ms()};
     const int rc = loop_new(name, WEB_MAILBOX_MAX, &thread->context.loop);
     if (rc < 0)
         return rc;
@@ -80,6 +88,28 @@ static int web_add_thread(struct web_server *server, const struct web_context *c
     return 0;
 }
 
+/* After a restart the store lacks the latest changes until the node has caught up, and a wrong
+ * "not found" is worse than a 503. Once available, a node stays so without a quorum. */
+static const char *web_unavailable(void *arg)
+{
+    struct web_thread *thread = arg;
+    struct replica_status status;
+    Store__ClusterRow *cluster = NULL;
+    if (cell_get(&thread->server->is_available))
+        return NULL;
+    replica_status(thread->context.replica, &status);
+    const bool has_cluster = read_cluster(replica_view(thread->context.replica), &cluster) == 1;
+    const bool is_alone =
+        status.leader_id == 0 && monoclock_ms() - thread->opened_ms > WEB_LEADER_WAIT_MS;
+    store__cluster_row__free_unpacked(cluster, NULL);
+    if (has_cluster && (status.is_ready || is_alone)) {
+        web_server_set_available(thread->server);
+        return NULL;
+    }
+    return status.last_index > 0 ? "This node is catching up with its cluster"
+                                 : "This node is not part of a cluster yet";
+}
+
 static int web_listen(struct web_thread *thread, const char *key,
                       const struct node_config_listener *listener, struct tlsctx *tls,
                       struct strbuf *why)
@@ -95,7 +125,9 @@ static int web_listen(struct web_thread *thread, const char *key,
                                         .connections_per_address_max =
                                             node->limits.connections_per_address_max,
                                         .request_ms = node->limits.header_seconds * 1000,
-                                        .idle_ms = WEB_IDLE_MS};
+                                        .idle_ms = WEB_IDLE_MS,
+                                        .unavailable = web_unavailable,
+                                        .arg = thread};
     if (!listener->is_enabled)
         return 0;
     int rc = listener_probe(config.address, config.port);
@@ -146,6 +178,11 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
         server->threads[i].is_started = rc == 0;
     }
     return rc;
+}
+
+void web_server_set_available(struct web_server *server)
+{
+    cell_set(&server->is_available, 1);
 }
 
 void web_server_watch(struct web_server *server, struct node_watch *watch)

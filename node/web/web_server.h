@@ -16,6 +16,9 @@ struct web_server;
 int web_server_open(const struct web_context *context, struct web_server **ret_server,
                     struct strbuf *why);
 
+/* The node has caught up with its cluster. Until then requests may get a 503. Any thread. */
+void web_server_set_available(struct web_server *server);
+
 /* Registers the loops and the TLS context for supervision. */
 void web_server_watch(struct web_server *server, struct node_watch *watch);
 

@@ -16,11 +16,13 @@ import slapd
 import zeep
 from cases import case, expect, wait_for
 from javascript import library
+from lxml import etree
 from provisioning import add_app_user, login_of, web_session
 from server import PASSWORD, Cluster
 from wire import can_sign_in
 
 PACKAGE = "cisco-axl@1.2.5"
+TELEPHONY_TAGS = {"BLFPresenceGp": "Standard Presence group"}  # the schema demands it
 started = contextlib.ExitStack()
 
 
@@ -31,13 +33,28 @@ def node():
     return cluster.nodes[0]
 
 
+class Validation(zeep.Plugin):
+    """Checks each reply with libxml2 too: zeep looks at structure, not at values."""
+
+    def __init__(self, path):
+        self.schema = etree.XMLSchema(file=str(path))
+
+    def ingress(self, envelope, http_headers, operation):
+        reply = envelope.find("{*}Body")[0]
+        # The schema allows only a flag or a uuid where these two operations return a sentence.
+        if not reply.tag.endswith("}Fault") and "LdapSync" not in reply.tag:
+            self.schema.assertValid(reply)
+        return envelope, http_headers
+
+
 @functools.cache
 def client():
     schema = library("cisco-axl", PACKAGE) / "node_modules/cisco-axl/schema/14.0/AXLAPI.wsdl"
     session = web_session(node())
     session.auth = login_of("axl")
     return zeep.Client(str(schema), transport=zeep.Transport(session=session),
-                       settings=zeep.Settings(strict=True, xml_huge_tree=True))
+                       settings=zeep.Settings(strict=True, xml_huge_tree=True),
+                       plugins=[Validation(schema.with_name("AXLSoap.xsd"))])
 
 
 def call(operation, **tags):
@@ -52,7 +69,7 @@ def all_tags(list_type):
             if not getattr(element.type, "elements", None) or element.type.name == "XFkType"}
 
 
-def listed(name, **criteria):
+def listed(name, /, **criteria):
     answer = call(f"list{name}", searchCriteria=criteria, returnedTags=all_tags(f"L{name}"))
     return answer[name[0].lower() + name[1:]] if answer else []
 
@@ -77,7 +94,7 @@ def entities():
         ("ServiceProfile", {"name": "central", "isDefault": True,
                             "serviceProfileInfos": {"serviceProfileInfo": [section]}}, {}, {"description": "All"}),
         ("FeatureGroupTemplate", {"name": "im", "homeCluster": True, "imAndUcPresenceEnable": True,
-                                  "serviceProfile": "central"}, {"allowCTIControl": True},
+                                  "serviceProfile": "central"}, TELEPHONY_TAGS,
          {"imAndUcPresenceEnable": False}),
         ("LdapFilter", {"name": "people", "filter": "(&(objectClass=person)(sn=*))"}, {}, {"filter": "(sn=*)"}),
         ("LdapDirectory", {"name": "corp", "ldapDn": "cn=manager", "userSearchBase": "dc=example",
@@ -127,7 +144,8 @@ def zeep_syncs_from_ldap():
     system = {"syncEnabled": True, "ldapServer": "OpenLDAP", "userIdAttribute": "uid"}
     call("updateLdapSystem", **system)
     expect(holds(call("getLdapSystem")["ldapSystem"], system))
-    call("addFeatureGroupTemplate", featureGroupTemplate={"name": "synced", "imAndUcPresenceEnable": True})
+    call("addFeatureGroupTemplate", featureGroupTemplate={
+        "name": "synced", "imAndUcPresenceEnable": True, **TELEPHONY_TAGS})
     call("addLdapDirectory", ldapDirectory={
         "name": "real", "ldapDn": slapd.MANAGER_DN, "ldapPassword": slapd.MANAGER_PASSWORD,
         "userSearchBase": slapd.PEOPLE, "repeatable": False, "intervalValue": 1, "nextExecTime": "",

@@ -205,7 +205,7 @@ def parameters_are_settings():
 @case
 def sql_answers_the_queries_of_known_tools():
     node().add_users("quinn", "rita")
-    node().ctl("roster", "link", "quinn", "rita")
+    node().ctl("user", "link", "quinn", "rita")
     axl().addServiceProfile(serviceProfile={"name": "Sales"})
     axl().updateUser(userid="quinn", serviceProfile="Sales")
     for sql, rows in (

@@ -59,12 +59,11 @@ def ready_and_serving_without_a_quorum():
         for node in others:
             node.kill()
         wait_status(first, f"serving {DOMAIN}, no quorum")
+        expect(im_servers(first, "erin") == [n.address for n in cluster.nodes])
+        expect(Axl(first).getUser(userid="erin").findtext("user/userid") == "erin")
         first.kill()
         first.spawn()
         wait_status(first, "waiting for a quorum")
-        wait_for("log replay", lambda: first.ctl("appuser", "show", "axl", may_fail=True).returncode == 0)
-        expect(im_servers(first, "erin") == [n.address for n in cluster.nodes])
-        expect(Axl(first).getUser(userid="erin").findtext("user/userid") == "erin")
         for node in others:
             node.spawn()
         wait_status(first, f"serving {DOMAIN}")

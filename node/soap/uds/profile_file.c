@@ -20,7 +20,7 @@ bool profile_file_url(struct strbuf *out, const struct node_config *node,
     const bool has_tls = node->listeners.profiles.is_enabled;
     const struct node_config_listener *listener =
         has_tls ? &node->listeners.profiles : &node->listeners.profiles_http;
-    if (!listener->is_enabled || (!profile && node->kind != NODE_CONFIG_CENTRAL))
+    if (!listener->is_enabled)
         return false;
     const bool is_wildcard =
         strcmp(listener->address, "0.0.0.0") == 0 || strcmp(listener->address, "::") == 0;
@@ -93,10 +93,14 @@ static void profile_serve_file(struct httpd_request *request)
         httpd_reply_text(request, 404, "Not Found");
         return;
     }
-    const int rc = is_default ? service_profile_default(view, arena, &profile)
-                              : object_store_find(view, &kinds_telephony_profile, "uuid", id,
-                                                  arena, &profile);
-    if (rc == 0 && !(is_default && context->node->kind == NODE_CONFIG_CENTRAL))
+    int rc = is_default ? service_profile_default(view, arena, &profile)
+                        : object_store_find(view, &kinds_telephony_profile, "uuid", id, arena,
+                                            &profile);
+    struct service_profile_servers inherited = {0};
+    if (rc == 0 && is_default)
+        rc = service_profile_im_servers(view, NULL, context->node->kind == NODE_CONFIG_CENTRAL,
+                                        arena, &inherited);
+    if (rc == 0 && inherited.count == 0)
         httpd_reply_text(request, 404,
                          is_default ? "There is no default service profile"
                                     : "There is no such service profile");

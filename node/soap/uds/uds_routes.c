@@ -2,7 +2,6 @@
 #include "node/soap/uds/uds_routes.h"
 
 #include "admin/admin_settings.h"
-#include "admin/directory/directory_domain.h"
 #include "base/allowance.h"
 #include "base/hashmap.h"
 #include "base/mem.h"
@@ -125,10 +124,6 @@ static void uds_handle(struct httpd_request *request)
     struct uds_call *call = uds_call_new(request, service->context);
     const char *allowed = NULL;
     call->search_pool = service->search_pool;
-    if (!directory_domain_default(call->view, call->arena)) {
-        uds_call_fail(call, 503, "this node is not part of a cluster yet");
-        return;
-    }
     if (request->rest.size > 0 && request->rest.ptr[request->rest.size - 1] == '/')
         request->rest.size--;
     for (const struct uds_resource *r = uds_resources; r->method; r++) {

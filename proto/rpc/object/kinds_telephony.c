@@ -63,6 +63,21 @@ const struct object_kind kinds_telephony_profile = {
     OBJECT_FIELDS(profile_fields),
 };
 
+static const struct object_field central_profile_fields[] = {
+    {"servers", "The IM servers, primary first.", .flags = OBJECT_REQUIRED | OBJECT_COLUMN,
+     .format = OBJECT_FORMAT_HOST, .count_max = KINDS_TELEPHONY_RANKS, .option = "server"},
+};
+
+const struct object_kind kinds_telephony_central_profile = {
+    .id = KINDS_TELEPHONY_CENTRAL_PROFILE,
+    .noun = "centralprofile",
+    .title = "central cluster profile",
+    OBJECT_MESSAGES(CentralProfile, central_profile),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_OPERATOR,
+    OBJECT_FIELDS(central_profile_fields),
+};
+
 const struct kinds_telephony_section kinds_telephony_sections[] = {
     {"IM and Presence",
      "Unified CM (IM and Presence)",
@@ -121,6 +136,8 @@ static const struct object_field cluster_fields[] = {
      .flags = OBJECT_READ_ONLY | OBJECT_TIME, .option = "last-sync"},
     {"cluster_id", "Its cluster ID.", .flags = OBJECT_READ_ONLY},
     {"remote_version", "The version that it runs.", .flags = OBJECT_READ_ONLY},
+    {"gets_profile", "Whether it is given this cluster's default profile.",
+     .flags = OBJECT_READ_ONLY},
     {"reason", "Why it is not synchronized.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
 };
 
@@ -141,9 +158,8 @@ const struct object_kind kinds_telephony_group_description = {
 };
 
 static const struct object_kind *const telephony_kinds[] = {
-    &kinds_telephony_service,
-    &kinds_telephony_profile,
-    &kinds_telephony_cluster,
+    &kinds_telephony_service,           &kinds_telephony_profile,
+    &kinds_telephony_central_profile,   &kinds_telephony_cluster,
     &kinds_telephony_group_description,
 };
 
