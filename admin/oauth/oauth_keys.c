@@ -106,6 +106,26 @@ int oauth_keys_count(const struct statedb_view *view, struct span cluster)
     return rc < 0 ? rc : (int)list.count;
 }
 
+bool oauth_keys_has_empty_source(const struct statedb_view *view)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    void **clusters = NULL;
+    size_t count = 0;
+    struct oauth_key_list keys;
+    if (object_store_all(view, &kinds_telephony_cluster, &arena, &clusters, &count) < 0 ||
+        oauth_keys_list(view, SPAN_NONE, &arena, &keys) < 0)
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        size_t k = 0;
+        while (k < keys.count &&
+               strcmp(keys.rows[k]->cluster, *object_value_uuid(clusters[i])) != 0)
+            k++;
+        if (k == keys.count)
+            return true;
+    }
+    return false;
+}
+
 /* ---- Key sync --------------------------------------------------------------------------- */
 
 int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)

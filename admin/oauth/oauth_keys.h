@@ -46,6 +46,9 @@ bool oauth_keys_is_enabled(const struct statedb_view *view);
 /* Whether a telephony cluster is configured, from which keys may come. */
 bool oauth_keys_has_sources(const struct statedb_view *view);
 
+/* Whether one of them has no stored keys. */
+bool oauth_keys_has_empty_source(const struct statedb_view *view);
+
 /* The key with an ID, any key of an issuer, and the key that this cluster uses for new tokens.
  * They return 1 and a key that lives in the arena, 0, or a store error. */
 int oauth_keys_find(const struct statedb_view *view, const char *id, struct arena *arena,

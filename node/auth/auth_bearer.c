@@ -13,7 +13,7 @@
 
 enum {
     BEARER_POLL_MS = 50,
-    BEARER_SYNC_WAIT_MS = 3000,
+    BEARER_SYNC_WAIT_MS = 4000,
     BEARER_REPLICATION_WAIT_MS =
         300,                   /* for a key that another node of this cluster just used */
     BEARER_WAITING_MAX = 1000, /* checks of one loop */
@@ -32,8 +32,10 @@ static uint64_t bearer_request_key(struct auth_check *check)
         return BEARER_REPLICATION_WAIT_MS;
     if (!s->admin || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
         return 0;
+    /* An unknown issuer syncs all clusters. It is likely to be one only if that has no keys
+     * yet, because OAuth was just enabled there. */
     telephony_sync_request(s->admin, span_text(known.cluster));
-    return BEARER_SYNC_WAIT_MS;
+    return known.cluster[0] || oauth_keys_has_empty_source(view) ? BEARER_SYNC_WAIT_MS : 0;
 }
 
 static bool bearer_waits_for_key(struct auth_check *check)
