@@ -198,7 +198,7 @@ static bool audit_may_be_ours(const struct topology *topology, const char *host)
 static void audit_check_services(struct audit *a, const struct xml_node *services)
 {
     struct topology topology;
-    bool has_ours = false;
+    bool has_ours = a->cluster->gets_profile;
     (void)topology_read(audit_view(a), &a->arena, &topology);
     for (const struct xml_node *s = xml_node_child(services, NULL, NULL); s;
          s = xml_node_next(s, NULL, NULL))
@@ -250,6 +250,7 @@ static bool audit_start(const void *object, void *arg)
         free(a);
         return true;
     }
+    a->has_default_profile = a->cluster->gets_profile;
     a->deadline_ms = monoclock_ms() + AUDIT_FIRST_MS;
     admin_check_hold(a->check);
     audit_ask(a, "listUcService",

@@ -8,15 +8,19 @@
 #include "admin/admin_server.h"
 #include "admin/node_config.h"
 #include "admin/oauth/oauth_keys.h"
+#include "admin/telephony/service_profile.h"
 #include "admin/telephony/telephony_module.h"
 #include "admin/telephony/telephony_remote.h"
 #include "base/cleanup.h"
 #include "base/err.h"
+#include "base/hex.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mem.h"
 #include "base/metric.h"
 #include "base/monoclock.h"
+#include "proto/xml/xml_builder.h"
+#include "replication/read.h"
 #include "replication/replica.h"
 
 enum {
@@ -149,13 +153,46 @@ keysync_take_keys(const struct statedb_view *view, const struct xml_node *result
     return count > 0 ? TELEPHONY_REMOTE_OK : TELEPHONY_REMOTE_UNSUPPORTED;
 }
 
+static void keysync_profile_sent(const struct telephony_remote_reply *reply, void *arg)
+{
+    (void)arg;
+    if (reply->status != TELEPHONY_REMOTE_OK)
+        log_warn("telephony: the default profile was not passed on",
+                 LOG_STR("why", reply->reason));
+}
+
+/* Passes the IM servers of our default profile on, or that there are none. Returns which. */
+static bool keysync_send_profile(struct keysync *sync,
+                                 const Presenced__Admin__V1__TelephonyCluster *cluster,
+                                 struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(sync->api->replica);
+    CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
+    Presenced__Admin__V1__ServiceProfile *profile = NULL;
+    struct service_profile_servers servers;
+    Store__ClusterRow *self = NULL;
+    if (service_profile_default(view, arena, &profile) < 0 ||
+        service_profile_section(view, profile, kinds_telephony_sections, arena, &servers) < 0 ||
+        read_cluster(view, &self) != 1)
+        return false;
+    const struct span id = span_of(self->cluster_id.data, self->cluster_id.len);
+    xml_builder_leaf_span(&arguments, "name", hex_write(id, arena_zeroed(arena, 2 * id.size)));
+    store__cluster_row__free_unpacked(self, NULL);
+    for (size_t i = 0; i < servers.count; i++)
+        xml_builder_leaf(&arguments, "server", servers.at[i].host);
+    telephony_remote_ask(sync->client, cluster, "setCentralProfile",
+                         xml_builder_finish(&arguments).ptr, KEYSYNC_TIMEOUT_MS,
+                         keysync_profile_sent, NULL);
+    return servers.count > 0;
+}
+
 /* Whether a background sync has something to store. The reason is left out of the comparison
  * while the cluster stays unreachable, because it holds durations. */
 static bool keysync_is_news(const Presenced__Admin__V1__TelephonyCluster *old,
                             const Presenced__Admin__V1__TelephonyCluster *now,
                             enum telephony_remote_status status)
 {
-    return strcmp(old->status, now->status) != 0 ||
+    return strcmp(old->status, now->status) != 0 || old->gets_profile != now->gets_profile ||
            (status != TELEPHONY_REMOTE_UNREACHABLE && strcmp(old->reason, now->reason) != 0) ||
            strcmp(old->cluster_id, now->cluster_id) != 0 ||
            strcmp(old->remote_version, now->remote_version) != 0 ||
@@ -185,6 +222,11 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     if (status == TELEPHONY_REMOTE_OK)
         status =
             keysync_take_keys(replica_view(api->replica), reply->result, &now, &batch, &reason);
+    if (reply->status == TELEPHONY_REMOTE_OK)
+        now.gets_profile =
+            strcmp(telephony_remote_text(reply->result, "clusterKind"), "telephony") == 0 &&
+            strcmp(telephony_remote_text(reply->result, "writable"), "true") == 0 &&
+            keysync_send_profile(run->sync, old, &arena);
     now.status = arena_text(&arena, span_text(telephony_remote_status_name(status)));
     now.reason = telephony_remote_printable(strbuf_span(&reason).ptr, &arena);
     if (status == TELEPHONY_REMOTE_OK)

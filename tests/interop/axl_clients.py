@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """AXL with clients that we did not write: zeep in strict mode, and the npm package cisco-axl. The
 AXL schema comes with that package, which is installed into build/tests on first use."""
+
 import contextlib
 import functools
 import json
@@ -52,21 +53,28 @@ def client():
     schema = library("cisco-axl", PACKAGE) / "node_modules/cisco-axl/schema/14.0/AXLAPI.wsdl"
     session = web_session(node())
     session.auth = login_of("axl")
-    return zeep.Client(str(schema), transport=zeep.Transport(session=session),
-                       settings=zeep.Settings(strict=True, xml_huge_tree=True),
-                       plugins=[Validation(schema.with_name("AXLSoap.xsd"))])
+    return zeep.Client(
+        str(schema),
+        transport=zeep.Transport(session=session),
+        settings=zeep.Settings(strict=True, xml_huge_tree=True),
+        plugins=[Validation(schema.with_name("AXLSoap.xsd"))],
+    )
 
 
 def call(operation, **tags):
-    service = client().create_service("{http://www.cisco.com/AXLAPIService/}AXLAPIBinding",
-                                      f"https://{node().address}:8443/axl/")
+    service = client().create_service(
+        "{http://www.cisco.com/AXLAPIService/}AXLAPIBinding", f"https://{node().address}:8443/axl/"
+    )
     return zeep.helpers.serialize_object(service[operation](**tags)["return"], dict)
 
 
 def all_tags(list_type):
     """returnedTags with every simple tag that the schema has for a list."""
-    return {name: "" for name, element in client().get_type(f"ns0:{list_type}").elements
-            if not getattr(element.type, "elements", None) or element.type.name == "XFkType"}
+    return {
+        name: ""
+        for name, element in client().get_type(f"ns0:{list_type}").elements
+        if not getattr(element.type, "elements", None) or element.type.name == "XFkType"
+    }
 
 
 def listed(name, /, **criteria):
@@ -85,31 +93,102 @@ def holds(got, wanted):
 
 def entities():
     """Name, tags to add, tags that are not returned, and a change; in the order of reference."""
-    servers = {"server": [{"hostName": "ldap.example", "ldapPortNumber": 636, "sslEnabled": True},
-                          {"hostName": "2001:db8::1", "ldapPortNumber": 389, "sslEnabled": True}]}
+    servers = {
+        "server": [
+            {"hostName": "ldap.example", "ldapPortNumber": 636, "sslEnabled": True},
+            {"hostName": "2001:db8::1", "ldapPortNumber": 389, "sslEnabled": True},
+        ]
+    }
     section = {"profileName": "IM and Presence Profile", "primary": "pub"}
     return [
-        ("UcService", {"name": "pub", "serviceType": "IM and Presence", "hostnameorip": "im.example",
-                       "productType": "Unified CM (IM and Presence)"}, {}, {"hostnameorip": "192.0.2.1"}),
-        ("ServiceProfile", {"name": "central", "isDefault": True,
-                            "serviceProfileInfos": {"serviceProfileInfo": [section]}}, {}, {"description": "All"}),
-        ("FeatureGroupTemplate", {"name": "im", "homeCluster": True, "imAndUcPresenceEnable": True,
-                                  "serviceProfile": "central"}, TELEPHONY_TAGS,
-         {"imAndUcPresenceEnable": False}),
-        ("LdapFilter", {"name": "people", "filter": "(&(objectClass=person)(sn=*))"}, {}, {"filter": "(sn=*)"}),
-        ("LdapDirectory", {"name": "corp", "ldapDn": "cn=manager", "userSearchBase": "dc=example",
-                           "repeatable": True, "intervalValue": 2, "scheduleUnit": "WEEK",
-                           "nextExecTime": "2099-01-31 02:00", "servers": servers, "phoneNumber": "ipPhone",
-                           "mailId": "mail", "directoryUri": "mail", "ldapFilter": "people",
-                           "featureGroupTemplate": "im"}, {"ldapPassword": "hidden"}, {"repeatable": False}),
-        ("User", {"userid": "erin", "firstName": "Érin", "lastName": "<Dijk>", "mailid": "e@mail.test",
-                  "directoryUri": "erin@im.test", "imAndPresenceEnable": True, "serviceProfile": "central",
-                  "telephoneNumber": "2000"}, {"password": "hidden", "presenceGroupName": "Standard Presence group"},
-         {"department": "Sales", "homeCluster": False}),
-        ("AppUser", {"userid": "tool", "associatedGroups": {"userGroup": [{"name": "Standard AXL API Access"}]}},
-         {"password": "hidden"}, {"associatedGroups": {"userGroup": [{"name": "Admin-3rd Party API"}]}}),
-        ("PresenceRedundancyGroup", {"name": "pair", "description": "First", "server1": "n1", "haEnabled": False},
-         {}, {"server2": "n2", "haEnabled": True}),
+        (
+            "UcService",
+            {
+                "name": "pub",
+                "serviceType": "IM and Presence",
+                "hostnameorip": "im.example",
+                "productType": "Unified CM (IM and Presence)",
+            },
+            {},
+            {"hostnameorip": "192.0.2.1"},
+        ),
+        (
+            "ServiceProfile",
+            {
+                "name": "central",
+                "isDefault": True,
+                "serviceProfileInfos": {"serviceProfileInfo": [section]},
+            },
+            {},
+            {"description": "All"},
+        ),
+        (
+            "FeatureGroupTemplate",
+            {
+                "name": "im",
+                "homeCluster": True,
+                "imAndUcPresenceEnable": True,
+                "serviceProfile": "central",
+            },
+            TELEPHONY_TAGS,
+            {"imAndUcPresenceEnable": False},
+        ),
+        (
+            "LdapFilter",
+            {"name": "people", "filter": "(&(objectClass=person)(sn=*))"},
+            {},
+            {"filter": "(sn=*)"},
+        ),
+        (
+            "LdapDirectory",
+            {
+                "name": "corp",
+                "ldapDn": "cn=manager",
+                "userSearchBase": "dc=example",
+                "repeatable": True,
+                "intervalValue": 2,
+                "scheduleUnit": "WEEK",
+                "nextExecTime": "2099-01-31 02:00",
+                "servers": servers,
+                "phoneNumber": "ipPhone",
+                "mailId": "mail",
+                "directoryUri": "mail",
+                "ldapFilter": "people",
+                "featureGroupTemplate": "im",
+            },
+            {"ldapPassword": "hidden"},
+            {"repeatable": False},
+        ),
+        (
+            "User",
+            {
+                "userid": "erin",
+                "firstName": "Érin",
+                "lastName": "<Dijk>",
+                "mailid": "e@mail.test",
+                "directoryUri": "erin@im.test",
+                "imAndPresenceEnable": True,
+                "serviceProfile": "central",
+                "telephoneNumber": "2000",
+            },
+            {"password": "hidden", "presenceGroupName": "Standard Presence group"},
+            {"department": "Sales", "homeCluster": False},
+        ),
+        (
+            "AppUser",
+            {
+                "userid": "tool",
+                "associatedGroups": {"userGroup": [{"name": "Standard AXL API Access"}]},
+            },
+            {"password": "hidden"},
+            {"associatedGroups": {"userGroup": [{"name": "Admin-3rd Party API"}]}},
+        ),
+        (
+            "PresenceRedundancyGroup",
+            {"name": "pair", "description": "First", "server1": "n1", "haEnabled": False},
+            {},
+            {"server2": "n2", "haEnabled": True},
+        ),
     ]
 
 
@@ -138,39 +217,80 @@ def zeep_manages_every_entity():
 
 @case
 def zeep_syncs_from_ldap():
-    directory = started.enter_context(contextlib.closing(slapd.Slapd([slapd.person("lena", "lena@im.test")])))
+    directory = started.enter_context(
+        contextlib.closing(slapd.Slapd([slapd.person("lena", "lena@im.test")]))
+    )
     directory.start()
-    servers = {"server": [{"hostName": directory.address, "ldapPortNumber": slapd.PORT, "sslEnabled": False}]}
+    servers = {
+        "server": [
+            {"hostName": directory.address, "ldapPortNumber": slapd.PORT, "sslEnabled": False}
+        ]
+    }
     system = {"syncEnabled": True, "ldapServer": "OpenLDAP", "userIdAttribute": "uid"}
     call("updateLdapSystem", **system)
     expect(holds(call("getLdapSystem")["ldapSystem"], system))
-    call("addFeatureGroupTemplate", featureGroupTemplate={
-        "name": "synced", "imAndUcPresenceEnable": True, **TELEPHONY_TAGS})
-    call("addLdapDirectory", ldapDirectory={
-        "name": "real", "ldapDn": slapd.MANAGER_DN, "ldapPassword": slapd.MANAGER_PASSWORD,
-        "userSearchBase": slapd.PEOPLE, "repeatable": False, "intervalValue": 1, "nextExecTime": "",
-        "servers": servers, "featureGroupTemplate": "synced"})
+    call(
+        "addFeatureGroupTemplate",
+        featureGroupTemplate={"name": "synced", "imAndUcPresenceEnable": True, **TELEPHONY_TAGS},
+    )
+    call(
+        "addLdapDirectory",
+        ldapDirectory={
+            "name": "real",
+            "ldapDn": slapd.MANAGER_DN,
+            "ldapPassword": slapd.MANAGER_PASSWORD,
+            "userSearchBase": slapd.PEOPLE,
+            "repeatable": False,
+            "intervalValue": 1,
+            "nextExecTime": "",
+            "servers": servers,
+            "featureGroupTemplate": "synced",
+        },
+    )
     expect("not performed" in call("getLdapSyncStatus", name="real"))
     call("doLdapSync", name="real", sync=True)
     wait_for("sync", lambda: "under process" not in call("getLdapSyncStatus", name="real"), 60)
-    expect("successfully" in call("getLdapSyncStatus", name="real"), call("getLdapSyncStatus", name="real"))
-    expect(holds(call("getUser", userid="lena")["user"], {"ldapDirectoryName": "real", "status": 1}))
+    expect(
+        "successfully" in call("getLdapSyncStatus", name="real"),
+        call("getLdapSyncStatus", name="real"),
+    )
+    expect(
+        holds(call("getUser", userid="lena")["user"], {"ldapDirectoryName": "real", "status": 1})
+    )
 
-    bind = {"authenticateEndUsers": True, "distinguishedName": slapd.MANAGER_DN,
-            "userSearchBase": slapd.PEOPLE, "servers": servers}
+    bind = {
+        "authenticateEndUsers": True,
+        "distinguishedName": slapd.MANAGER_DN,
+        "userSearchBase": slapd.PEOPLE,
+        "servers": servers,
+    }
     call("updateLdapAuthentication", ldapPassword=slapd.MANAGER_PASSWORD, **bind)
-    expect(holds(call("getLdapAuthentication")["ldapAuthentication"], {**bind, "ldapPassword": None}))
+    expect(
+        holds(call("getLdapAuthentication")["ldapAuthentication"], {**bind, "ldapPassword": None})
+    )
     for password, verdict in ((PASSWORD.format("lena"), True), ("wrong", False)):
-        expect(holds(call("doAuthenticateUser", userid="lena", password=password), {"userAuthenticated": verdict}))
+        expect(
+            holds(
+                call("doAuthenticateUser", userid="lena", password=password),
+                {"userAuthenticated": verdict},
+            )
+        )
 
 
 @case
 def zeep_reads_servers_and_parameters():
     node().add_users("paula")
     expect(call("getCCMVersion")["componentVersion"]["version"].startswith("14.0."))
-    expect(holds(listed("ProcessNode", name="%"), [
-        {"name": "EnterpriseWideData"}, {"name": "n1", "nodeUsage": "Publisher"},
-        {"name": "n2", "processNodeRole": "CUCM IM and Presence"}]))
+    expect(
+        holds(
+            listed("ProcessNode", name="%"),
+            [
+                {"name": "EnterpriseWideData"},
+                {"name": "n1", "nodeUsage": "Publisher"},
+                {"name": "n2", "processNodeRole": "CUCM IM and Presence"},
+            ],
+        )
+    )
     expect(call("getProcessNode", name="n2")["processNode"]["cupDomain"] == "im.test")
     call("addPresenceRedundancyGroup", presenceRedundancyGroup={"name": "single", "server1": "n2"})
     call("assignPresenceUser", userid="paula", server="n2")
@@ -180,9 +300,18 @@ def zeep_reads_servers_and_parameters():
     call("unassignPresenceUser", userid="paula")
     expect(holds(listed("UnassignedPresenceUsers", userid="%"), [{"userid": "paula"}]))
 
-    where = {"processNodeName": "EnterpriseWideData", "service": "Enterprise Wide", "name": "ClusterID"}
+    where = {
+        "processNodeName": "EnterpriseWideData",
+        "service": "Enterprise Wide",
+        "name": "ClusterID",
+    }
     uuid = call("updateServiceParameter", value="Central", **where)
-    expect(holds(call("getServiceParameter", uuid=uuid)["serviceParameter"], {**where, "value": "Central"}))
+    expect(
+        holds(
+            call("getServiceParameter", uuid=uuid)["serviceParameter"],
+            {**where, "value": "Central"},
+        )
+    )
     expect(uuid in [p["uuid"] for p in listed("ServiceParameter", service="Enterprise Wide")])
     for operation in ("applyConfig", "reset", "restart"):
         expect(call(f"{operation}EnterpriseParameters") == "true")
@@ -198,14 +327,35 @@ def npm_cisco_axl():
         ("addUser", {"user": {"userid": "nina", "lastName": "N & M", "password": "first"}}),
         ("updateUser", {"userid": "nina", "imAndPresenceEnable": "true"}),
         ("listUser", {"searchCriteria": {"userid": "nin%"}, "returnedTags": {"lastName": ""}}),
-        ("addUcService", {"ucService": {"name": "npm", "serviceType": "IM and Presence", "hostnameorip": "x.test",
-                                        "productType": "Unified CM (IM and Presence)"}}),
+        (
+            "addUcService",
+            {
+                "ucService": {
+                    "name": "npm",
+                    "serviceType": "IM and Presence",
+                    "hostnameorip": "x.test",
+                    "productType": "Unified CM (IM and Presence)",
+                }
+            },
+        ),
         ("executeSQLQuery", {"sql": "select hostnameorip from ucservice where name = 'npm'"}),
-        ("getUser", {"userid": "nobody"})]
+        ("getUser", {"userid": "nobody"}),
+    ]
     done = subprocess.run(
-        ["node", pathlib.Path(__file__).with_name("axl_client.mjs"), library("cisco-axl", PACKAGE),
-         node().address, *login_of("axl"), json.dumps(operations)], text=True, capture_output=True,
-        timeout=300, check=True, env={"PATH": os.environ["PATH"], "NODE_EXTRA_CA_CERTS": str(node().pki / "ca.pem")})
+        [
+            "node",
+            pathlib.Path(__file__).with_name("axl_client.mjs"),
+            library("cisco-axl", PACKAGE),
+            node().address,
+            *login_of("axl"),
+            json.dumps(operations),
+        ],
+        text=True,
+        capture_output=True,
+        timeout=300,
+        check=True,
+        env={"PATH": os.environ["PATH"], "NODE_EXTRA_CA_CERTS": str(node().pki / "ca.pem")},
+    )
     version, added, updated, users, _, rows, absent = map(json.loads, done.stdout.splitlines())
     expect(version["result"]["componentVersion"]["version"].startswith("14.0."), version)
     expect(added == updated and added["result"].startswith("{"), added, updated)

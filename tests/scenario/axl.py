@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """AXL against a running cluster: roles, faults, lists, assignment, parameters and SQL. The shape of
 the replies is checked against the schema in tests/interop/axl_clients.py."""
+
 import functools
 import pathlib
 import re
@@ -48,7 +49,9 @@ def close():
 
 
 def user_ids(operation="listUser", **tags):
-    return [r.findtext("userid") for r in getattr(axl(), operation)(returnedTags={"userid": ""}, **tags)]
+    return [
+        r.findtext("userid") for r in getattr(axl(), operation)(returnedTags={"userid": ""}, **tags)
+    ]
 
 
 @case
@@ -56,8 +59,12 @@ def only_application_users_with_a_role():
     node().add_users("mallory")
     add_app_user(node(), "reader", "axl-read-only")
     add_app_user(node(), "app", "presence-api")
-    for client, status in ((Axl(node(), password="wrong"), 401), (Axl(node(), password=""), 401),
-                           (Axl(node(), "mallory"), 401), (Axl(node(), "app"), 403)):
+    for client, status in (
+        (Axl(node(), password="wrong"), 401),
+        (Axl(node(), password=""), 401),
+        (Axl(node(), "mallory"), 401),
+        (Axl(node(), "app"), 403),
+    ):
         expect(expect_fault("", client.getCCMVersion).status == status)
     with web_session(node()) as session:
         answer = session.get(axl().url, timeout=60)
@@ -77,28 +84,38 @@ def only_application_users_with_a_role():
 def malformed_soap_gets_a_fault():
     good = axl_envelope("getCCMVersion", "")
     for body, words in (
-            (b"", "malformed XML"), (good[:-3], "malformed XML"), (b"\xff\xfe\0", "malformed XML"),
-            (b"<a/>", "not a SOAP"), (b"<a>" * 100, "too deeply"),
-            (b'<!DOCTYPE a [<!ENTITY e "x">]>' + good, "document type"),
-            (good.replace(AXL_NS.encode(), b"urn:other"), "namespace"),
-            (axl_envelope("addPhone", ""), "addPhone is not supported"),
-            (axl_envelope("getUser", ""), "userid or uuid is required"),
-            (good + b" " * (3 << 20), "larger than 1 MiB"),
-            (iter([good, b" " * (3 << 20)]), "larger than 1 MiB")):
+        (b"", "malformed XML"),
+        (good[:-3], "malformed XML"),
+        (b"\xff\xfe\0", "malformed XML"),
+        (b"<a/>", "not a SOAP"),
+        (b"<a>" * 100, "too deeply"),
+        (b'<!DOCTYPE a [<!ENTITY e "x">]>' + good, "document type"),
+        (good.replace(AXL_NS.encode(), b"urn:other"), "namespace"),
+        (axl_envelope("addPhone", ""), "addPhone is not supported"),
+        (axl_envelope("getUser", ""), "userid or uuid is required"),
+        (good + b" " * (3 << 20), "larger than 1 MiB"),
+        (iter([good, b" " * (3 << 20)]), "larger than 1 MiB"),
+    ):
         expect_fault(words, axl().post, body)
-    for body in (b"\xef\xbb\xbf<?xml version='1.0'?><!-- hello -->" + good, good + b" " * 1000000,
-                 good.decode().encode("utf-16"), iter([good[:20], good[20:]])):
+    for body in (
+        b"\xef\xbb\xbf<?xml version='1.0'?><!-- hello -->" + good,
+        good + b" " * 1000000,
+        good.decode().encode("utf-16"),
+        iter([good[:20], good[20:]]),
+    ):
         expect(axl().post(body).findtext("componentVersion/version").startswith("14."))
 
 
 @case
 def bad_values_change_nothing():
     axl().addUser(user={"userid": "victor", "lastName": "Before"})
-    for words, tags in (("homeCluster", {"homeCluster": "perhaps"}),
-                        ("lastname is not a supported tag", {"lastname": "x"}),
-                        ("more than once", {"title": ["a", "b"]}),
-                        ("title", {"title": "x" * 5000}),
-                        ("directory_uri", {"directoryUri": "no-domain"})):
+    for words, tags in (
+        ("homeCluster", {"homeCluster": "perhaps"}),
+        ("lastname is not a supported tag", {"lastname": "x"}),
+        ("more than once", {"title": ["a", "b"]}),
+        ("title", {"title": "x" * 5000}),
+        ("directory_uri", {"directoryUri": "no-domain"}),
+    ):
         expect_fault(words, axl().updateUser, userid="victor", lastName="After", **tags)
     expect(axl().getUser(userid="victor").findtext("user/lastName") == "Before")
     expect(expect_fault("", axl().addUser, user={"userid": "VICTOR"}).code == -239)
@@ -110,19 +127,30 @@ def bad_values_change_nothing():
 @case
 def t25_steps_name_their_prerequisite():
     section = {"profileName": "IM and Presence Profile", "primary": "absent"}
-    expect_fault("no UC service absent", axl().addServiceProfile, serviceProfile={
-        "name": "p", "serviceProfileInfos": {"serviceProfileInfo": section}})
-    expect_fault("no service profile absent", axl().addUser,
-                 user={"userid": "u", "serviceProfile": "absent"})
-    expect_fault("no feature group template absent", axl().addLdapDirectory, ldapDirectory={
-        "name": "d", "userSearchBase": "dc=test", "featureGroupTemplate": "absent",
-        "servers": {"server": {"hostName": node().address, "sslEnabled": True}}})
+    expect_fault(
+        "no UC service absent",
+        axl().addServiceProfile,
+        serviceProfile={"name": "p", "serviceProfileInfos": {"serviceProfileInfo": section}},
+    )
+    expect_fault(
+        "no service profile absent", axl().addUser, user={"userid": "u", "serviceProfile": "absent"}
+    )
+    expect_fault(
+        "no feature group template absent",
+        axl().addLdapDirectory,
+        ldapDirectory={
+            "name": "d",
+            "userSearchBase": "dc=test",
+            "featureGroupTemplate": "absent",
+            "servers": {"server": {"hostName": node().address, "sslEnabled": True}},
+        },
+    )
     expect_fault("no LDAP directory absent", axl().doLdapSync, name="absent", sync=True)
 
 
 @case
 def an_added_user_logs_in():
-    name = "<O'Neil> & \"Søn\""
+    name = '<O\'Neil> & "Søn"'
     uuid = axl().addUser(user={"userid": "oscar", "lastName": name, "password": "first"}).text
     expect(not can_sign_in(node(), "oscar", "first"), "IM is on without imAndPresenceEnable")
     axl().updateUser(uuid=uuid, imAndPresenceEnable=True, password="")
@@ -146,11 +174,15 @@ def lists_filter_and_page():
         axl().addUser(user={"userid": name, "department": "odd" if int(name[4:]) % 2 else "even"})
     expect(user_ids(searchCriteria={"userid": "PAGE%"}) == names)
     expect(user_ids(searchCriteria={"userid": "page%"}, skip=10, first=5) == names[10:])
-    expect(user_ids(searchCriteria={"userid": "page0_", "department": "odd"}, skip=1, first=2)
-           == ["page03", "page05"])
+    expect(
+        user_ids(searchCriteria={"userid": "page0_", "department": "odd"}, skip=1, first=2)
+        == ["page03", "page05"]
+    )
     expect(user_ids(searchCriteria={"userid": "page"}) == user_ids(first=0) == [])
-    record = axl().listUser(searchCriteria={"userid": "page00"},
-                            returnedTags={"department": "", "userid": "", "pin": ""})[0]
+    record = axl().listUser(
+        searchCriteria={"userid": "page00"},
+        returnedTags={"department": "", "userid": "", "pin": ""},
+    )[0]
     expect([tag.tag for tag in record] == ["userid", "department"])
 
 
@@ -166,13 +198,24 @@ def announced_home(user):
 @case
 def groups_and_assignment():
     node().add_users("paula")
-    axl().addPresenceRedundancyGroup(presenceRedundancyGroup={
-        "name": "pair", "server1": "n1", "server2": cluster().nodes[1].address, "haEnabled": True})
+    axl().addPresenceRedundancyGroup(
+        presenceRedundancyGroup={
+            "name": "pair",
+            "server1": "n1",
+            "server2": cluster().nodes[1].address,
+            "haEnabled": True,
+        }
+    )
     expect(ctl_json(node(), "group", "list")["groups"][0]["isHa"])
     for server in cluster().nodes:
         axl().assignPresenceUser(userid="paula", server=server.name)
-        expect("paula" in user_ids("listAssignedPresenceUsers", searchCriteria={
-            "server": server.name, "presenceRedundancyGroup": "pair"}))
+        expect(
+            "paula"
+            in user_ids(
+                "listAssignedPresenceUsers",
+                searchCriteria={"server": server.name, "presenceRedundancyGroup": "pair"},
+            )
+        )
         wait_for("home node", lambda server=server: announced_home("paula") == server.address)
     axl().unassignPresenceUser(userid="paula")
     expect(user_ids("listUnassignedPresenceUsers") == ["paula"])
@@ -188,9 +231,10 @@ def groups_and_assignment():
 def parameters_are_settings():
     where = {"processNodeName": "EnterpriseWideData", "service": "Enterprise Wide"}
     for name, value, setting, stored in (
-            ("ClusterID", "Central", "cluster.id", "Central"),
-            ("OAuthWithRefreshLoginFlow", "T", "oauth.enabled", "true"),
-            ("OAuthAccessTokenExpiryTimer", "90", "oauth.access_token_lifetime", "90m")):
+        ("ClusterID", "Central", "cluster.id", "Central"),
+        ("OAuthWithRefreshLoginFlow", "T", "oauth.enabled", "true"),
+        ("OAuthAccessTokenExpiryTimer", "90", "oauth.access_token_lifetime", "90m"),
+    ):
         axl().updateServiceParameter(name=name, value=value, **where)
         expect(ctl_json(node(), "setting", "get", setting)["value"] == stored, setting)
         expect(axl().getServiceParameter(name=name, **where).findtext("*/value") == value, name)
@@ -209,16 +253,27 @@ def sql_answers_the_queries_of_known_tools():
     axl().addServiceProfile(serviceProfile={"name": "Sales"})
     axl().updateUser(userid="quinn", serviceProfile="Sales")
     for sql, rows in (
-            ("SELECT count(*) from processnode WHERE systemnode='f' and tknodeusage= 0", [{"count": "1"}]),
-            ('SELECT name FROM processnode WHERE tkprocessnoderole = 2 AND name != "n1"', [{"name": "n2"}]),
-            ("select SKIP 1 FIRST 1 NAME from processnode order by nodeid;", [{"name": "n1"}]),
-            ("select u.userid as id, p.name as profile from enduser u left join ucserviceprofile p "
-             "on u.fkucserviceprofile = p.pkid where lower(u.userid) like 'qui%'",
-             [{"id": "quinn", "profile": "Sales"}]),
-            ("select contact_jid, state, group_name from rosters r join enduser u on r.user_id = "
-             "u.xcp_user_id left join groups g on g.roster_id = r.roster_id where userid = 'rita'",
-             [{"contact_jid": f"quinn@{DOMAIN}", "state": "3", "group_name": None}]),
-            ("select '<' as \"a b\"", [{"expression": "<"}])):
+        (
+            "SELECT count(*) from processnode WHERE systemnode='f' and tknodeusage= 0",
+            [{"count": "1"}],
+        ),
+        (
+            'SELECT name FROM processnode WHERE tkprocessnoderole = 2 AND name != "n1"',
+            [{"name": "n2"}],
+        ),
+        ("select SKIP 1 FIRST 1 NAME from processnode order by nodeid;", [{"name": "n1"}]),
+        (
+            "select u.userid as id, p.name as profile from enduser u left join ucserviceprofile p "
+            "on u.fkucserviceprofile = p.pkid where lower(u.userid) like 'qui%'",
+            [{"id": "quinn", "profile": "Sales"}],
+        ),
+        (
+            "select contact_jid, state, group_name from rosters r join enduser u on r.user_id = "
+            "u.xcp_user_id left join groups g on g.roster_id = r.roster_id where userid = 'rita'",
+            [{"contact_jid": f"quinn@{DOMAIN}", "state": "3", "group_name": None}],
+        ),
+        ("select '<' as \"a b\"", [{"expression": "<"}]),
+    ):
         expect(axl().rows(sql) == rows, sql, axl().rows(sql))
     for table in ("enterprisesubcluster", "ucservice", "applicationuser"):
         expect(axl().rows(f"select count(*) from {table}")[0]["count"].isdigit())
@@ -227,15 +282,24 @@ def sql_answers_the_queries_of_known_tools():
 @case
 def sql_is_read_only_and_bounded():
     expect_fault("not supported", axl().executeSQLUpdate, sql="delete from enduser")
-    for sql, words in (("delete from enduser", "only SELECT"), ("pragma page_size", "only SELECT"),
-                       ("attach ':memory:' as x", "only SELECT"), ("select 1; select 2", "exactly one"),
-                       ("select * from device", "no such table"), ("select from", "syntax error"),
-                       ("select zeroblob(1000000)", "too big"), ("select " + "1" * 20000, "longer than"),
-                       (COUNT_TO.format("") + "SELECT count(*) FROM n", "limit on work")):
+    for sql, words in (
+        ("delete from enduser", "only SELECT"),
+        ("pragma page_size", "only SELECT"),
+        ("attach ':memory:' as x", "only SELECT"),
+        ("select 1; select 2", "exactly one"),
+        ("select * from device", "no such table"),
+        ("select from", "syntax error"),
+        ("select zeroblob(1000000)", "too big"),
+        ("select " + "1" * 20000, "longer than"),
+        (COUNT_TO.format("") + "SELECT count(*) FROM n", "limit on work"),
+    ):
         expect_fault(words, axl().rows, sql)
-    wide = "* FROM (" + COUNT_TO.format("WHERE i < 1000") + "SELECT hex(zeroblob(5000)) AS v FROM n)"
-    fault = expect_fault("Query request too large. Total rows matched: 1000 rows.", axl().rows,
-                         f"SELECT {wide}")
+    wide = (
+        "* FROM (" + COUNT_TO.format("WHERE i < 1000") + "SELECT hex(zeroblob(5000)) AS v FROM n)"
+    )
+    fault = expect_fault(
+        "Query request too large. Total rows matched: 1000 rows.", axl().rows, f"SELECT {wide}"
+    )
     page = int(re.search(r"Suggestive Row Fetch: less than (\d+) rows", str(fault))[1])
     expect(len(axl().rows(f"SELECT SKIP 0 FIRST {page} {wide}")) == page)
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A central cluster and a telephony cluster: key sync, its statuses, and the user check."""
+
 import concurrent.futures
 import contextlib
 import functools
@@ -43,7 +44,9 @@ def site():
     tokens.enable(remote)
     for node in cluster.nodes:
         remote.ctl("ucservice", "add", node.name, "--host", node.address)
-    remote.ctl("profile", "add", "central", "--im-primary", "n1", "--im-secondary", "n2", "--default")
+    remote.ctl(
+        "profile", "add", "central", "--im-primary", "n1", "--im-secondary", "n2", "--default"
+    )
     cluster.wait_well()
     return cluster, remote
 
@@ -66,8 +69,16 @@ def save(verb, *options, password="secret-axl"):
 @contextlib.contextmanager
 def entry_for(address, *options):
     try:
-        yield save("add", "--address", address, "--axl-user", "axl", "--ca-certificate",
-                   central().pki / "ca.pem", *options)
+        yield save(
+            "add",
+            "--address",
+            address,
+            "--axl-user",
+            "axl",
+            "--ca-certificate",
+            central().pki / "ca.pem",
+            *options,
+        )
     finally:
         central().ctl("telephony", "remove", "t1", "--yes")
 
@@ -94,7 +105,10 @@ def t4_save_and_synchronize():
         expect(token_works(central(), token))
         listing = central().ctl("telephony", "list").stdout
         expect(re.search(rf"t1 +{remote.address} +Synchronized +[1-9]", listing), listing)
-        expect(central().ctl("telephony", "sync", "t1").stdout == "telephony cluster t1: Synchronized\n")
+        expect(
+            central().ctl("telephony", "sync", "t1").stdout
+            == "telephony cluster t1: Synchronized\n"
+        )
         shown = central().ctl("telephony", "list", "-o", "json").stdout + central().log.read_text()
         expect("secret-axl" not in shown)
     expect(not token_works(central(), token), "the keys outlive their cluster")
@@ -106,11 +120,17 @@ def t4_three_statuses():
     add_app_user(remote, "app", "presence-api")
     with entry_for(remote.address):
         for options, password, status, words in (
-                ((), "wrong", "Refused", "password is wrong"),
-                (("--axl-user", "app"), "secret-app", "Refused", "no AXL role"),
-                (("--axl-user", "axl", "--port", free_port(remote.address)), "secret-axl", "Unreachable", "connect"),
-                (("--port", 6972), "secret-axl", "Not synchronized", "unsupported"),
-                (("--port", 8443, "--ca-certificate", ""), "secret-axl", "Unreachable", "not trusted")):
+            ((), "wrong", "Refused", "password is wrong"),
+            (("--axl-user", "app"), "secret-app", "Refused", "no AXL role"),
+            (
+                ("--axl-user", "axl", "--port", free_port(remote.address)),
+                "secret-axl",
+                "Unreachable",
+                "connect",
+            ),
+            (("--port", 6972), "secret-axl", "Not synchronized", "unsupported"),
+            (("--port", 8443, "--ca-certificate", ""), "secret-axl", "Unreachable", "not trusted"),
+        ):
             result = save("update", *options, password=password)
             expect(result[0] == status and words in result[1], options, result)
             expect(token_works(central(), token), "the stored keys were lost")
@@ -121,18 +141,23 @@ def t4_three_statuses():
 @case
 def t4_forms_of_address():
     pki = central().pki
-    forms = [("127.0.0.1", socket.AF_INET, ("127.0.0.1", "localhost", "t2.localhost")),
-             ("::1", socket.AF_INET6, ("::1",))]
+    forms = [
+        ("127.0.0.1", socket.AF_INET, ("127.0.0.1", "localhost", "t2.localhost")),
+        ("::1", socket.AF_INET6, ("::1",)),
+    ]
     with contextlib.closing(Telephony("t2", pki=pki)) as remote:
-        make_certificate(pki, "t2", "/CN=t2",
-                         "subjectAltName=DNS:localhost,DNS:t2.localhost,IP:127.0.0.1,IP:::1")
+        make_certificate(
+            pki, "t2", "/CN=t2", "subjectAltName=DNS:localhost,DNS:t2.localhost,IP:127.0.0.1,IP:::1"
+        )
         for listen, family, addresses in forms:
             try:
                 port = free_port(listen, family)
             except OSError as error:
                 raise Skip("enable IPv6 on the loopback interface") from error
-            remote.write_config(f'kind: telephony\nlisteners:\n  services:\n    address: "{listen}"\n'
-                                f"    port: {port}\n")
+            remote.write_config(
+                f'kind: telephony\nlisteners:\n  services:\n    address: "{listen}"\n'
+                f"    port: {port}\n"
+            )
             is_new = not remote.is_formed
             remote.start()
             if is_new:
@@ -148,13 +173,30 @@ def t4_forms_of_address():
 def bad_entries_are_refused():
     remote = site()[1]
     for node, options, words in (
-            (central(), ("--address", "https://t1.example/"), "address"),
-            (central(), ("--address", remote.address, "--ca-certificate", remote.config), "no PEM certificate"),
-            (remote, ("--address", central().address), "only a central cluster")):
-        done = node.ctl("telephony", "add", "bad", "--axl-user", "axl", "--axl-password-stdin", *options,
-                        stdin="x", may_fail=True)
+        (central(), ("--address", "https://t1.example/"), "address"),
+        (
+            central(),
+            ("--address", remote.address, "--ca-certificate", remote.config),
+            "no PEM certificate",
+        ),
+        (remote, ("--address", central().address), "only a central cluster"),
+    ):
+        done = node.ctl(
+            "telephony",
+            "add",
+            "bad",
+            "--axl-user",
+            "axl",
+            "--axl-password-stdin",
+            *options,
+            stdin="x",
+            may_fail=True,
+        )
         expect(done.returncode == 1 and words in done.stderr, done.stderr)
-    expect("no telephony cluster bad" in central().ctl("telephony", "sync", "bad", may_fail=True).stderr)
+    expect(
+        "no telephony cluster bad"
+        in central().ctl("telephony", "sync", "bad", may_fail=True).stderr
+    )
 
 
 class OlderCluster(http.server.BaseHTTPRequestHandler):
@@ -162,8 +204,10 @@ class OlderCluster(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers["content-length"]))
-        body = (f'<e:Envelope xmlns:e="{SOAP_NS}"><e:Body><e:Fault><faultcode>e:Client</faultcode>'
-                "<faultstring>No method\nfound</faultstring></e:Fault></e:Body></e:Envelope>").encode()
+        body = (
+            f'<e:Envelope xmlns:e="{SOAP_NS}"><e:Body><e:Fault><faultcode>e:Client</faultcode>'
+            "<faultstring>No method\nfound</faultstring></e:Fault></e:Body></e:Envelope>"
+        ).encode()
         self.send_response(500)
         self.send_header("content-length", str(len(body)))
         self.end_headers()
@@ -183,7 +227,10 @@ def t5_a_cluster_without_keys():
         server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         with entry_for(address) as (status, reason):
-            expect(status == "Not synchronized" and re.match("unsupported.*No method found", reason), reason)
+            expect(
+                status == "Not synchronized" and re.match("unsupported.*No method found", reason),
+                reason,
+            )
             expect(can_sign_in(central(), "erin", PASSWORD.format("erin")))
         server.shutdown()
 
@@ -200,7 +247,10 @@ def keys_arrive_without_a_manual_step():
             token = new_token()
             wait_for("token login", functools.partial(token_works, node, token), 30)
             remote.ctl("oauth", "rotate")
-        expect(ctl_json(central(), "telephony", "show", "t1", "--consistent")["status"] == "Synchronized")
+        expect(
+            ctl_json(central(), "telephony", "show", "t1", "--consistent")["status"]
+            == "Synchronized"
+        )
 
 
 @case
@@ -231,6 +281,26 @@ def t6_the_profile_names_publisher_and_subscriber():
 
 
 @case
+def t6_the_default_of_the_central_cluster_comes_last():
+    cluster, remote = site()
+    central().ctl("ucservice", "add", "vip", "--host", "im.example")
+    central().ctl("profile", "add", "everyone", "--im-primary", "vip", "--default")
+    add_app_user(remote, "writer", "axl")
+    with entry_for(remote.address):
+        expect(not ctl_json(central(), "telephony", "show", "t1")["getsProfile"], "read-only")
+        save("update", "--axl-user", "writer", password="secret-writer")
+        wait_for("central profile", lambda: ctl_json(remote, "centralprofile", "list")["objects"])
+        expect(im_servers(remote, "erin") == [node.address for node in cluster.nodes])
+        remote.ctl("profile", "update", "central", "--default", "false")
+        expect(im_servers(remote, "erin") == ["im.example"])
+        expect(findings(central(), "telephony") == findings(remote, "telephony") == {})
+        remote.ctl("profile", "update", "central", "--default")
+        central().ctl("profile", "remove", "everyone", "--yes")
+        central().ctl("telephony", "sync", "t1")
+        wait_for("removal", lambda: not ctl_json(remote, "centralprofile", "list")["objects"])
+
+
+@case
 def t7_users_in_the_wrong_cluster():
     remote = site()[1]
     with entry_for(remote.address):
@@ -243,8 +313,16 @@ def t7_users_in_the_wrong_cluster():
         remote.ctl("enduser", "update", "erin", "--directory-uri", "erin@other.test")
         seen = findings(central(), "telephony")
         names = {key: text.rpartition(": ")[2] for key, text in seen.items()}
-        expect(names == {"telephony.im_enabled": "frank", "telephony.missing": "missing",
-                         "telephony.not_enabled": "off", "telephony.directory_uri": "erin"}, seen)
+        expect(
+            names
+            == {
+                "telephony.im_enabled": "frank",
+                "telephony.missing": "missing",
+                "telephony.not_enabled": "off",
+                "telephony.directory_uri": "erin",
+            },
+            seen,
+        )
         expect(findings(remote, "telephony")["telephony.im_enabled"].endswith(": frank"))
 
         remote.ctl("profile", "remove", "central", "--yes")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """UDS and the service profile files of a central cluster without a telephony cluster."""
+
 import functools
 import pathlib
 import sys
@@ -14,8 +15,18 @@ from provisioning import get_xml, im_servers, login_of, uds_url, web_session
 from server import PASSWORD, Server
 
 PEOPLE = {
-    "Erin": ("--first-name", "Érin", "--last-name", "van <Dijk>", "--mail", "erin@mail.test",
-             "--directory-uri", "e.dijk@im.test", "--telephone-number", "+1 (555) 010-2000"),
+    "Erin": (
+        "--first-name",
+        "Érin",
+        "--last-name",
+        "van <Dijk>",
+        "--mail",
+        "erin@mail.test",
+        "--directory-uri",
+        "e.dijk@im.test",
+        "--telephone-number",
+        "+1 (555) 010-2000",
+    ),
     "frank": ("--first-name", "Frank", "--last-name", "Vance"),
     "away": ("--home-cluster", "false"),
     "gone": ("--last-name", "Vanished", "--disabled"),
@@ -26,8 +37,14 @@ PEOPLE = {
 def node():
     server = Server().start()
     for name, options in PEOPLE.items():
-        server.ctl("enduser", "add", name, *options, "--password-stdin",
-                   stdin=PASSWORD.format(name.lower()))
+        server.ctl(
+            "enduser",
+            "add",
+            name,
+            *options,
+            "--password-stdin",
+            stdin=PASSWORD.format(name.lower()),
+        )
     return server
 
 
@@ -57,24 +74,37 @@ def search(**params):
 def discovery():
     expect(get("version").findtext("version") == get("servers").get("version") == "14.0.1")
     expect([server.text for server in get("servers")] == [node().address])
-    for query in ("username=erin", "username=ERIN", "email=Erin%40mail.test",
-                  "email=e.dijk@im.test", "useridentifier=erin@mail.test"):
+    for query in (
+        "username=erin",
+        "username=ERIN",
+        "email=Erin%40mail.test",
+        "email=e.dijk@im.test",
+        "useridentifier=erin@mail.test",
+    ):
         answer = get(f"clusterUser?{query}")
         expect(answer.find("result").get("uri") == uds_url(node(), "user/Erin"), query)
         expect(answer.findtext("homeCluster") == node().address)
         expect(answer.find("homeCluster").get("serversUri") == uds_url(node(), "servers"))
     for name in ("nobody", "away", "gone", "*", "%3C%22", "x" * 5000):
-        expect(get(f"clusterUser?username={name}").find("result").attrib == {"found": "false"}, name)
+        expect(
+            get(f"clusterUser?username={name}").find("result").attrib == {"found": "false"}, name
+        )
     for link in get("options"):
         expect(get_xml(session(), link.get("uri")).tag == link.tag)
 
 
 @case
 def bad_requests():
-    for path, wanted in (("clusterUser", 400), ("clusterUser?username=%ff", 400),
-                         ("clusterUser?username=a&username=b", 400), ("users?max=-1", 400),
-                         ("users?name=" + "x" * 300, 400), ("nothing", 404), ("options/x", 404),
-                         ("private/users", 405)):
+    for path, wanted in (
+        ("clusterUser", 400),
+        ("clusterUser?username=%ff", 400),
+        ("clusterUser?username=a&username=b", 400),
+        ("users?max=-1", 400),
+        ("users?name=" + "x" * 300, 400),
+        ("nothing", 404),
+        ("options/x", 404),
+        ("private/users", 405),
+    ):
         expect(status(path) == wanted, path, status(path))
     expect(status("private/users", "POST", data="<a>", auth=login_of("erin")) == 400)
     expect(status("private/users", "POST", data="x" * 300000, auth=login_of("erin")) == 413)
@@ -82,20 +112,30 @@ def bad_requests():
 
 @case
 def directory_search():
-    for params, wanted in (({"name": "van"}, ["Erin", "frank"]), ({"name": "ÉR van"}, ["Erin"]),
-                           ({"last": "vanc"}, ["frank"]), ({"first": "van"}, []),
-                           ({"username": "ER"}, ["Erin"]), ({"email": "e.d"}, ["Erin"]),
-                           ({"number": "1555"}, ["Erin"]), ({"numberlast": "2000"}, ["Erin"]),
-                           ({"number": "abc"}, []), ({"name": "van", "username": "f"}, ["frank"])):
+    for params, wanted in (
+        ({"name": "van"}, ["Erin", "frank"]),
+        ({"name": "ÉR van"}, ["Erin"]),
+        ({"last": "vanc"}, ["frank"]),
+        ({"first": "van"}, []),
+        ({"username": "ER"}, ["Erin"]),
+        ({"email": "e.d"}, ["Erin"]),
+        ({"number": "1555"}, ["Erin"]),
+        ({"numberlast": "2000"}, ["Erin"]),
+        ({"number": "abc"}, []),
+        ({"name": "van", "username": "f"}, ["frank"]),
+    ):
         expect(search(**params) == wanted, params, search(**params))
     page = get("users?name=van&start=1&max=9999")
     counts = [page.get(k) for k in ("start", "requestedCount", "returnedCount", "totalCount")]
     expect(counts == ["1", "500", "1", "2"], counts)
     expect(get("users?username=erin").findtext("user/lastName") == "van <Dijk>")
     answer = session().post(
-        uds_url(node(), "private/users"), auth=login_of("erin"), timeout=60,
+        uds_url(node(), "private/users"),
+        auth=login_of("erin"),
+        timeout=60,
         data="<users><user><email>erin@mail.test</email></user><userName>FRANK</userName>"
-             "<userName>gone</userName><userName>nobody</userName></users>")
+        "<userName>gone</userName><userName>nobody</userName></users>",
+    )
     found = [user.findtext("userName") for user in ElementTree.fromstring(answer.content)]
     expect(found == ["Erin", "frank"], answer.text)
 
@@ -110,13 +150,21 @@ def users_read_their_own_resource():
     user = get("user/ERIN", auth=login_of("erin"))
     expect(user.findtext("userName") == "Erin" and user.findtext("accountType") == "local")
     expect(user.find("homeCluster").get("enableImAndPresence") == "true")
-    expect(get(f"user/{user.findtext('id')}", auth=login_of("erin")).findtext("email") == "erin@mail.test")
+    expect(
+        get(f"user/{user.findtext('id')}", auth=login_of("erin")).findtext("email")
+        == "erin@mail.test"
+    )
     for link in user.findall("*[@uri]"):
         expect(get_xml(session(), link.get("uri"), auth=login_of("erin")).tag == link.tag)
-    for path, auth, wanted in (("user/erin", None, 401), ("user/erin", ("erin", ""), 401),
-                               ("user/erin", ("erin", "wrong"), 401), ("user/gone", login_of("gone"), 401),
-                               ("user/frank", login_of("erin"), 403), ("user/nobody", login_of("erin"), 404),
-                               ("user/erin/nothing", login_of("erin"), 404)):
+    for path, auth, wanted in (
+        ("user/erin", None, 401),
+        ("user/erin", ("erin", ""), 401),
+        ("user/erin", ("erin", "wrong"), 401),
+        ("user/gone", login_of("gone"), 401),
+        ("user/frank", login_of("erin"), 403),
+        ("user/nobody", login_of("erin"), 404),
+        ("user/erin/nothing", login_of("erin"), 404),
+    ):
         expect(status(path, auth=auth) == wanted, path, auth)
 
 
@@ -126,16 +174,27 @@ def bearer_tokens():
     granted = tokens.get_tokens(node(), "erin")
     bearer = {"Authorization": f"Bearer {granted['access_token']}"}
     expect(get("user/erin", headers=bearer).findtext("userName") == "Erin")
-    expect(status("user/erin", headers={"Authorization": f"Bearer {granted['refresh_token']}"}) == 401)
-    expect(status("user/erin/credentials", "PUT", headers=bearer,
-                  data="<credentials><password>stolen</password></credentials>") == 403)
+    expect(
+        status("user/erin", headers={"Authorization": f"Bearer {granted['refresh_token']}"}) == 401
+    )
+    expect(
+        status(
+            "user/erin/credentials",
+            "PUT",
+            headers=bearer,
+            data="<credentials><password>stolen</password></credentials>",
+        )
+        == 403
+    )
 
 
 @case
 def users_change_their_own_data():
     node().add_users("hanna")
+
     def put(path, body, auth=None):
         return status(path, "PUT", data=body, auth=auth or login_of("hanna"))
+
     expect(put("user/hanna", "<user><pager>1</pager><homeNumber>2</homeNumber></user>") == 200)
     expect(put("user/hanna", "<user><pager/></user>") == 200)
     user = get("user/hanna", auth=login_of("hanna"))
@@ -144,19 +203,38 @@ def users_change_their_own_data():
     expect(put("user/erin", "<user><pager/></user>") == 403)
     expect(put("user/away", "<user><pager/></user>", login_of("away")) == 403)
     expect(put("user/hanna/credentials", "<credentials><password/></credentials>") == 400)
-    expect(put("user/hanna/credentials", "<credentials><password>new</password></credentials>") == 200)
-    expect([status("user/hanna", auth=a) for a in (login_of("hanna"), ("hanna", "new"))] == [401, 200])
+    expect(
+        put("user/hanna/credentials", "<credentials><password>new</password></credentials>") == 200
+    )
+    expect(
+        [status("user/hanna", auth=a) for a in (login_of("hanna"), ("hanna", "new"))] == [401, 200]
+    )
 
 
 @case
 def t6_profile_lookup_order():
-    expect(im_servers(node(), "frank") == [node().address], "without a profile: the cluster's nodes")
+    expect(
+        im_servers(node(), "frank") == [node().address], "without a profile: the cluster's nodes"
+    )
     for name, host in (("a", "a.example"), ("b", "2001:db8::1"), ("c", "192.0.2.3")):
         node().ctl("ucservice", "add", name, "--host", host)
-    node().ctl("ucservice", "add", "mail", "--host", "vm.example", "--service-type", "voicemail",
-               "--port", 443, "--protocol", "https")
+    node().ctl(
+        "ucservice",
+        "add",
+        "mail",
+        "--host",
+        "vm.example",
+        "--service-type",
+        "voicemail",
+        "--port",
+        443,
+        "--protocol",
+        "https",
+    )
     node().ctl("profile", "add", "old", "--im-primary", "c", "--default")
-    note = node().ctl("profile", "add", "all", "--im-primary", "a", "--im-secondary", "b", "--default")
+    note = node().ctl(
+        "profile", "add", "all", "--im-primary", "a", "--im-secondary", "b", "--default"
+    )
     expect("old is no longer the default" in note.stdout, note.stdout)
     expect(im_servers(node(), "frank") == ["a.example", "2001:db8::1"])
     node().ctl("enduser", "update", "frank", "--service-profile", "old")
@@ -168,31 +246,50 @@ def t6_profile_lookup_order():
     profile = get_xml(session(), url)
     expect([e.text for e in profile.find("Voicemail/Primary")] == ["vm.example", "443", "HTTPS"])
     expect(profile.findtext("IMandPresence/Backup1/Port") == "8443")
-    expect(profile.findtext("CTI/Backup2/Address") == "" and profile.findtext("Directory/UseUDS") == "true")
+    expect(
+        profile.findtext("CTI/Backup2/Address") == ""
+        and profile.findtext("Directory/UseUDS") == "true"
+    )
     for name in ("SPnone.cnf.xml", "SP.cnf.xml", "SPDefault.xml", "jabber-config.xml"):
-        expect(session().get(f"https://{node().address}:6972/{name}", timeout=60).status_code == 404)
+        expect(
+            session().get(f"https://{node().address}:6972/{name}", timeout=60).status_code == 404
+        )
 
 
 @case
 def t25_profiles_name_their_prerequisite():
-    node().ctl("ucservice", "add", "im", "--host", "im.example", "--product-type", "IM and Presence Service")
+    node().ctl(
+        "ucservice",
+        "add",
+        "im",
+        "--host",
+        "im.example",
+        "--product-type",
+        "IM and Presence Service",
+    )
     node().ctl("profile", "add", "used", "--im-primary", "im")
     for arguments, words in (
-            (("profile", "add", "p", "--im-primary", "absent"), "presencectl ucservice add absent"),
-            (("profile", "add", "p", "--im-secondary", "im"), "needs a primary"),
-            (("profile", "add", "p", "--im-primary", "im", "--im-secondary", "im"), "named twice"),
-            (("profile", "add", "p", "--cti", "im"), "has the type IM and Presence"),
-            (("enduser", "update", "frank", "--service-profile", "absent"), "presencectl profile add absent"),
-            (("ucservice", "add", "s", "--host", "https://x/"), "host"),
-            (("ucservice", "add", "s", "--host", "x", "--product-type", "Other"), "product_type"),
-            (("ucservice", "remove", "im", "--yes"), "used")):
+        (("profile", "add", "p", "--im-primary", "absent"), "presencectl ucservice add absent"),
+        (("profile", "add", "p", "--im-secondary", "im"), "needs a primary"),
+        (("profile", "add", "p", "--im-primary", "im", "--im-secondary", "im"), "named twice"),
+        (("profile", "add", "p", "--cti", "im"), "has the type IM and Presence"),
+        (
+            ("enduser", "update", "frank", "--service-profile", "absent"),
+            "presencectl profile add absent",
+        ),
+        (("ucservice", "add", "s", "--host", "https://x/"), "host"),
+        (("ucservice", "add", "s", "--host", "x", "--product-type", "Other"), "product_type"),
+        (("ucservice", "remove", "im", "--yes"), "used"),
+    ):
         done = node().ctl(*arguments, may_fail=True)
         expect(done.returncode == 1 and words in done.stderr, arguments, done.stderr)
 
 
 @case
 def lookups_without_a_login_are_limited():
-    wait_for("rate limit", lambda: any(status("clusterUser?username=x") == 429 for _ in range(100)), 300)
+    wait_for(
+        "rate limit", lambda: any(status("clusterUser?username=x") == 429 for _ in range(100)), 300
+    )
     expect(status("users", auth=login_of("erin")) == status("version") == 200)
     node().ctl("setting", "set", "auth.trusted_networks", "127.0.0.0/8")
     expect(all(status("clusterUser?username=x") == 200 for _ in range(50)))

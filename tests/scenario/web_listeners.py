@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The node around its web services: ports, kinds of cluster, certificates, readiness for systemd,
 and service without a quorum."""
+
 import contextlib
 import pathlib
 import signal
@@ -27,9 +28,11 @@ from server import DOMAIN, Cluster, Server, make_certificate
 
 def wait_status(node, status):
     """Until the node has told systemd that it is ready, with this status."""
+
     def told():
         with contextlib.suppress(BlockingIOError):
             return node.notices.recv(4096) == f"READY=1\nSTATUS={status}".encode()
+
     wait_for(f"status {status!r}", told, 60)
 
 
@@ -84,13 +87,19 @@ def a_taken_default_port_is_skipped():
 
 @case
 def a_telephony_node_serves_no_im():
-    with (contextlib.closing(Telephony(extra="listeners:\n  profiles_http:\n    enabled: true\n"))
-          as node, contextlib.closing(Server(pki=node.pki)) as central,
-          web_session(node) as session):
+    with (
+        contextlib.closing(
+            Telephony(extra="listeners:\n  profiles_http:\n    enabled: true\n")
+        ) as node,
+        contextlib.closing(Server(pki=node.pki)) as central,
+        web_session(node) as session,
+    ):
         node.start()
         ports = [p for p in (5222, 5223, 5275, 5443, 6970, 6972, 8443) if is_open(node, p)]
         expect(ports == [6970, 6972, 8443], ports)
-        soap = session.post(f"https://{node.address}:8443/EPASSoap/service", data="<a/>", timeout=60)
+        soap = session.post(
+            f"https://{node.address}:8443/EPASSoap/service", data="<a/>", timeout=60
+        )
         expect(soap.status_code == 404, soap.status_code)
         node.ctl("ucservice", "add", "central", "--host", "im.example")
         node.ctl("profile", "add", "all", "--im-primary", "central", "--default")
@@ -100,8 +109,11 @@ def a_telephony_node_serves_no_im():
         central.start_blank()
         token = node.insist("node", "token").stdout.strip()
         join = central.ctl("node", "join", node.address, "--token", "-", stdin=token, may_fail=True)
-        expect(join.returncode == 1 and "a central node cannot join a telephony cluster" in join.stderr,
-               join.stderr)
+        expect(
+            join.returncode == 1
+            and "a central node cannot join a telephony cluster" in join.stderr,
+            join.stderr,
+        )
         with contextlib.closing(Telephony("t2", pki=node.pki)) as second:
             second.join(node)
             servers = get_xml(session, uds_url(second, "servers"))
@@ -115,8 +127,11 @@ def certificates_are_reloaded():
         renewed = (node.pki / f"{node.name}.pem").read_text()
         node.process.send_signal(signal.SIGHUP)
         for port in (8443, 6972):
-            wait_for(f"new certificate on {port}",
-                     lambda port=port: ssl.get_server_certificate((node.address, port)) == renewed, 60)
+            wait_for(
+                f"new certificate on {port}",
+                lambda port=port: ssl.get_server_certificate((node.address, port)) == renewed,
+                60,
+            )
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """AXL and UDS as plain XML, for tests that must control the request. tests/interop uses zeep."""
+
 import json
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
@@ -35,8 +36,9 @@ def login_of(name):
 
 
 def add_app_user(node, name, role):
-    node.insist("appuser", "add", name, "--role", role, "--password-stdin",
-                stdin=PASSWORD.format(name))
+    node.insist(
+        "appuser", "add", name, "--role", role, "--password-stdin", stdin=PASSWORD.format(name)
+    )
 
 
 def ctl_json(node, *arguments):
@@ -45,21 +47,29 @@ def ctl_json(node, *arguments):
 
 def findings(node, family):
     """What `check` warns about, as {id: text}."""
-    return {f["id"]: f["seen"] for f in ctl_json(node, "check", family)["findings"]
-            if f["state"] != "PASS"}
+    return {
+        f["id"]: f["seen"]
+        for f in ctl_json(node, "check", family)["findings"]
+        if f["state"] != "PASS"
+    }
 
 
 def xml_of(tags):
     """A dictionary as elements; a list repeats its element."""
     if not isinstance(tags, dict):
         return escape(str(tags).lower() if isinstance(tags, bool) else str(tags))
-    return "".join(f"<{name}>{xml_of(item)}</{name}>" for name, value in tags.items()
-                   for item in (value if isinstance(value, list) else [value]))
+    return "".join(
+        f"<{name}>{xml_of(item)}</{name}>"
+        for name, value in tags.items()
+        for item in (value if isinstance(value, list) else [value])
+    )
 
 
 def axl_envelope(operation, content):
-    return (f'<s:Envelope xmlns:s="{SOAP_NS}"><s:Body><a:{operation} xmlns:a="{AXL_NS}">{content}'
-            f"</a:{operation}></s:Body></s:Envelope>").encode()
+    return (
+        f'<s:Envelope xmlns:s="{SOAP_NS}"><s:Body><a:{operation} xmlns:a="{AXL_NS}">{content}'
+        f"</a:{operation}></s:Body></s:Envelope>"
+    ).encode()
 
 
 class AxlFault(Exception):
@@ -116,7 +126,9 @@ def im_servers(node, user):
     with web_session(node) as session:
         entry = get_xml(session, uds_url(node, f"user/{user}"), auth=login_of(user))
         profile = get_xml(session, entry.findtext("serviceProfile/uri"))
-    addresses = [profile.findtext(f"IMandPresence/{rank}/Address")
-                 for rank in ("Primary", "Backup1", "Backup2")]
+    addresses = [
+        profile.findtext(f"IMandPresence/{rank}/Address")
+        for rank in ("Primary", "Backup1", "Backup2")
+    ]
     expect(entry.findtext("imAndPresence/server") == addresses[0], "UDS and the profile differ")
     return [address for address in addresses if address]

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_action.h"
 
+#include "admin/object/object_store.h"
 #include "base/cleanup.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_object.h"
@@ -130,6 +131,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf(&call->out, "version", export->version);
     xml_builder_leaf_number(&call->out, "keyCount", export->key_count);
     xml_builder_leaf(&call->out, "keys", export->keys);
+    xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);
     axl_call_finish(call);
 }
 
@@ -139,13 +141,52 @@ static void axl_get_token_keys(struct axl_call *call)
 {
     const Presenced__Admin__V1__ExportTokenKeysRequest request =
         PRESENCED__ADMIN__V1__EXPORT_TOKEN_KEYS_REQUEST__INIT;
+    bool *is_writable = arena_zeroed(call->arena, sizeof(bool));
+    *is_writable = call->inquiry.caller.role == RPC_ROLE_ADMIN;
+    call->state = is_writable;
     call->inquiry.caller.role = RPC_ROLE_ADMIN;
     axl_call_ask(call, "TelephonyClusterService", "ExportTokenKeys", &request,
                  &presenced__admin__v1__token_key_export__descriptor, axl_got_token_keys);
 }
 
+static void axl_central_profile_stored(struct axl_call *call, const void *object)
+{
+    (void)object;
+    axl_call_finish_text(call, "true");
+}
+
+/* Makes the stored profile equal to the given one; without a server there is none. */
+static void axl_set_central_profile(struct axl_call *call)
+{
+    const struct object_kind *kind = &kinds_telephony_central_profile;
+    struct axl_input in = {.call = call, .object = object_value_new(kind->type, call->arena)};
+    const char *name = axl_call_require(call, "name");
+    void *stored = NULL;
+    if (!name || !axl_entity_set(&in, "name", "name", name))
+        return;
+    for (const struct xml_node *server = xml_node_child(call->arguments, "server", NULL);
+         server; server = xml_node_next(server, "server", NULL))
+        if (!axl_entity_set(&in, "server", "servers", axl_call_text(server)))
+            return;
+    const bool is_empty = object_value_is_empty(in.object, "servers");
+    const int rc =
+        object_store_read(axl_call_view(call), kind, span_text(name), call->arena, &stored);
+    if (rc < 0)
+        axl_call_fail_store(call, rc);
+    else if (rc == 1 ? object_value_equal(stored, in.object, "servers") : is_empty)
+        axl_central_profile_stored(call, stored);
+    else if (is_empty)
+        axl_object_ask(call, kind, "Delete", name, axl_central_profile_stored);
+    else
+        axl_object_save(&in, kind, rc == 1 ? name : NULL, axl_central_profile_stored);
+}
+
 const struct axl_operation axl_action_operations[] = {
-    {"getCCMVersion", axl_get_version},   {"doAuthenticateUser", axl_authenticate_user},
-    {"doLdapSync", axl_do_ldap_sync},     {"getLdapSyncStatus", axl_get_sync_status},
-    {"getTokenKeys", axl_get_token_keys}, {0},
+    {"getCCMVersion", axl_get_version},
+    {"doAuthenticateUser", axl_authenticate_user},
+    {"doLdapSync", axl_do_ldap_sync},
+    {"getLdapSyncStatus", axl_get_sync_status},
+    {"getTokenKeys", axl_get_token_keys},
+    {"setCentralProfile", axl_set_central_profile},
+    {0},
 };
