@@ -46,6 +46,7 @@ enum admin_settings_search {
     ADMIN_SETTINGS_SEARCH_NOBODY,
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
 struct admin_settings {
     uint64_t resume_window_ms;                /* xmpp.resume_window */
     uint64_t stanza_max;                      /* xmpp.stanza_max, bytes */
@@ -99,13 +100,13 @@ struct admin_settings {
     char calls_services[ADMIN_SETTINGS_SERVICES_SIZE]; /* "stun:192.0.2.1 turn:turn.example" */
     char calls_secret[ADMIN_SETTINGS_SECRET_SIZE];     /* that the TURN servers know, too */
     uint64_t calls_credential_life_ms;
-    char cluster_id[ADMIN_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
-    uint32_t im_address_scheme;                      /* 0: user-id, 1: directory-uri */
-    bool oauth_enabled;
     uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
     uint64_t soap_session_ms;
-    char dns_servers[ADMIN_SETTINGS_URL_SIZE];
+    uint32_t im_address_scheme; /* 0: user-id, 1: directory-uri */
+    bool oauth_enabled;
     bool uds_requires_authentication;
+    char cluster_id[ADMIN_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
+    char dns_servers[ADMIN_SETTINGS_URL_SIZE];
 };
 
 extern const struct settings_table admin_settings_table;

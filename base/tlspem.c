@@ -102,7 +102,7 @@ static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
 
 /* An encrypted key is refused; OpenSSL would ask on the terminal. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
-static int pem_no_password(char *buffer, int size, int is_writing, void *arg)
+static int pem_refuse_password(char *buffer, int size, int is_writing, void *arg)
 {
     (void)buffer, (void)size, (void)is_writing, (void)arg;
     return -1;
@@ -125,12 +125,13 @@ int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
             return ERR_TLS;
         }
     ERR_clear_error();
-    SSL_CTX_set_default_passwd_cb(ctx, pem_no_password);
+    SSL_CTX_set_default_passwd_cb(ctx, pem_refuse_password);
     if (SSL_CTX_use_certificate_chain_file(ctx, cert_file) != 1)
         return pem_refuse(cert_file, ret_why);
     CLEANUP(pem_free_bio) BIO *text = BIO_new_file(key_file, "r");
     CLEANUP(pem_free_key)
-    EVP_PKEY *key = text ? PEM_read_bio_PrivateKey(text, NULL, pem_no_password, NULL) : NULL;
+    EVP_PKEY *key =
+        text ? PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL) : NULL;
     if (pem_use_key(ctx, key))
         return 0;
     if (!key)
@@ -158,7 +159,7 @@ static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *r
 
     CLEANUP(pem_free_bio) BIO *text = pem_open(pem->key);
     CLEANUP(pem_free_key)
-    EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_no_password, NULL);
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL);
     if (!pem_use_key(ctx, key))
         return pem_refuse("key", ret_why); /* also: not this certificate's */
     return 0;

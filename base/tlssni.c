@@ -128,9 +128,11 @@ int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why)
 
 bool tlssni_covers(const char *directory, const char *host)
 {
-    CLEANUP(sni_set_free) struct sni_set *set = mem_zeroed(1, sizeof(*set));
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    return sni_read(directory, set, &why) == 0 && sni_find(set, host);
+    struct sni_set *set = mem_zeroed(1, sizeof(*set));
+    const bool is_covered = sni_read(directory, set, &why) == 0 && sni_find(set, host);
+    sni_set_free(&set);
+    return is_covered;
 }
 
 uint64_t tlssni_fingerprint(const char *directory)

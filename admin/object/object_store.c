@@ -15,12 +15,12 @@ char *object_store_key(const struct object_kind *kind, struct span name, struct 
                       : arena_text(arena, name.size ? name : SPAN(""));
 }
 
-static void *store_allocate(void *arena, size_t size)
+static void *object_store_allocate(void *arena, size_t size)
 {
     return arena_zeroed(arena, size);
 }
 
-static void store_deallocate(void *arena, void *pointer)
+static void object_store_deallocate(void *arena, void *pointer)
 {
     (void)arena, (void)pointer; /* freed with the arena */
 }
@@ -28,7 +28,7 @@ static void store_deallocate(void *arena, void *pointer)
 void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow *row,
                           struct arena *arena)
 {
-    ProtobufCAllocator allocator = {store_allocate, store_deallocate, arena};
+    ProtobufCAllocator allocator = {object_store_allocate, object_store_deallocate, arena};
     void *object =
         protobuf_c_message_unpack(kind->type, &allocator, row->data.len, row->data.data);
 

@@ -3,6 +3,7 @@
 """A cluster of the released version is upgraded node by node while users write."""
 import json
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -110,7 +111,9 @@ def upgrade(cluster, old, new):
     expect(f"alice@{DOMAIN}" in n3.ctl("user", "roster", "carol").stdout, "the roster is gone")
     carol.leave()
 
-    new_backup = backup(n1, "new.backup")
+    for options in (n1.folder / "data").rglob("OPTIONS-*"):
+        expect(set(re.findall(r"format_version=(\d+)", options.read_text())) == {"5"}, options)
+    new_backup = backup(n2, "new.backup")
     expect(restored(cluster, "r1", old_backup)["imEnabled"], "the old backup")
     expect(restored(cluster, "r2", new_backup)["title"] == "Engineer", "the new backup")
 
