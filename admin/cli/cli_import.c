@@ -67,13 +67,14 @@ static bool import_send(struct import_state *s)
 /* Refuses a name with a character that the local part of an address cannot hold. */
 static bool import_check_name(struct import_state *s, size_t line, const char *user)
 {
-    const char *character = strpbrk(user, " \"&'/:<>");
+    const char *found = strpbrk(user, " \"&'/:<>");
     char reason[128];
-    if (!character)
+    if (!found)
         return true;
+    const char quote = *found == '"' ? '\'' : '"';
     (void)snprintf(reason, sizeof(reason),
-                   "an IM address cannot contain '%c'; write it as \\%02x (XEP-0106)",
-                   *character, (unsigned)*character);
+                   "an IM address cannot contain %c%c%c; write it as \\%02x (XEP-0106)", quote,
+                   *found, quote, (unsigned)*found);
     import_refused(s, line, user, "INVALID_ARGUMENT", reason);
     return false;
 }

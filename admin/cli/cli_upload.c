@@ -7,7 +7,9 @@
 #include "base/utf8.h"
 #include "proto/rpc/object/object_value.h"
 
-enum { UPLOAD_ROWS = 500, UPLOAD_BYTES = 200 * 1024 }; /* of one call */
+/* Of one call. A node refuses a message that grows too much when it is unpacked, as one of many
+ * empty cells would. */
+enum { UPLOAD_ROWS = 250, UPLOAD_CELLS = 2000, UPLOAD_BYTES = 200 * 1024 };
 
 /* A column of a file, and its name in BulkRowsRequest. */
 struct upload_column {
@@ -103,6 +105,7 @@ static int upload_send_rows(struct upload *u)
     for (;;) {
         int rc = 1;
         while (u->request.n_rows < UPLOAD_ROWS && u->size < UPLOAD_BYTES &&
+               u->request.n_rows * u->request.n_columns < UPLOAD_CELLS &&
                (rc = table_reader_next(&u->reader)) != 0)
             upload_add_row(u, rc > 0);
         u->request.more = rc != 0;

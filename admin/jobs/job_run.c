@@ -355,7 +355,14 @@ static void job_step(struct wheel_timer *timer, void *arg)
     }
     struct job_change *commit = job_add_change(run, (struct job_item){0});
     proposal_fill(&commit->proposal, object_batch_command(&run->batch));
-    job_propose(run, &commit->proposal, job_batch_answered);
+    if (commit->proposal.command.size > 0) {
+        job_propose(run, &commit->proposal, job_batch_answered);
+        return;
+    }
+    /* Repeating the step would not make it smaller. */
+    job_run_set_message(run, "a step exceeds the size of a log entry");
+    job_run_finish(run, JOB_FAILED);
+    wheel_set(loop_wheel(run->api->loop), &run->timer, 0);
 }
 
 struct job_run *job_run_start(struct admin_api *api, const struct job_type *type,

@@ -199,14 +199,6 @@ static int ldapconn_set_trust(struct ldapconn *c, const char *ca_certificate)
     else if (access(path, R_OK) != 0)
         (void)snprintf(path, sizeof(path), "/etc/pki/tls/certs/ca-bundle.crt");
     const int demand = LDAP_OPT_X_TLS_DEMAND, allow = LDAP_OPT_X_TLS_TRY, is_server = 0;
-    char *library = NULL;
-    (void)ldap_get_option(NULL, LDAP_OPT_X_TLS_PACKAGE, &library);
-    const int oldest = LDAP_OPT_X_TLS_PROTOCOL_TLS1_2;
-    (void)ldap_set_option(c->ld, LDAP_OPT_X_TLS_PROTOCOL_MIN, &oldest);
-    if (library && strcmp(library, "GnuTLS") == 0) /* which ignores the option above */
-        (void)ldap_set_option(c->ld, LDAP_OPT_X_TLS_CIPHER_SUITE,
-                              "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1");
-    ldap_memfree(library);
     is_loaded = is_loaded && !ldap_set_option(c->ld, LDAP_OPT_X_TLS_REQUIRE_CERT, &demand) &&
                 !ldap_set_option(c->ld, LDAP_OPT_X_TLS_REQUIRE_SAN, &allow) &&
                 !ldap_set_option(c->ld, LDAP_OPT_X_TLS_CACERTFILE, path) &&
@@ -214,6 +206,19 @@ static int ldapconn_set_trust(struct ldapconn *c, const char *ca_certificate)
     if (fd >= 0)
         (void)close(fd);
     return is_loaded ? 0 : ldapconn_fail(c, ERR_TLS, "TLS", "cannot load the CA certificates");
+}
+
+/* With GnuTLS, libldap ignores LDAP_OPT_X_TLS_PROTOCOL_MIN and leaks a priority string. */
+static int ldapconn_check_version(struct ldapconn *c)
+{
+    char *version = NULL; /* "TLS1.3" or "TLSv1.3" */
+    (void)ldap_get_option(c->ld, LDAP_OPT_X_TLS_VERSION, &version);
+    const char *number = version && version[0] == 'T' ? strstr(version, "1.") : NULL;
+    const bool is_current = number && number[2] >= '2';
+    ldap_memfree(version);
+    return is_current
+               ? 0
+               : ldapconn_fail(c, ERR_TLS, "TLS handshake", "TLS 1.2 or later is required");
 }
 
 static int ldapconn_secure(struct ldapconn *c, const struct ldapconn_config *config,
@@ -229,7 +234,7 @@ static int ldapconn_secure(struct ldapconn *c, const struct ldapconn_config *con
         return rc;
     const uint64_t begun_ms = monoclock_ms();
     if (ldap_install_tls(c->ld) == LDAP_SUCCESS)
-        return 0;
+        return ldapconn_check_version(c);
     if (monoclock_ms() - begun_ms >= LDAPCONN_CONNECT_MS - LDAPCONN_POLL_MS)
         return ldapconn_fail(c, ERR_TIMEOUT, "TLS handshake", "no response in time");
     (void)ldapconn_fail_code(c, "TLS handshake", LDAP_CONNECT_ERROR);

@@ -2,6 +2,7 @@
 #include "admin/ldap/ldapfetch.h"
 
 #include <ctype.h>
+#include <stdalign.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -10,7 +11,7 @@
 #include "base/mem.h"
 #include "base/utf8.h"
 
-enum { LDAPFETCH_RESPONSE_MS = 30000 };
+enum { LDAPFETCH_RESPONSE_MS = 30000, LDAPFETCH_BLOCK_SIZE = 63 * 1024 };
 
 #define LDAPFETCH_RANGE "member;range="
 
@@ -26,6 +27,28 @@ static int ldapfetch_check_limits(const struct ldapfetch *f, struct ldapconn *c)
     return ERR_FULL;
 }
 
+/* Packs the many short values into large blocks, which takes a third less memory than the
+ * arena's own small, fully aligned allocations. */
+static void *ldapfetch_allocate(struct ldapfetch *f, size_t size, size_t alignment)
+{
+    if (size > LDAPFETCH_BLOCK_SIZE / 16)
+        return arena_zeroed(&f->arena, size);
+    if (f->block_left < size) {
+        f->block = arena_zeroed(&f->arena, LDAPFETCH_BLOCK_SIZE);
+        f->block_left = LDAPFETCH_BLOCK_SIZE;
+    }
+    f->block_left = (f->block_left - size) / alignment * alignment;
+    return f->block + f->block_left;
+}
+
+static char *ldapfetch_copy(struct ldapfetch *f, struct span text)
+{
+    char *copy = ldapfetch_allocate(f, text.size + 1, 1);
+    if (text.size > 0)
+        memcpy(copy, text.ptr, text.size);
+    return copy;
+}
+
 /* A trimmed copy with blanks for control characters; NULL if it is not UTF-8. */
 static const char *ldapfetch_text(struct ldapfetch *f, struct span value)
 {
@@ -37,7 +60,7 @@ static const char *ldapfetch_text(struct ldapfetch *f, struct span value)
         value.size--;
     if (value.size == 0)
         return "";
-    char *text = arena_text(&f->arena, value);
+    char *text = ldapfetch_copy(f, value);
     for (size_t i = 0; i < value.size; i++)
         if ((uint8_t)text[i] < ' ')
             text[i] = ' ';
@@ -56,8 +79,8 @@ static const char *ldapfetch_value(struct ldapfetch *f, struct ldapconn *c, LDAP
 static const char *ldapfetch_dn(struct ldapfetch *f, struct ldapconn *c, LDAPMessage *entry)
 {
     char *dn = ldap_get_dn(c->ld, entry);
-    const char *copy = dn && utf8_is_valid(span_text(dn)) ? arena_text(&f->arena, span_text(dn))
-                                                          : "(invalid DN)";
+    const char *copy =
+        dn && utf8_is_valid(span_text(dn)) ? ldapfetch_copy(f, span_text(dn)) : "(invalid DN)";
     ldap_memfree(dn);
     return copy;
 }
@@ -78,7 +101,7 @@ static struct span ldapfetch_key(struct ldapfetch *f, const char *name)
 
 static void ldapfetch_link_add(struct ldapfetch *f, struct ldapfetch_link **list, void *item)
 {
-    struct ldapfetch_link *link = arena_zeroed(&f->arena, sizeof(*link));
+    struct ldapfetch_link *link = ldapfetch_allocate(f, sizeof(*link), alignof(void *));
     *link = (struct ldapfetch_link){*list, item};
     *list = link;
 }
@@ -120,11 +143,11 @@ static int ldapfetch_search(struct ldapfetch *f, struct ldapconn *c,
 static int ldapfetch_add_user(struct ldapconn *c, LDAPMessage *entry, void *arg)
 {
     struct ldapfetch *f = arg;
-    struct ldapfetch_user *user = arena_zeroed(&f->arena, sizeof(*user));
+    struct ldapfetch_user *user = ldapfetch_allocate(f, sizeof(*user), alignof(void *));
     user->dn = ldapfetch_dn(f, c, entry);
     strbuf_clear(&f->scratch);
     if (ldapschema_entry_id(&f->schema, c, entry, &f->scratch))
-        user->id = arena_text(&f->arena, strbuf_span(&f->scratch));
+        user->id = ldapfetch_copy(f, strbuf_span(&f->scratch));
     else
         ldapfetch_mark_incomplete(f, "an entry has no readable ", f->schema.id_attribute);
     if (user->id && hashmap_find(&f->users_by_id, span_text(user->id)))
@@ -190,7 +213,7 @@ static void ldapfetch_add_members(struct ldapfetch *f, struct ldapconn *c, LDAPM
         for (; values && values[count]; count++)
             ldapfetch_link_add(
                 f, &group->members,
-                arena_text(&f->arena, span_of(values[count]->bv_val, values[count]->bv_len)));
+                ldapfetch_copy(f, span_of(values[count]->bv_val, values[count]->bv_len)));
         if (count > 0 && strncasecmp(name, LDAPFETCH_RANGE, strlen(LDAPFETCH_RANGE)) == 0 &&
             !strchr(name, '*'))
             group->next_range = requested + count;
@@ -203,7 +226,7 @@ static void ldapfetch_add_members(struct ldapfetch *f, struct ldapconn *c, LDAPM
 static int ldapfetch_add_group(struct ldapconn *c, LDAPMessage *entry, void *arg)
 {
     struct ldapfetch *f = arg;
-    struct ldapfetch_group *group = arena_zeroed(&f->arena, sizeof(*group));
+    struct ldapfetch_group *group = ldapfetch_allocate(f, sizeof(*group), alignof(void *));
     const char *name = ldapfetch_value(f, c, entry, "cn");
     group->name = name ? name : "";
     group->dn = ldapfetch_dn(f, c, entry);
@@ -267,7 +290,7 @@ static void ldapfetch_expand(struct ldapfetch *f, struct ldapfetch_group *group,
     group->visit = visit;
     for (size_t i = 0; i < queued; i++) {
         for (const struct ldapfetch_link *m = queue[i]->members; m; m = m->next) {
-            const struct span key = ldapfetch_key(f, m->item ? m->item : "");
+            const struct span key = ldapfetch_key(f, m->item);
             struct ldapfetch_user *user = hashmap_find(&f->users_by_name, key);
             struct ldapfetch_group *nested = hashmap_find(&f->groups_by_dn, key);
             if (nested && nested->visit != visit) {
@@ -315,7 +338,7 @@ static void ldapfetch_clear(struct ldapfetch *f)
         free(f->groups[i]->users);
     free(STEAL(f->users));
     free(STEAL(f->groups));
-    f->user_count = f->group_count = 0;
+    f->user_count = f->group_count = f->block_left = 0;
     f->is_incomplete = false;
     strbuf_clear(&f->message);
     hashmap_done(&f->users_by_id);

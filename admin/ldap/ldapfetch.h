@@ -64,6 +64,8 @@ struct ldapfetch {
 
     /* Private. */
     struct arena arena;
+    char *block;
+    size_t block_left;
     struct hashmap users_by_name, groups_by_dn; /* see ldapfetch_key() */
     struct strbuf scratch;
 };

@@ -91,7 +91,8 @@ static size_t table_header_score(const struct table_reader *t, bool is_first)
     }
     if (known >= 2)
         return known;
-    const bool may_be_data = !distinctive && width <= t->layout->positional_count && width > 1;
+    const size_t positional = t->layout->positional_count;
+    const bool may_be_data = width > 1 && width <= positional && (!distinctive || width > 2);
     return is_first && !may_be_data ? known : 0;
 }
 
@@ -201,7 +202,7 @@ static int table_map_positions(struct table_reader *t)
         t->column_of[i] = (int)i;
         t->has_column[i] = true;
     }
-    if (t->field_count > 0 || csv_reader_next(&t->csv) == 0)
+    if (t->field_count > 0)
         return 0;
     strbuf_printf(&t->error, "the file has no header line with a %s column",
                   t->layout->columns[0].name);
@@ -283,6 +284,10 @@ static int table_take_row(struct table_reader *t)
                       "the line has %zu cells instead of %zu; quote cells that contain the "
                       "separator",
                       width, t->field_count);
+        return ERR_INVALID;
+    }
+    if (t->csv.field_count == 1 && t->field_count > 1) { /* a footer, or another separator */
+        strbuf_printf(&t->error, "the line has one cell instead of %zu", t->field_count);
         return ERR_INVALID;
     }
     for (size_t i = 0; i < t->layout->column_count; i++)

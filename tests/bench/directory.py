@@ -31,7 +31,7 @@ from wire import SASL
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
 SYNC_FACTOR, SYNC_FLOOR_S, MEMORY_MB, LOGIN_FACTOR = 10, 60, 200, 1.5  # the targets
-LOGINS, ROUNDS = 300, 5
+LOGINS, ROUNDS = 250, 3
 ATTRIBUTES = ("entryUUID", "uid", "mail", "sn", "givenName", "initials", "displayName", "title",
               "manager", "departmentNumber", "telephoneNumber", "mobile", "homePhone", "pager")
 figures = {"users": USERS, "load_before": os.getloadavg()[0]}

@@ -3,17 +3,22 @@
 """Table files, bulk jobs, and jobs across a leader change, on three nodes."""
 import contextlib
 import csv
+import functools
 import io
 import pathlib
+import subprocess
 import sys
+import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import clusterwork
-from cases import case, expect
+import grpc
+from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, USAGE, says
+from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
-from server import DOMAIN
+from server import DOMAIN, ROOT, Server
 from slapd import Slapd, person
 from wire import can_sign_in
 
@@ -58,7 +63,7 @@ def user_import_refuses_what_it_would_misread():
     says(run("user", "import", file('"SamAccountName","DisplayName"\r\n"u9","User Nine"\r\n')),
          REFUSED, "no PASSWORD column")
     says(run("user", "import", file("user,password\nu ten,x\no'neil,x\n")), REFUSED,
-         ":2: u ten: an IM address cannot contain ' '", "write it as \\27")
+         ':2: u ten: an IM address cannot contain " "', "write it as \\27")
     korean = file("user,password\r\n치킨,Pw-a\r\n이서연,Pw-b\r\n".encode("cp949"))
     says(run("user", "import", korean), REFUSED, "line 3 is not UTF-8", '"이서연" in CP949')
     expect(run("user", "list").stdout == before, "a refused file created users")
@@ -94,6 +99,17 @@ def t3_csv_insert_reports_bad_rows_by_line():
     expect(can_sign_in(node(), "ida", "clear-text-1"))
     stored = b"".join(p.read_bytes() for p in (node().folder / "data/raftdb").glob("*.log"))
     expect(b"ida@corp.test" in stored and b"clear-text" not in stored, "passwords in the Raft log")
+
+
+@case
+def a_file_of_mostly_empty_cells_is_inserted():
+    header = ("USER ID,PASSWORD,FIRST NAME,MIDDLE NAME,LAST NAME,DISPLAY NAME,MANAGER USER ID,"
+              "DEPARTMENT,TITLE,TELEPHONE NUMBER,MOBILE NUMBER,HOME NUMBER,PAGER NUMBER,MAIL ID,"
+              f"DIRECTORY URI,IM ADDRESS,{FLAGS},UC SERVICE PROFILE,ASSIGNED PRESENCE SERVER")
+    rows = [str(n) + "," * header.count(",") for n in range(600)]
+    job = document(node(), "bulk", "insert", file("\n".join([header, *rows, "600 users"])))
+    expect("one cell" in report(ended(job, created=600, failed=1))[602], job)
+    says(run("bulk", "insert", file("")), REFUSED, "no header line with a USER ID column")
 
 
 @case
@@ -224,6 +240,53 @@ def a_cancelled_job_stops_and_counts_what_it_did():
     expect(job["state"] == "cancelled" and job["created"] == count["processed"] < size, job, count)
     says(run("job", "cancel", job["name"]), REFUSED, "has already ended")
     says(run("job", "show", "none"), REFUSED, "there is no job none")
+
+
+@functools.cache
+def messages():
+    with tempfile.NamedTemporaryFile() as out:
+        subprocess.run(["protoc-c", f"--descriptor_set_out={out.name}", "--include_imports", "-I.",
+                        "presenced/admin/v1/job.proto"], cwd=ROOT / "proto/rpc", check=True)
+        files = descriptor_pb2.FileDescriptorSet.FromString(out.read())
+    return message_factory.GetMessages(files.file)
+
+
+def insert_users(at, **fields):
+    """BulkService.InsertUsers through grpcio: the job, or the status code of the refusal."""
+    request, reply = (messages()[f"presenced.admin.v1.{n}"] for n in ("BulkRowsRequest", "Job"))
+    with grpc.insecure_channel(f"unix:{at.folder}/run/admin.sock") as channel:
+        try:
+            return channel.unary_unary("/presenced.admin.v1.BulkService/InsertUsers",
+                                       request.SerializeToString, reply.FromString)(
+                                           request(**fields), timeout=60)
+        except grpc.RpcError as refusal:
+            return refusal.code()
+
+
+@case
+def an_upload_by_grpc_is_checked():
+    for fields in ({"columns": ["title"]}, {"columns": ["name", "name"]},
+                   {"columns": ["name", "ldap_id"]},
+                   {"columns": ["name"], "rows": [{"cells": ["one-row-too-many"]}] * 501}):
+        expect(insert_users(node(), **fields) == grpc.StatusCode.INVALID_ARGUMENT, fields)
+    job = insert_users(node(), more=True, columns=["name"], rows=[{"line": 1, "cells": ["g1"]}])
+    rows = [{"line": 2, "cells": ["too", "many", "cells"]}, {"line": 3, "cells": ["Dr", "g2"]}]
+    other = clusterwork.cluster().nodes[2]
+    expect(insert_users(other, job=job.name, columns=["title", "name"], rows=rows).total == 3)
+    ended(document(other, "job", "wait", job.name), created=2, failed=1)
+    expect(insert_users(other, job=job.name, columns=["name"]) ==
+           grpc.StatusCode.FAILED_PRECONDITION)
+
+
+@case
+def abandoned_uploads_fail_and_old_jobs_expire():
+    with contextlib.closing(Server("dev", has_clock=True)) as alone:
+        job = insert_users(alone.start(), more=True, columns=["name"], rows=[{"cells": ["left"]}])
+        alone.turn_clock(3600)
+        expect("not completed" in ended(document(alone, "job", "wait", job.name),
+                                        "failed")["message"])
+        alone.turn_clock(31 * 86400)
+        wait_for("expiry", lambda: not document(alone, "job", "list")["objects"], 60)
 
 
 if __name__ == "__main__":
