@@ -146,7 +146,7 @@ static bool csv_needs_guard(struct span field)
     size_t i = 0;
     while (i < field.size && (field.ptr[i] == '\'' || field.ptr[i] == ' '))
         i++;
-    return i < field.size && memchr("=+-@\t\r\n", field.ptr[i], 7);
+    return i < field.size && field.ptr[i] && strchr("=+-@\t\r\n", field.ptr[i]);
 }
 
 struct span csv_unguard(struct span field)
@@ -158,7 +158,7 @@ struct span csv_unguard(struct span field)
 static bool csv_needs_quotes(struct span field)
 {
     for (size_t i = 0; i < field.size; i++)
-        if (memchr(",;|\t\r\n\" \xa0", field.ptr[i], 9))
+        if (field.ptr[i] && strchr(",;|\t\r\n\" \xa0", field.ptr[i]))
             return true;
     return false;
 }

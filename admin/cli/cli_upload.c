@@ -6,10 +6,13 @@
 #include "base/cleanup.h"
 #include "base/utf8.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_message.h"
 
-/* Of one call. A node refuses a message that grows too much when it is unpacked, as one of many
- * empty cells would. */
-enum { UPLOAD_ROWS = 250, UPLOAD_CELLS = 2000, UPLOAD_BYTES = 200 * 1024 };
+enum {
+    UPLOAD_ROWS = 500, /* of one call */
+    UPLOAD_BYTES = 200 * 1024,
+    UPLOAD_UNPACKED_CELL = 100, /* bytes that unpacking takes beyond the text, at most */
+};
 
 /* A column of a file, and its name in BulkRowsRequest. */
 struct upload_column {
@@ -98,15 +101,22 @@ static void upload_add_row(struct upload *u, bool is_readable)
     u->rows[u->request.n_rows++] = row;
 }
 
+/* A node also refuses a message that grows too much when it is unpacked, as empty cells do. */
+static bool upload_has_room(const struct upload *u)
+{
+    const size_t cells = (u->request.n_rows + 1) * (u->request.n_columns + 2);
+    return u->request.n_rows < UPLOAD_ROWS && u->size < UPLOAD_BYTES &&
+           cells * UPLOAD_UNPACKED_CELL <
+               u->size * (RPC_MESSAGE_GROWTH_MAX - 1) + RPC_MESSAGE_GROWTH_BASE * 3 / 4;
+}
+
 static int upload_send_rows(struct upload *u)
 {
     int exit_code = CLI_EXIT_OK;
     upload_describe(u);
     for (;;) {
         int rc = 1;
-        while (u->request.n_rows < UPLOAD_ROWS && u->size < UPLOAD_BYTES &&
-               u->request.n_rows * u->request.n_columns < UPLOAD_CELLS &&
-               (rc = table_reader_next(&u->reader)) != 0)
+        while (upload_has_room(u) && (rc = table_reader_next(&u->reader)) != 0)
             upload_add_row(u, rc > 0);
         u->request.more = rc != 0;
         CLEANUP(cli_command_release)

@@ -55,7 +55,8 @@ static int ldapconn_fail_code(struct ldapconn *c, const char *step, int code)
     if (detail && detail[0] && !strstr(detail, "unknown error code")) {
         strbuf_add_text(&c->error, " (");
         for (size_t i = 0; detail[i] && i < 200; i++)
-            strbuf_add_byte(&c->error, detail[i] >= ' ' && detail[i] <= '~' ? detail[i] : ' ');
+            strbuf_add_byte(&c->error,
+                            (char)(detail[i] >= ' ' && detail[i] <= '~' ? detail[i] : ' '));
         strbuf_add_byte(&c->error, ')');
     }
     ldap_memfree(detail);

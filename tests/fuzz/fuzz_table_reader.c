@@ -9,6 +9,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
+static void fuzz_check_row(const struct table_reader *t, int rc)
+{
+    assert(rc > 0 ? t->cells[0].size > 0 : t->error.size > 0);
+    for (size_t i = 0; rc > 0 && i < t->layout->column_count; i++)
+        assert(utf8_is_valid(t->cells[i]) && t->cells[i].size <= TABLE_READER_CELL_MAX);
+}
+
 static void fuzz_table(struct span in, size_t positional_count)
 {
     static const struct table_column columns[] = {
@@ -23,9 +30,7 @@ static void fuzz_table(struct span in, size_t positional_count)
     assert(is_open || t.error.size > 0);
     for (int rc; is_open && (rc = table_reader_next(&t)) != 0; line = t.line) {
         assert(t.line > line);
-        assert(rc > 0 ? t.cells[0].size > 0 : t.error.size > 0);
-        for (size_t i = 0; rc > 0 && i < layout.column_count; i++)
-            assert(utf8_is_valid(t.cells[i]) && t.cells[i].size <= TABLE_READER_CELL_MAX);
+        fuzz_check_row(&t, rc);
     }
     table_reader_done(&t);
 }

@@ -91,7 +91,8 @@ def t3_csv_insert_reports_bad_rows_by_line():
                         6: "directory_uri", 7: "profile add none", 8: "password"}.items():
         expect(words in errors[line], line, errors)
     expect(job["ignoredColumns"] == ["PIN"], job)
-    says(run("job", "wait", job["name"]), REFUSED, "table.csv:3: error: flag", "2 created, 6 failed")
+    says(run("job", "wait", job["name"]), REFUSED, "table.csv:3: error: flag",
+         "2 created, 6 failed")
     says(run("job", "list"), OK, job["name"], "insert-users", "8/8")
     ida, ivo = user(node(), "ida"), user(node(), "ivo")
     expect(ida["homeCluster"] and ida["imEnabled"] and ida["lastName"] == "Insert", ida)
