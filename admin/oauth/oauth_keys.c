@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "admin/oauth/oauth_sharing.h"
 #include "admin/object/object_batch.h"
 #include "admin/object/object_store.h"
 #include "base/cleanup.h"
@@ -132,8 +133,7 @@ int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct oauth_key_list list = {0};
-    const int rc =
-        oauth_keys_is_enabled(view) ? oauth_keys_list(view, SPAN(""), &arena, &list) : 0;
+    int rc = oauth_keys_is_enabled(view) ? oauth_keys_list(view, SPAN(""), &arena, &list) : 0;
     int count = 0;
     strbuf_add_text(out, "{\"keys\":[");
     for (size_t i = 0; i < list.count; i++) {
@@ -146,7 +146,10 @@ int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
         jwt_key_write(key, false, out);
         jwt_key_free(key);
     }
-    strbuf_add_text(out, "]}");
+    strbuf_add_text(out, "],\"revocations\":");
+    if (rc == 0)
+        rc = oauth_sharing_export(view, out);
+    strbuf_add_byte(out, '}');
     return rc < 0 ? rc : count;
 }
 
@@ -220,6 +223,8 @@ int oauth_keys_stage_replace(const struct statedb_view *view, struct span cluste
     const int rc = keys_stage_set(view, cluster, keys, (size_t)count, batch);
     for (int i = 0; i < count; i++)
         jwt_key_free(keys[i]);
+    if (rc == 0)
+        oauth_sharing_stage_import(view, document, batch);
     if (rc != ERR_EXISTS)
         return rc < 0 ? rc : count;
     strbuf_add_text(why,

@@ -2,8 +2,9 @@
 /* The replicated token keys: this cluster's own, and those synced from telephony clusters.
  *
  * Key sync transfers one JSON document, a JWK set (RFC 7517) with the public signing keys and
- * the encryption keys. The encryption keys are secret: send the document only over TLS to an
- * authenticated application user, and never log it.
+ * the encryption keys, and with recent revocations (oauth_sharing.h). The encryption keys are
+ * secret: send the document only over TLS to an authenticated application user, and never log
+ * it.
  *
  * Threads: any, with a view of that thread. */
 #pragma once
@@ -77,9 +78,9 @@ void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
 int oauth_keys_export(const struct statedb_view *view, struct strbuf *out);
 
 /* Stages the operations that make the stored keys of a telephony cluster equal to those in
- * document; none if they are equal already. cluster: the UUID of the telephony cluster object.
- * Returns the number of keys in the document, or ERR_INVALID or ERR_TOO_BIG with a sentence in
- * why, or a store error. */
+ * document, and adopt its revocations; none if nothing is new. cluster: the UUID of the
+ * telephony cluster object. Returns the number of keys in the document, or ERR_INVALID or
+ * ERR_TOO_BIG with a sentence in why, or a store error. */
 int oauth_keys_stage_replace(const struct statedb_view *view, struct span cluster,
                              struct span document, struct object_batch *batch,
                              struct strbuf *why);

@@ -4,9 +4,8 @@
 #pragma once
 
 #include "admin/object/object_batch.h"
+#include "admin/object/object_store.h"
 #include "proto/auth/jwt/jwt_token.h"
-
-struct statedb_view;
 
 /* The longest that anything descended from one login can live: a refresh token of 90 days, then
  * an access token, then a SOAP session. */
@@ -22,6 +21,16 @@ void oauth_revocation_stage_user(struct object_batch *batch, const char *address
 
 /* Records the use of a single-use token. The operation fails if it was used before. */
 void oauth_revocation_stage_use(struct object_batch *batch, const char *id, uint64_t expires_s);
+
+/* Stages a telephony cluster's revocation of an ID, or else of a user, unless it is known. */
+void oauth_revocation_stage_copy(const struct statedb_view *view, struct object_batch *batch,
+                                 const char *id, const char *address, const char *client_id,
+                                 uint64_t revoked_ms);
+
+/* The TokenRevocations of users and grants of the last day, the newest first. Returns 0 or a
+ * store error. */
+int oauth_revocation_list_recent(const struct statedb_view *view, object_store_fn each,
+                                 void *arg);
 
 /* Both return 1, 0 or a store error. address: the token's user in this cluster. */
 int oauth_revocation_applies(const struct statedb_view *view, const struct jwt_claims *claims,

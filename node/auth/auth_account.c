@@ -3,7 +3,7 @@
 
 #include "admin/directory/directory_appuser.h"
 #include "admin/directory/directory_user.h"
-#include "base/err.h"
+#include "admin/oauth/oauth_sharing.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/read.h"
@@ -94,15 +94,7 @@ int auth_account_map(const struct statedb_view *view, const char *user_id,
                      struct auth_account *ret_account)
 {
     Presenced__Admin__V1__EndUser *user = NULL;
-    int rc = 0;
-    if (directory_uri[0])
-        rc = directory_user_by_field(view, "directory_uri", span_text(directory_uri), arena,
-                                     &user);
-    if (rc == 0 && user_id[0]) {
-        rc = directory_user_by_id(view, span_text(user_id), arena, &user);
-        if (rc == 1 && directory_uri[0] && user->directory_uri[0])
-            return 0;
-    }
+    const int rc = oauth_sharing_find_user(view, user_id, directory_uri, arena, &user);
     return rc == 1 ? account_of_user(view, user, ret_account) : rc;
 }
 

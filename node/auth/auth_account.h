@@ -32,9 +32,7 @@ struct auth_account {
 int auth_account_find(const struct statedb_view *view, enum auth_account_key key,
                       struct span name, struct arena *arena, struct auth_account *ret_account);
 
-/* The end user whom a telephony cluster knows by this user ID and directory URI (may be "").
- * The directory URI decides. A user with the same user ID and another directory URI is a
- * different person, because user IDs are unique only within one cluster. */
+/* The end user whom a telephony cluster's token names (oauth_sharing.h). */
 int auth_account_map(const struct statedb_view *view, const char *user_id,
                      const char *directory_uri, struct arena *arena,
                      struct auth_account *ret_account);

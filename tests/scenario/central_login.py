@@ -4,6 +4,7 @@
 central cluster of three nodes, of which some fail. Later cases start what earlier ones killed."""
 import base64
 import contextlib
+import hmac
 import json
 import pathlib
 import signal
@@ -141,26 +142,44 @@ def ldap_domain_offers_no_scram():
     expect(set(found) == {"auth.scram", "auth.plain"} and address("erin") in str(found), found)
 
 
-def fast_expiry(node, exchange):
-    """Logs in by SASL2 and asks for a FAST token. Returns its expiry, or None."""
+def fast_token(node, mechanism, message):
+    """Logs in by SASL2 and asks for a FAST token. Returns its element, or None."""
     wire = tokens.opened(node, CORP)
-    wire.send(f"<authenticate xmlns='{SASL2}' mechanism='{exchange[0]}'><initial-response>"
-              f"{base64.b64encode(exchange[1].encode()).decode()}</initial-response>"
+    message = message if isinstance(message, bytes) else message.encode()
+    wire.send(f"<authenticate xmlns='{SASL2}' mechanism='{mechanism}'>"
+              f"<initial-response>{base64.b64encode(message).decode()}</initial-response>"
               "<user-agent id='d4565fa7-4d72-4749-b3d3-740edbf87770'/>"
-              f"<request-token xmlns='{FAST}' mechanism='HT-SHA-256-NONE'/></authenticate>")
+              + (f"<fast xmlns='{FAST}'/>" if mechanism.startswith("HT-") else "")
+              + f"<request-token xmlns='{FAST}' mechanism='HT-SHA-256-NONE'/></authenticate>")
     answer = wire.next()
     wire.cut()
     expect(answer.tag == f"{{{SASL2}}}success", show(answer))
-    token = answer.find(f"{{{FAST}}}token")
-    return None if token is None else datetime.fromisoformat(token.get("expiry"))
+    return answer.find(f"{{{FAST}}}token")
 
 
 @case
 def fast_tokens_do_not_outlive_their_source():
     made = site()
-    expiry = fast_expiry(made.nodes[0], plain("frank"))
+    node = made.nodes[0]
+    token = fast_token(node, *plain("frank"))
+    expiry = datetime.fromisoformat(token.get("expiry"))
     expect(expiry <= datetime.now(timezone.utc) + timedelta(hours=1), expiry)
-    expect(fast_expiry(made.nodes[0], oauthbearer(access_token(made.t1, "frank"))) is None)
+    proof = hmac.digest(token.get("token").encode(), b"Initiator", "sha256")
+    expect(fast_token(node, "HT-SHA-256-NONE", b"frank.x\0" + proof) is None, "it was renewed")
+    expect(fast_token(node, *oauthbearer(access_token(made.t1, "frank"))) is None)
+
+
+@case
+def directory_password_replaces_an_earlier_local_one():
+    made = site()
+    node = made.nodes[0]
+    node.ctl("enduser", "add", "ivy", "--directory-uri", address("ivy"), "--password-stdin",
+             stdin="local-secret")
+    expect(attempt(node, plain("ivy", "local-secret"), CORP) == "success")
+    made.slapd.add(person("ivy", address("ivy")))
+    node.ctl("ldap", "sync", "corp")
+    expect(attempt(node, plain("ivy", "local-secret"), CORP) == "not-authorized")
+    expect(attempt(node, plain("ivy"), CORP) == "success")
 
 
 @case
@@ -260,6 +279,23 @@ def logout_revocation_and_single_use_reach_every_node():
     for node in made.nodes:
         expect("revoked" in str(epas.fault_of(epas.system_config, node, key)), node.name)
         expect(attempt(node, oauthbearer(token), CORP) == "not-authorized", node.name)
+
+
+@case
+def revocation_on_the_telephony_cluster_reaches_the_central_one():
+    made = site()
+    node = made.nodes[0]
+    by_user, by_grant, kept = (access_token(made.t1, name) for name in ("gina", "erin", "erin"))
+    key = epas.login(node, "gina", by_user)
+    made.t1.ctl("oauth", "revoke", "gina")
+    tokens.http(made.t1, "POST", tokens.REVOKE,
+                data={"client_id": tokens.CLIENT_ID, "token": by_grant}).raise_for_status()
+    later = access_token(made.t1, "gina")
+    node.ctl("telephony", "sync", "t1")
+    results = [attempt(node, oauthbearer(token), CORP)
+               for token in (by_user, by_grant, kept, later)]
+    expect(results == ["not-authorized"] * 2 + ["success"] * 2, results)
+    expect("revoked" in str(epas.fault_of(epas.system_config, node, key)))
 
 
 @case

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """OAuth, EPASSoap sessions and token logins on one node, with good and bad input."""
 import base64
+import hashlib
+import hmac
 import itertools
 import json
 import pathlib
@@ -17,7 +19,7 @@ from cases import case, expect, wait_for
 from server import DOMAIN, PASSWORD, Server
 from tokens import AUTHORIZE, CLIENT_ID, REVOKE, TOKEN, attempt, get_tokens, http, oauthbearer, vtg
 from webwire import WebWire
-from wire import Wire, stream_error
+from wire import SASL, Wire, stream_error
 
 servers = []
 numbers = itertools.count(1)
@@ -256,12 +258,35 @@ def disabled_oauth_names_the_setting():
         node().ctl("setting", "set", "oauth.enabled", "true")
 
 
+def attempt_scram(user, password):
+    """The result of SCRAM-SHA-256 (RFC 7677)."""
+    wire = tokens.opened(node())
+    first = f"n={user},r=nonce"
+    wire.send(f"<auth xmlns='{SASL[1:-1]}' mechanism='SCRAM-SHA-256'>"
+              f"{base64.b64encode(f'n,,{first}'.encode()).decode()}</auth>")
+    challenge = base64.b64decode(wire.next().text).decode()
+    fields = dict(part.split("=", 1) for part in challenge.split(","))
+    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(fields["s"]),
+                                 int(fields["i"]))
+    key, final = hmac.digest(salted, b"Client Key", "sha256"), f"c=biws,r={fields['r']}"
+    signature = hmac.digest(hashlib.sha256(key).digest(), f"{first},{challenge},{final}".encode(),
+                            "sha256")
+    proof = base64.b64encode(bytes(a ^ b for a, b in zip(key, signature, strict=True))).decode()
+    wire.send(f"<response xmlns='{SASL[1:-1]}'>"
+              f"{base64.b64encode(f'{final},p={proof}'.encode()).decode()}</response>")
+    answer = wire.next()
+    wire.cut()
+    return (answer if answer.tag == SASL + "success" else answer[0]).tag.removeprefix(SASL)
+
+
 @case
 def user_without_im_gets_tokens_but_no_session():
     user = new_user()
     password = PASSWORD.format(user)
     key = epas.login(node(), user, password)
+    expect(attempt_scram(user, password) == "success")
     node().ctl("enduser", "update", user, "--im-enabled", "false")
+    expect(attempt_scram(user, password) == "account-disabled")
     token = get_tokens(node(), user)["access_token"]
     for secret in (token, password):
         expect("not enabled for IM" in epas.try_login(node(), user, secret)[1])
