@@ -76,17 +76,13 @@ static struct config_servers config_choose_servers(struct epas_call *call)
 static void config_write_server(struct epas_call *call, const char *rank, const char *address,
                                 unsigned port)
 {
-    const struct {
-        const char *name;
-        struct span value;
-    } parts[] = {{"Address", span_text(address)},
-                 {"Port", decimal_text(call->arena, port)},
-                 {"Protocol", SPAN("TLS")}};
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
-        char name[CONFIG_NAME_SIZE];
-        (void)snprintf(name, sizeof(name), "Presence.%s.%s", rank, parts[i].name);
-        config_add_property(call, name, parts[i].value);
-    }
+    char name[CONFIG_NAME_SIZE];
+    (void)snprintf(name, sizeof(name), "Presence.%s.Address", rank);
+    config_add_property(call, name, span_text(address));
+    (void)snprintf(name, sizeof(name), "Presence.%s.Port", rank);
+    config_add_property(call, name, decimal_text(call->arena, port));
+    (void)snprintf(name, sizeof(name), "Presence.%s.Protocol", rank);
+    config_add_property(call, name, SPAN("TLS"));
 }
 
 /* ---- The sections ----------------------------------------------------------------------- */
