@@ -76,7 +76,7 @@ static int ldapauth_add_match(struct ldapconn *c, LDAPMessage *entry, void *arg)
 /* Returns 1 accepted, 0 rejected, or a negative error if this server cannot tell. */
 static int ldapauth_ask_server(struct ldapauth_request *r, struct ldapconn *c, size_t server)
 {
-    struct ldapschema schema;
+    struct ldapschema schema = {0};
     int rc = ldapconn_open(c, &r->source.connection, server);
     if (rc == 0)
         rc = ldapschema_resolve(c, &r->source, &schema);
@@ -191,9 +191,12 @@ static void ldapauth_deliver(struct message *message, void *owner)
 {
     struct ldapauth_request *r = (struct ldapauth_request *)message;
     (void)owner;
-    if (!cell_get(&r->is_abandoned))
-        ldapauth_answer(r, r->result);
-    ldapauth_release(message);
+    if (cell_get(&r->is_abandoned)) {
+        ldapauth_release(message);
+        return;
+    }
+    r->references--; /* the job's; the caller's is released by the answer */
+    ldapauth_answer(r, r->result);
 }
 
 struct ldapauth_request *ldapauth_check(struct ldapauth *auth, struct loop *loop,

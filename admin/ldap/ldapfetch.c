@@ -322,7 +322,7 @@ static int ldapfetch_groups(struct ldapfetch *f, struct ldapconn *c)
     int rc = ldapfetch_search(f, c, &search);
     for (size_t i = 0; rc == 0 && i < f->group_count; i++)
         rc = ldapfetch_remaining_members(f, c, f->groups[i]);
-    CLEANUP(mem_release) void *queue = mem_zeroed(f->group_count + 1, sizeof(void *));
+    struct ldapfetch_group **queue = arena_zeroed(&f->arena, f->group_count * sizeof(void *));
     for (size_t i = 0; rc == 0 && i < f->group_count; i++) {
         ldapfetch_expand(f, f->groups[i], i + 1, queue);
         rc = cell_get(&f->cancel) ? ERR_CLOSED : ldapfetch_check_limits(f, c);

@@ -7,14 +7,13 @@
 #include "admin/ldap/ldapschedule.h"
 #include "admin/ldap/ldapschema.h"
 #include "base/cleanup.h"
-#include "base/mem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    CLEANUP(mem_release) char *text = mem_text(bytes, size);
     CLEANUP(arena_done) struct arena arena = {0};
+    const char *text = arena_copy(&arena, span_of(bytes, size)).ptr;
     (void)ldapconn_uri_fault(text);
     (void)ldapconn_dn_fault(text);
     (void)ldapconn_filter_fault(text);

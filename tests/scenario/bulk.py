@@ -14,11 +14,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import clusterwork
 import grpc
-from cases import case, expect, wait_for
+from cases import Skip, case, expect, wait_for
 from clusterwork import OK, REFUSED, USAGE, says
 from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
-from server import DOMAIN, ROOT, Server
+from server import DOMAIN, ROOT, Cluster, Server
 from slapd import Slapd, person
 from wire import can_sign_in
 
@@ -225,6 +225,18 @@ def an_ldap_sync_continues_after_a_leader_change():
         job, size = kill_leader_during(clusterwork.cluster(), submit)
         ended(job, created=size)
         ended(document(node(), "ldap", "sync", f"d{size}"), unchanged=size)
+
+
+@case
+def a_job_continues_in_a_cluster_with_a_witness():
+    if not cases.is_long:
+        raise Skip("./tests/run scenario bulk")
+    with contextlib.closing(Cluster(2)) as cluster:
+        witness = cluster.add(role="witness")
+        cluster.wait_well()
+        says(witness.ctl("job", "list", may_fail=True), REFUSED, "witness")
+        job, size = kill_leader_during(cluster, lambda at, size: submit_users(at, "w", size))
+        expect(job["created"] + job["failed"] == size and job["node"] != witness.name, job)
 
 
 @case

@@ -53,7 +53,8 @@ def kill_leader_during(cluster, submit, size=3000):
     """Kills the leader while a job is partly done. submit(node, size) returns the ID of a job of
     that size; if it ends too soon, a larger one follows. Returns the ended job and its size."""
     while True:
-        leader, follower = cluster.leader(), cluster.followers()[0]
+        leader = cluster.leader()
+        follower = next(node for node in cluster.followers() if node.role == "full")
         job_id = submit(follower, size)
 
         def stored(node=follower, job_id=job_id):
