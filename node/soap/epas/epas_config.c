@@ -96,7 +96,7 @@ static void config_write_system(struct epas_call *call)
 {
     static const char *const ranks[CONFIG_SERVERS_MAX] = {"Primary", "Backup", "Backup2"};
     const struct config_servers servers = config_choose_servers(call);
-    for (size_t i = 0; i < servers.count; i++)
+    for (size_t i = 0; i < CONFIG_SERVERS_MAX && servers.nodes[i]; i++)
         config_write_server(call, ranks[i], servers.nodes[i]->address, servers.nodes[i]->port);
     if (servers.count == 0)
         config_write_server(call, ranks[0], call->http->local_address,
