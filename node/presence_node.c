@@ -203,7 +203,7 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
 static const char *node_listener_warning(void *arg)
 {
     const struct presence_node *node = arg;
-    return node->web ? web_server_warning(node->web) : "";
+    return node_phase_of(node) == NODE_WAITING ? "" : web_server_warning(node->web);
 }
 
 static int node_ask(struct admin_hooks_ask *ask, void *arg)

@@ -87,7 +87,9 @@ static Presenced__Admin__V1__TelephonyCluster *keysync_read(struct keysync_run *
     else if (object_store_find(replica_view(run->sync->api->replica), &kinds_telephony_cluster,
                                "uuid", span_text(run->uuid), arena, &cluster) != 1)
         keysync_end(run, RPC_STATUS_NOT_FOUND, "the telephony cluster was removed");
-    return cluster;
+    else
+        return cluster;
+    return NULL;
 }
 
 static void keysync_fetched(const struct telephony_remote_reply *reply, void *arg);

@@ -77,7 +77,7 @@ struct httpd_call {
 
 static bool httpd_path_matches(const char *pattern, struct span path, struct span *ret_rest)
 {
-    const struct span whole = span_text(pattern);
+    const struct span whole = span_of(pattern, strlen(pattern));
     const bool is_prefix = whole.ptr[whole.size - 1] == '*';
     const struct span fixed = span_first(whole, whole.size - is_prefix);
     *ret_rest = span_from(path, fixed.size);

@@ -24,7 +24,6 @@ struct tlsctx;
 enum {
     HTTPD_BODY_DEFAULT =
         16 << 10,               /* bytes of a request body, unless the route says otherwise */
-    HTTPD_BODY_MAX = 4 << 20,   /* the highest limit that a route may set */
     HTTPD_REPLY_MAX = 64 << 20, /* bytes of a reply body */
     HTTPD_REPLY_HEADERS_MAX = 16,
     HTTPD_ADDRESS_SIZE = 46, /* INET6_ADDRSTRLEN */

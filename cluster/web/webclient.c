@@ -249,8 +249,10 @@ void webclient_free(struct webclient *client)
 {
     if (!client)
         return;
-    while (client->transfers)
-        webclient_finish(client, client->transfers, CURLE_ABORTED_BY_CALLBACK);
+    for (struct webclient_transfer *t = client->transfers, *next = NULL; t; t = next) {
+        next = t->next;
+        webclient_finish(client, t, CURLE_ABORTED_BY_CALLBACK);
+    }
     (void)curl_multi_cleanup(client->multi);
     wheel_cancel(loop_wheel(client->loop), &client->timer);
     curl_global_cleanup();

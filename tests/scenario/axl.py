@@ -92,6 +92,7 @@ def malformed_soap_gets_a_fault():
         (b'<!DOCTYPE a [<!ENTITY e "x">]>' + good, "document type"),
         (good.replace(AXL_NS.encode(), b"urn:other"), "namespace"),
         (axl_envelope("addPhone", ""), "addPhone is not supported"),
+        (axl_envelope("listUser", "<a/>" * 300), "more than 256 tags"),
         (axl_envelope("getUser", ""), "userid or uuid is required"),
         (good + b" " * (3 << 20), "larger than 1 MiB"),
         (iter([good, b" " * (3 << 20)]), "larger than 1 MiB"),

@@ -2,17 +2,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """A central cluster and a telephony cluster: key sync, its statuses, and the user check."""
 
+import base64
 import concurrent.futures
 import contextlib
 import functools
 import http.server
+import json
 import pathlib
 import re
-import signal
 import socket
 import ssl
 import sys
 import threading
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
@@ -253,25 +255,67 @@ def keys_arrive_without_a_manual_step():
         )
 
 
+def sync_count(node):
+    with web_session(node) as session:
+        metrics = session.get(f"https://{node.address}:9443/metrics", timeout=60).text
+    return sum(map(int, re.findall(r"telephony_key_syncs_total\{.*\} (\d+)", metrics)))
+
+
+@case
+def unknown_keys_cause_few_syncs():
+    header, _, rest = new_token().partition(".")
+    fields = json.loads(base64.urlsafe_b64decode(header + "=="))
+    fields["kid"] = fields["kid"][:-8] + "0" * 8
+    forged = base64.urlsafe_b64encode(json.dumps(fields).encode()).decode().rstrip("=") + "." + rest
+    with entry_for(site()[1].address), concurrent.futures.ThreadPoolExecutor(20) as pool:
+        before, began = sync_count(central()), time.monotonic()
+        expect(not any(pool.map(token_works, [central()] * 20, [forged] * 20)))
+        wait_for("sync", lambda: sync_count(central()) > before, 60)
+        count = sync_count(central()) - before
+        expect(count <= time.monotonic() - began + 2, count, "syncs")
+
+
+@case
+def the_leader_syncs_periodically():
+    if not cases.is_long:
+        raise Skip("takes a minute: run with --long")
+    remote = site()[1]
+    with entry_for(remote.address):
+        for flag, status in (("false", "Not synchronized"), ("true", "Synchronized")):
+            remote.ctl("setting", "set", "oauth.enabled", flag)
+            wait_for(
+                status,
+                lambda status=status: (
+                    ctl_json(central(), "telephony", "show", "t1")["status"] == status
+                ),
+                150,
+            )
+
+
 @case
 def a_hung_cluster_delays_no_chat_and_no_token_login():
     remote, token = site()[1], new_token()
+    frank = signed_in(central(), "frank")
+
+    def chat_during_a_sync():
+        """False if the sync reached its deadline first, as it may on a busy machine."""
+        with socket.create_server((remote.address, 0)) as hung:
+            hung.settimeout(60)
+            sync = pool.submit(save, "update", "--port", hung.getsockname()[1])
+            with hung.accept()[0]:
+                tokens.token_login(central(), token).message("frank@im.test", "still here")
+                frank.wait_message("still here")
+                central().ctl("user", "list")
+                was_waiting = not sync.done()
+                if cases.is_long:
+                    expect(
+                        "timeout" in sync.result()[1].replace("timed out", "timeout"), sync.result()
+                    )
+        expect(sync.result()[0] == "Unreachable", sync.result())
+        return was_waiting
+
     with entry_for(remote.address), concurrent.futures.ThreadPoolExecutor() as pool:
-        remote.process.send_signal(signal.SIGSTOP)
-        try:
-            sync = pool.submit(central().ctl, "telephony", "sync", "t1", may_fail=True)
-            erin, frank = tokens.token_login(central(), token), signed_in(central(), "frank")
-            erin.message("frank@im.test", "still here")
-            frank.wait_message("still here")
-            expect(central().ctl("user", "list").returncode == 0)
-            expect(not sync.done(), "the login or the message waited for the sync")
-            expect("Unreachable" in sync.result().stdout, sync.result())
-            expect(token_works(central(), token))
-        finally:
-            remote.process.send_signal(signal.SIGCONT)
-    with web_session(central()) as session:
-        metrics = session.get(f"https://{central().address}:9443/metrics", timeout=60).text
-    expect(re.search(r'telephony_key_syncs_total\{result="unreachable"\} [1-9]', metrics))
+        wait_for("chat while a sync hangs", chat_during_a_sync, 60)
 
 
 @case

@@ -16,6 +16,7 @@
 
 enum {
     AXL_BODY_MAX = 1 << 20,
+    AXL_ARGUMENTS_MAX = 256,
     AXL_SQL_QUEUE_MAX = 16,
 };
 
@@ -34,6 +35,10 @@ static void axl_dispatch(struct axl_call *call)
         (void)axl_call_fail(call, AXL_UNKNOWN_REQUEST,
                             "the operation must be in the namespace " AXL_CALL_NS_PREFIX
                             "VERSION");
+        return;
+    }
+    if (xml_node_child_count(operation) > AXL_ARGUMENTS_MAX) {
+        (void)axl_call_fail(call, AXL_INVALID_VALUE, "more than %d tags", AXL_ARGUMENTS_MAX);
         return;
     }
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)

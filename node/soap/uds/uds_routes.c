@@ -127,7 +127,7 @@ static void uds_handle(struct httpd_request *request)
     if (request->rest.size > 0 && request->rest.ptr[request->rest.size - 1] == '/')
         request->rest.size--;
     for (const struct uds_resource *r = uds_resources; r->method; r++) {
-        const struct span path = span_text(r->path);
+        const struct span path = span_of(r->path, strlen(r->path));
         if (path.ptr[path.size - 1] == '/' ? !span_has_prefix(request->rest, path)
                                            : !span_equal(request->rest, path))
             continue;

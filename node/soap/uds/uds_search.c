@@ -62,7 +62,7 @@ static bool uds_value_matches(enum uds_match match, struct span term, struct spa
                               struct arena *arena)
 {
     if (match == UDS_PREFIX)
-        return strncasecmp(value.ptr, term.ptr, term.size) == 0;
+        return value.size > 0 && strncasecmp(value.ptr, term.ptr, term.size) == 0;
     const struct span digits = uds_digits(value, arena), wanted = uds_digits(term, arena);
     if (wanted.size == 0 || wanted.size > digits.size)
         return false;
