@@ -200,7 +200,7 @@ _NOUN_ *add* _NAME_ [_OPTION_...], _NOUN_ *update* _NAME_ _OPTION_...
 _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 	An object that another one refers to is not removed.
 
-The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *telephony*,
+The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
 *oauthclient*, *ldap* and *ldapfilter*. *ldapauth* and *ldapsystem* exist once, and have only *show*
 and *update*.
 

@@ -82,7 +82,7 @@ def help_and_version():
     """Help needs no node; each verb stands in the list, each has its own help."""
     listed = run("--help", code=OK).stdout
     expect(run(code=OK).stdout == listed, "no arguments: not the help")
-    verbs = re.findall(r"^  ([a-z]+(?: [a-z]+)?) ", listed, re.M)
+    verbs = re.findall(r"^  ([a-z]+(?: [a-z][a-z-]*)?) ", listed, re.M)
     expect(len(verbs) >= 16 and "user add" in verbs and "check" in verbs, verbs)
     for verb in verbs:
         shown = run(*verb.split(), "--help", code=OK).stdout

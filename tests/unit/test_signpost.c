@@ -104,7 +104,7 @@ static void who_is_away_sends_clients_on(void **state)
         {FAILOVER_FAILING_OVER, FAILOVER_TAKING_OVER, N, true},
         {FAILOVER_IDLE, FAILOVER_DOWN, N, true},
         {FAILOVER_FAILED_OVER, FAILOVER_BACKUP, FAILOVER_DOWN, false}, /* restarted */
-        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, false}, /* nobody else serves */
+        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, false},          /* nobody else serves */
         {FAILOVER_TAKING_BACK, FAILOVER_FALLING_BACK, N, false},
     };
     char room[32];
