@@ -42,9 +42,6 @@ struct admin_api {
 void admin_api_hold(struct admin_api *api);
 void admin_api_release(struct admin_api *api);
 
-/* The methods that belong to no module (admin_module.h). */
-extern const struct rpc_table admin_api_table;
-
 /* Of a call. */
 struct admin_api *admin_api_of(const struct rpc_call *call);
 

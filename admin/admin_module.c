@@ -2,6 +2,7 @@
 #include "admin/admin_module.h"
 
 #include "admin/admin_api.h"
+#include "admin/admin_methods.h"
 #include "admin/directory/directory_module.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapsync_module.h"
@@ -41,15 +42,15 @@ void *admin_module_state(const struct admin_api *api, const struct admin_module 
 
 struct rpc_table admin_module_methods(struct arena *arena)
 {
-    size_t max = admin_api_table.count, count = 0;
+    size_t max = admin_methods_table.count, count = 0;
 
     for (size_t i = 0; i < MODULE_COUNT; i++)
         max += modules[i]->method_count;
     for (size_t n = 0; object_kind_at(n); n++)
         max += OBJECT_RPC_METHODS_MAX;
     struct rpc_method *methods = arena_zeroed(arena, max * sizeof(*methods));
-    for (size_t k = 0; k < admin_api_table.count; k++)
-        methods[count++] = admin_api_table.methods[k];
+    for (size_t k = 0; k < admin_methods_table.count; k++)
+        methods[count++] = admin_methods_table.methods[k];
     for (size_t i = 0; i < MODULE_COUNT; i++)
         for (size_t k = 0; k < modules[i]->method_count; k++)
             methods[count++] = modules[i]->methods[k];

@@ -52,7 +52,8 @@ const struct object_hooks *admin_module_hooks(const struct object_kind *kind);
 /* What the module's open() returned. */
 void *admin_module_state(const struct admin_api *api, const struct admin_module *module);
 
-/* For the admin server. All methods (admin_api_table, modules, object kinds), in the arena. */
+/* For the admin server. All methods (admin_methods_table, modules, object kinds), in the arena.
+ */
 struct rpc_table admin_module_methods(struct arena *arena);
 void admin_module_open_all(struct admin_api *api);
 void admin_module_close_all(struct admin_api *api);

@@ -11,8 +11,8 @@
 #include "cluster/authority.h"
 #include "cluster/identity.h"
 #include "cluster/jointoken.h"
+#include "cluster/link_context.h"
 #include "cluster/linkhello.h"
-#include "cluster/peerservice.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/proposal.h"
@@ -77,7 +77,7 @@ static void admission_free_cluster(Store__ClusterRow **row)
 /* Signs the node; the leader dials it as soon as it is in the table. */
 static void admission_welcome(struct rpc_call *call, const Link__JoinRequest *request)
 {
-    const struct statedb_view *view = replica_view(peerservice_of(call)->replica);
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     CLEANUP(admission_free_cluster) Store__ClusterRow *cluster = NULL;
     CLEANUP(nodecert_done) struct nodecert cert = {0};
@@ -130,7 +130,7 @@ static const char *admission_token_fault(const struct rpc_call *call,
                                          const Link__JoinRequest *request,
                                          uint8_t hash[JOINTOKEN_HASH_SIZE])
 {
-    const struct statedb_view *view = replica_view(peerservice_of(call)->replica);
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     Store__JoinTokenRow *token = NULL;
     if (request->secret.len != JOINTOKEN_SECRET_SIZE)
         return "token-unknown";
@@ -156,11 +156,11 @@ static bool admission_check(struct rpc_call *call, const Link__JoinRequest *requ
         admission_refuse(call, fault);
         return false;
     }
-    if (!linkhello_kinds_match(peerservice_of(call)->kind, request->kind)) {
+    if (!linkhello_kinds_match(link_context_of(call)->kind, request->kind)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "give all nodes of a cluster the same `kind` in node.yaml",
                       "a %.16s node cannot join a %s cluster", request->kind,
-                      peerservice_of(call)->kind);
+                      link_context_of(call)->kind);
         return false;
     }
     if (request->version_max < LINKHELLO_VERSION_MIN ||
@@ -211,10 +211,10 @@ void admission_join(struct rpc_call *call, const ProtobufCMessage *message)
     struct admission *a = mem_zeroed(1, sizeof(*a));
     a->call = call;
     a->request = request;
-    a->proposal.home = peerservice_of(call)->loop;
+    a->proposal.home = link_context_of(call)->loop;
     a->proposal.answered = admission_answered;
     proposal_fill(&a->proposal, &command);
-    const int rc = replica_propose(peerservice_of(call)->replica, &a->proposal);
+    const int rc = replica_propose(link_context_of(call)->replica, &a->proposal);
     if (rc < 0) {
         a->proposal.rc = rc;
         admission_answered(&a->proposal, NULL);

@@ -3,7 +3,7 @@
 
 #include "base/err.h"
 #include "base/mem.h"
-#include "cluster/peerservice.h"
+#include "cluster/link_context.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/depot.h"
@@ -55,7 +55,7 @@ static void ask_answered(struct depot_question *q, void *owner)
 
 static void ask_depot(struct rpc_call *call, const struct depot_question *what)
 {
-    const struct peerservice *service = peerservice_of(call);
+    const struct link_context *service = link_context_of(call);
     struct checkpoint_ask *ask = mem_zeroed(1, sizeof(*ask));
     ask->question = *what;
     ask->question.job.home = service->loop;

@@ -12,6 +12,7 @@
 #include "cluster/identity.h"
 #include "cluster/joining.h"
 #include "cluster/leases.h"
+#include "cluster/link_context.h"
 #include "cluster/links.h"
 #include "cluster/livelink.h"
 #include "cluster/nodereport.h"
@@ -45,7 +46,7 @@ struct cluster {
     /* Of the loop's thread. */
     struct replica *replica;
     struct links *links;
-    struct peerservice service;
+    struct link_context service;
     struct filedesk files;
     struct identity identity;
     struct nodeview view;
@@ -440,7 +441,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->files = (struct filedesk){
         .pulls = {.loop = c->loop, .links = &c->links, .data_dir = config->data_dir},
         .view = &c->view};
-    c->service = (struct peerservice){
+    c->service = (struct link_context){
         .loop = c->loop, .replica = replica, .files = &c->files, .kind = config->kind};
     const struct links_config links = {.loop = c->loop,
                                        .address = config->address,

@@ -8,9 +8,9 @@
 #include "base/err.h"
 #include "base/loop.h"
 #include "base/mem.h"
+#include "cluster/link_context.h"
 #include "cluster/links.h"
 #include "cluster/nodeview.h"
-#include "cluster/peerservice.h"
 #include "proto/rpc/rpc_call.h"
 
 /* ---- Who has what ----------------------------------------------------------------------- */
@@ -178,7 +178,7 @@ static struct deskjob *deskjob_new(struct rpc_call *call, const char *id)
 {
     struct deskjob *job = mem_zeroed(1, sizeof(*job));
     job->call = call;
-    job->desk = peerservice_of(call)->files;
+    job->desk = link_context_of(call)->files;
     if (strlen(id) == FILESHELF_ID_SIZE) /* else it is no id, and nothing is found */
         memcpy(job->id, id, FILESHELF_ID_SIZE);
     return job;

@@ -5,7 +5,7 @@
  * Cluster's thread. */
 #pragma once
 
-#include "cluster/cluster.h"
+#include "cluster/cluster_types.h"
 #include "cluster/nodecert.h"
 
 /* Who wants in; borrowed until done. */

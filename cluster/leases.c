@@ -2,7 +2,7 @@
 #include "cluster/leases.h"
 
 #include "base/log.h"
-#include "cluster/cluster.h"
+#include "cluster/cluster_types.h"
 #include "cluster/links.h"
 #include "cluster/nodeview.h"
 #include "replication/replica.h"

@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 #include "base/strbuf.h"
-#include "cluster/cluster.h"
+#include "cluster/cluster_types.h"
 
 /* Posts that are due to go home; zeroed is ready. */
 struct livepost_tray {

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/cluster.h"
+#include "cluster/cluster_types.h"
 
 /* A way over a third node that works is left for a link only when that has been up for so long:
  * each change makes everything be said again. */

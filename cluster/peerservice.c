@@ -43,8 +43,3 @@ static const struct rpc_method methods[] = {
 
 const struct rpc_table peerservice_table = {.methods = methods,
                                             .count = sizeof(methods) / sizeof(methods[0])};
-
-const struct peerservice *peerservice_of(const struct rpc_call *call)
-{
-    return call->host->context;
-}

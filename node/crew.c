@@ -13,6 +13,8 @@
 #include "node/auth/newcomers.h"
 #include "node/errand.h"
 #include "node/im/im.h"
+#include "node/im/im_lifecycle.h"
+#include "node/im/im_peer.h"
 #include "node/im/roll.h"
 #include "node/im/trace.h"
 #include "node/worker.h"
@@ -283,7 +285,7 @@ void crew_free(struct crew *crew)
         if (crew->workers[i])
             loop_join(crew->loops[i]);
     }
-    im_free(crew->im);
+    im_lifecycle_free(crew->im);
     for (unsigned i = 0; i < crew->count; i++) {
         worker_free(crew->workers[i]);
         loop_free(crew->loops[i]);

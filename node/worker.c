@@ -21,6 +21,7 @@
 #include "node/auth/token_desk.h"
 #include "node/errand.h"
 #include "node/im/im.h"
+#include "node/im/im_lifecycle.h"
 #include "node/xmpp/component.h"
 #include "replication/replica.h"
 
@@ -263,7 +264,7 @@ static void worker_opened(void *arg)
     w->c2s = c2s_service_open(&c2s);
     w->components = component_service_open(
         &(struct component_config){.loop = w->config.loop, .im = w->config.im}, &c2s.limits);
-    int rc = im_worker_open(w->config.im, w->config.index);
+    int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
     const struct node_config_listener *const wheres[C2S_DOORS + 1] = {
         [C2S_DOOR_STARTTLS] = &node->listeners.xmpp,
         [C2S_DOOR_TLS] = &node->listeners.xmpps,
@@ -316,7 +317,7 @@ static void worker_closing(void *arg)
     w->parts = 3;
     for (int i = 0; i <= C2S_DOORS; i++)
         listener_close(w->ports[i].listener);
-    im_worker_close(w->config.im, w->config.index, worker_part_closed, w);
+    im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);
     c2s_service_close(w->c2s, worker_connections_closed, w);
     component_service_close(w->components, worker_part_closed, w);
 }

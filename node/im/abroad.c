@@ -12,11 +12,6 @@
 #include "node/im/session_state.h"
 #include "node/im/user.h"
 
-bool abroad_is_reached(const struct im_worker *w, struct span address)
-{
-    return im_is_local(w->im, address) || hashmap_find(&w->abroad, realm_domain(address));
-}
-
 /* ---- What was seen ---------------------------------------------------------------------- */
 
 void abroad_seen(struct user *u, const struct presence *p)
@@ -25,12 +20,6 @@ void abroad_seen(struct user *u, const struct presence *p)
         hashmap_remove(&u->seen_abroad, p->from);
     else if (p->kind == PRESENCE_AVAILABLE && hashmap_count(&u->seen_abroad) < ABROAD_SEEN_MAX)
         hashmap_set(&u->seen_abroad, p->from, u);
-}
-
-void abroad_forget(struct user *u)
-{
-    hashmap_done(&u->seen_abroad);
-    u->seen_abroad = (struct hashmap){0};
 }
 
 /* Whoever was seen at the domain has left, as far as anybody here can know. */

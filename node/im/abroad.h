@@ -21,16 +21,12 @@ struct user;
 
 enum { ABROAD_SEEN_MAX = 5000 }; /* of one user; what is beyond it is not seen to leave */
 
-/* Whether the address is of ours, or of a domain that can be reached. */
-bool abroad_is_reached(const struct im_worker *w, struct span address);
-
 /* Tells all workers here of a domain. node: that has a new connection of it, or 0. is_reached:
  * somebody has one. */
 void abroad_tell(struct im *im, struct span domain, uint64_t node, bool is_reached);
 
 /* The user's clients are shown presence of a contact abroad. */
 void abroad_seen(struct user *u, const struct presence *p);
-void abroad_forget(struct user *u);
 
 /* Sends the contact the user's request to see him, which is not answered yet. */
 void abroad_ask_again(struct im_worker *w, struct span user, struct span contact);

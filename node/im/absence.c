@@ -80,7 +80,7 @@ static void absence_tell_departure(struct session *s, const Store__FeedRow *row)
     const struct attendance *at = attendance_find(s, room);
     const bool is_renamed = row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
     const bool is_own =
-        span_equal(span_of(who->session_id.data, who->session_id.len), session_id(s));
+        span_equal(span_of(who->session_id.data, who->session_id.len), session_info_id(s));
 
     if (at && !absence_has_nick(s, room,
                                 span_text(is_renamed ? row->room->former_nick : who->nick))) {

@@ -107,7 +107,7 @@ static bool attendance_restore_room(struct span room, void *arg)
 {
     struct session *s = arg;
     Store__RoomOccupantRow *row = NULL;
-    if (read_room_occupant(im_view(s->worker->im), room, session_id(s), &row) == 1) {
+    if (read_room_occupant(im_view(s->worker->im), room, session_info_id(s), &row) == 1) {
         (void)attendance_add(s, room, row);
         store__room_occupant_row__free_unpacked(row, NULL);
     }
@@ -116,8 +116,8 @@ static bool attendance_restore_room(struct span room, void *arg)
 
 void attendance_restore(struct session *s)
 {
-    if (read_room_entered(im_view(s->worker->im), session_id(s), attendance_restore_room, s) <
-        0)
+    if (read_room_entered(im_view(s->worker->im), session_info_id(s), attendance_restore_room,
+                          s) < 0)
         log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
 }
 
@@ -139,7 +139,7 @@ static struct attendance_sight attendance_sight_of(const struct attendance *at,
     if (occupant) /* several sessions of a user may share a nick */
         sight.is_own =
             span_equal(span_of(occupant->session_id.data, occupant->session_id.len),
-                       session_id(at->session)) ||
+                       session_info_id(at->session)) ||
             (strcmp(occupant->nick, at->nick) == 0 &&
              span_equal(im_bare(span_text(occupant->address)), at->session->live.bare));
     return sight;

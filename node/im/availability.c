@@ -36,7 +36,7 @@ static void availability_send(struct user *u, const struct live *l, struct span 
                               const struct presence *p, uint64_t after_index, bool is_directed)
 {
     struct im_worker *w = u->worker;
-    if (!abroad_is_reached(w, to))
+    if (!im_worker_reaches(w, to))
         return;
     struct note *n = note_new(NOTE_PRESENCE);
     note_add_user(n, im_bare(to));
@@ -58,7 +58,7 @@ static void availability_fan_out(struct span contact, struct user_contact c, voi
     struct availability_fan *a = arg;
     struct user *u = a->user;
     struct session *s = a->live->session;
-    if (!c.is_from || !abroad_is_reached(u->worker, contact) || user_blocks(u, contact) ||
+    if (!c.is_from || !im_worker_reaches(u->worker, contact) || user_blocks(u, contact) ||
         span_equal(contact, a->live->bare))
         return;
     if (s)
@@ -159,7 +159,7 @@ static bool availability_arrive(struct span contact, const Store__RosterRow *row
         output_presence(s, ask);
         presence_unref(ask);
     }
-    if (!abroad_is_reached(s->worker, contact) || user_blocks(s->user, contact) ||
+    if (!im_worker_reaches(s->worker, contact) || user_blocks(s->user, contact) ||
         span_equal(contact, s->live.bare))
         return true;
     if (row->is_to)
@@ -178,7 +178,8 @@ static void availability_ask_contact(struct span contact, struct user_contact c,
 
 void availability_ask_since(struct session *s, uint64_t since_ms)
 {
-    const struct presence fields = {.kind = PRESENCE_AVAILABLE, .from = session_address(s)};
+    const struct presence fields = {.kind = PRESENCE_AVAILABLE,
+                                    .from = session_info_address(s)};
     struct presence *asker = presence_new(&fields);
     struct note_fan probes = {.from = s->worker,
                               .kind = NOTE_PROBE,
@@ -194,7 +195,8 @@ void availability_ask_since(struct session *s, uint64_t since_ms)
 /* Shows what waits, asks the contacts, shows the user's other resources. */
 static void availability_arrived(struct session *s)
 {
-    const struct presence fields = {.kind = PRESENCE_AVAILABLE, .from = session_address(s)};
+    const struct presence fields = {.kind = PRESENCE_AVAILABLE,
+                                    .from = session_info_address(s)};
     struct presence *asker = presence_new(&fields);
     struct availability_arrival arrival = {
         s, {.from = s->worker, .kind = NOTE_PROBE, .presence = asker}};
@@ -278,7 +280,7 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p)
         const struct presence fault = {
             .kind = PRESENCE_FAULT,
             .from = to,
-            .to = session_address(s),
+            .to = session_info_address(s),
             .id = p->id,
             .reason = user_blocks(s->user, to) ? "blocked" : "remote-server-not-found"};
         struct presence *made = presence_new(&fault);
@@ -458,7 +460,8 @@ void availability_ask(struct user *u, struct span contact)
     for (const struct session *s = u->sessions; s; s = s->next) {
         if (!s->live.is_available)
             continue;
-        const struct presence fields = {.kind = PRESENCE_AVAILABLE, .from = session_address(s)};
+        const struct presence fields = {.kind = PRESENCE_AVAILABLE,
+                                        .from = session_info_address(s)};
         struct note *n = note_new(NOTE_PROBE);
         note_add_user(n, contact);
         n->presence = presence_new(&fields);
@@ -471,7 +474,7 @@ static void availability_unhide(struct span contact, struct user_contact c, void
     const struct availability_change *change = arg;
     struct user *u = change->user;
     if (!availability_covers(change->entry, contact) || user_blocks(u, contact) ||
-        !abroad_is_reached(u->worker, contact))
+        !im_worker_reaches(u->worker, contact))
         return;
     if (c.is_from)
         availability_granted(u, contact, change->index);

@@ -25,14 +25,6 @@
 
 enum { MADE_RESOURCE_SIZE = 8 };
 
-bool binding_expects(const struct user *u, struct span resource)
-{
-    for (const struct session_request *r = u->requests; r; r = r->next)
-        if (r->bound && span_is(resource, r->resource))
-            return true;
-    return false;
-}
-
 static void binding_grace_over(struct wheel_timer *t, void *arg)
 {
     (void)t;
@@ -95,7 +87,7 @@ static void binding_add(struct session *s)
 {
     struct im_worker *w = s->worker;
     user_add_session(s->user, s);
-    hashmap_set(&w->sessions, session_id(s), s);
+    hashmap_set(&w->sessions, session_info_id(s), s);
     im_worker_count(w, IM_WORKER_SESSIONS, 1);
 }
 
@@ -136,7 +128,7 @@ static void binding_bound(struct session_request *r)
         claim_answer_bind(r, ERR_CLOSED, NULL);
         return;
     }
-    log_debug("im: session bound", LOG_SPAN("address", session_address(s)));
+    log_debug("im: session bound", LOG_SPAN("address", session_info_address(s)));
     outlet_tell(s, 0, NULL);
     claim_answer_bind(r, 0, s);
 }
@@ -208,7 +200,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     r->claimed = binding_confirmed;
     binding_add(s);
     outlet_tell(s, 0, NULL);
-    log_info("im: signed in without the store", LOG_SPAN("address", session_address(s)));
+    log_info("im: signed in without the store", LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);
 }
 

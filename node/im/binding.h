@@ -19,6 +19,3 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
                   const struct front *front, void *arg, session_bound_fn bound,
                   struct session_request **ret_request);
 void binding_cancel(struct session_request *r);
-
-/* Whether a bind of that resource is under way. */
-bool binding_expects(const struct user *u, struct span resource);

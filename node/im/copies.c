@@ -15,6 +15,7 @@
 #include "node/im/inbox.h"
 #include "node/im/live.h"
 #include "node/im/output.h"
+#include "node/im/packet.h"
 #include "node/im/session_state.h"
 #include "node/im/trace.h"
 #include "node/im/user.h"
@@ -295,7 +296,7 @@ static void copies_bounce(struct im_worker *w, const Live__Bounce *m)
     if (!s || s->is_ending || !m->stanza)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
-    output_bounce(s, p, delivery_reason(m->reason), 0);
+    output_bounce(s, p, packet_reason(m->reason), 0);
     packet_unref(p);
 }
 
@@ -377,7 +378,7 @@ static bool copies_is_over(const struct im_worker *w, const struct live *l, bool
     if (l->is_replaced)
         return im_worker_now_ms(w) - l->changed_ms > COPIES_HEIR_MS;
     if (l->epoch == 0) { /* the log does not know it, and never will when its node is gone */
-        const uint64_t lost_ms = inlet_lost_ms(w, l->node_id, l->node_epoch);
+        const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
         return lost_ms && im_worker_now_ms(w) - lost_ms > w->settings.resume_window_ms;
     }
     if (!is_log_skipped)

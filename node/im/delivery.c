@@ -88,7 +88,7 @@ static bool delivery_pass(struct im_worker *w, const struct live *to, struct pac
 {
     if (to->session)
         output_packet(to->session, p, wrap, false, false);
-    return to->session || (inlet_has_peer(w, to->node_id, to->node_epoch) &&
+    return to->session || (im_worker_has_peer(w, to->node_id, to->node_epoch) &&
                            outlet_packet(w, to, p, wrap, after_index) == 0);
 }
 
@@ -150,18 +150,6 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
         trace_add(u->worker, end == DELIVERY_STORED ? TRACE_WAITS : TRACE_UNDELIVERED, p,
                   SPAN_NONE);
     return end;
-}
-
-const char *delivery_reason(const char *word)
-{
-    static const char *const reasons[] = {
-        "resource-constraint", "remote-server-not-found", "remote-server-timeout",
-        "item-not-found",      "internal-server-error",   "blocked",
-        "forbidden",           "not-acceptable"};
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
-        if (strcmp(word, reasons[i]) == 0)
-            return reasons[i];
-    return "service-unavailable";
 }
 
 void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
@@ -237,7 +225,7 @@ void delivery_stored_to(struct session *s, struct packet *p)
 void delivery_carbon_to(struct session *s, struct span sender_id, struct packet *p)
 {
     if (p->is_carbon_sent && !p->is_private && s->live.has_carbons &&
-        !span_equal(im_bare(p->to), s->live.bare) && !span_equal(session_id(s), sender_id))
+        !span_equal(im_bare(p->to), s->live.bare) && !span_equal(session_info_id(s), sender_id))
         output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
 }
 

@@ -64,6 +64,3 @@ void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
 
 /* The applier's word for a refusal, as the sender is told. */
 const char *delivery_refusal(const char *word);
-/* The reason of front.h that another node has named; "service-unavailable" for any other word.
- */
-const char *delivery_reason(const char *word);

@@ -138,7 +138,7 @@ void early_confirmed(struct session *s, const struct outbound_item *item)
 bool early_stored(struct session *s, const struct packet *p)
 {
     struct early_copy *copy = p->n ? early_find(s, p) : NULL;
-    const bool is_confirmed = packet_was_early(p, session_id(s)); /* says the log */
+    const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* says the log */
     if (!copy && !is_confirmed)
         return false;
     if (copy && copy->row)

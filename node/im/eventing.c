@@ -260,7 +260,7 @@ static bool eventing_last_node(struct span node, const Store__ItemNodeRow *row, 
 
     if (row->count == 0 || !is_meant || eventing_has(last->known, node) ||
         !eventing_has(strbuf_span(&s->eventing.wishes), node) ||
-        !eventing_may_see(view, last->owner, row->options, session_address(s)))
+        !eventing_may_see(view, last->owner, row->options, session_info_address(s)))
         return true;
     CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
     last->node = name;
@@ -328,9 +328,10 @@ static void eventing_replay_row(const Store__FeedRow *row, void *arg)
     const bool is_told = span_equal(owner, s->live.bare) ||
                          user_contact(s->user, owner).is_to ||
                          eventing_is_subscriber(options, s->live.bare);
-    struct packet *p = is_told && eventing_may_see(view, owner, options, session_address(s))
-                           ? eventing_packet_of(view, row)
-                           : NULL;
+    struct packet *p =
+        is_told && eventing_may_see(view, owner, options, session_info_address(s))
+            ? eventing_packet_of(view, row)
+            : NULL;
     if (p)
         output_event(s, p, true);
     packet_unref(p);

@@ -160,7 +160,7 @@ static void farewell_leave(struct session *s, enum session_end why)
     w->leaving = s;
     if (!s->front)
         im_worker_count(w, IM_WORKER_DETACHED, -1);
-    hashmap_remove(&w->sessions, session_id(s));
+    hashmap_remove(&w->sessions, session_info_id(s));
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     s->timer.expired = farewell_over;
     s->timer.arg = s;
@@ -187,7 +187,7 @@ static void farewell_leave(struct session *s, enum session_end why)
 static bool farewell_goes_on(const struct session *s, enum session_end why)
 {
     Store__SessionRow *row = NULL;
-    if (!s->is_fenced || read_session(im_view(s->worker->im), session_id(s), &row) < 1)
+    if (!s->is_fenced || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
         return false;
     const bool goes_on =
         row->ended_us == 0 && (why == SESSION_END_RESUMED || row->epoch > s->live.epoch);
@@ -286,7 +286,7 @@ void farewell_wait(struct session *s)
     s->timer.expired = farewell_expired;
     s->timer.arg = s;
     wheel_set(loop_wheel(s->worker->loop), &s->timer,
-              im_worker_now_ms(s->worker) + session_resume_window_ms(s));
+              im_worker_now_ms(s->worker) + session_info_resume_window_ms(s));
 }
 
 void farewell_detach(struct session *s)

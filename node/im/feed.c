@@ -70,25 +70,12 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
         eventing_befriended(u, contact);
 }
 
-/* A push says either what was blocked or what no longer is. */
-void feed_push_block(struct session *s, const Store__FeedRow *row)
-{
-    Store__FeedRow half = *row;
-    if (row->n_added > 0 && row->n_removed > 0) {
-        half.n_added = 0;
-        output_blocks(s, &half);
-        half.n_added = row->n_added;
-        half.n_removed = 0;
-    }
-    output_blocks(s, &half);
-}
-
 static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row)
 {
     user_refresh_blocks(u);
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_blocks)
-            feed_push_block(s, row);
+            output_block_change(s, row);
     availability_blocked(u, row, index);
 }
 
@@ -103,7 +90,7 @@ static void feed_session_over(struct im_worker *w, const Store__FeedRow *row)
         return;
     }
     s->is_fenced = true;
-    if (is_replaced && binding_expects(s->user, s->live.resource))
+    if (is_replaced && user_is_binding(s->user, s->live.resource))
         return;
     if (is_replaced)
         copies_keep(s, true);
@@ -117,7 +104,7 @@ static void feed_user_over(struct user *u, const Store__FeedRow *row)
     while (next) {
         struct session *s = next;
         next = s->next;
-        if (!is_removed && span_equal(session_id(s), feed_session_id(row)))
+        if (!is_removed && span_equal(session_info_id(s), feed_session_id(row)))
             continue; /* its own change of password */
         s->is_fenced = s->is_fenced || is_removed;
         farewell_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);

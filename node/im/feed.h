@@ -28,8 +28,5 @@ struct feed {
 int feed_open(struct feed *f, struct im_worker *w);
 void feed_close(struct feed *f);
 
-/* Tells a session of a change of the block list. */
-void feed_push_block(struct session *s, const Store__FeedRow *row);
-
 /* Deals with all rows up to index, as far as that is applied, before it returns. */
 void feed_follow(struct im_worker *w, uint64_t index);

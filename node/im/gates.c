@@ -12,6 +12,7 @@
 #include "node/im/gatework.h"
 #include "node/im/im_worker.h"
 #include "node/im/live.h"
+#include "node/im/packet.h"
 #include "node/im/presence.h"
 #include "replication/read.h"
 
@@ -111,7 +112,7 @@ static uint64_t gates_node(const struct im_worker *w, const struct gate_place *p
     uint64_t node = place->here ? w->im->config.node_id : 0;
     for (size_t i = 0; i < GATES_NODES_MAX; i++) {
         const uint64_t id = place->nodes[i].id;
-        if (id && (!node || id < node) && inlet_has_peer(w, id, place->nodes[i].epoch))
+        if (id && (!node || id < node) && im_worker_has_peer(w, id, place->nodes[i].epoch))
             node = id;
     }
     return node;
@@ -305,7 +306,7 @@ void gates_heard(struct im_worker *w, uint64_t from, const Live__Note *note)
     } else if (gate->stanza) {
         const struct note n = {.kind = *gate->reason ? NOTE_BOUNCE : NOTE_PACKET,
                                .packet = packet_of_row(gate->stanza, 0),
-                               .reason = delivery_reason(gate->reason)};
+                               .reason = packet_reason(gate->reason)};
         gates_packet(w, gates_place(w, user), &n, false);
         packet_unref(n.packet);
     }

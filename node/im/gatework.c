@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/mem.h"
 #include "node/im/delivery.h"
+#include "node/im/im_command.h"
 #include "node/im/im_worker.h"
 #include "node/im/intake.h"
 #include "node/im/presence.h"
@@ -179,7 +180,7 @@ void gatework_message(struct gatework_queue *q, struct packet *p)
     Store__Command command = STORE__COMMAND__INIT;
     Store__MessagePut put;
     work->packet = packet_ref(p);
-    intake_borrow_put(q->worker, p, &put);
+    im_command_borrow_put(q->worker, p, &put);
     command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
     command.message_put = &put;
     proposal_fill(&work->proposal, &command);
@@ -190,7 +191,7 @@ void gatework_message(struct gatework_queue *q, struct packet *p)
 void gatework_subscription(struct gatework_queue *q, const struct presence *p)
 {
     struct gatework *work = gatework_new(q);
-    Store__Command *command = intake_subscribe_command(q->worker, im_bare(p->from), p);
+    Store__Command *command = im_command_subscribe(q->worker, im_bare(p->from), p);
     work->presence = presence_new(p);
     proposal_fill(&work->proposal, command);
     store__command__free_unpacked(command, NULL);

@@ -87,7 +87,7 @@ void held_post(struct session *s, struct note *note)
     if (!s->is_ending && packet_is_message(p)) {
         if (s->live.last_put > s->worker->feed.position)
             feed_follow(s->worker, s->live.last_put); /* carbons keep the order, too */
-        delivery_carbons(s->user, session_id(s), p);
+        delivery_carbons(s->user, session_info_id(s), p);
     }
     passage_said(&s->said, s->worker, note_user(note), p->is_carbon_sent);
     const int rc = note_post(s->worker->im, s->worker, note);

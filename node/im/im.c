@@ -8,7 +8,6 @@
 #include "base/hashmap.h"
 #include "base/mem.h"
 #include "base/metric.h"
-#include "node/im/gates.h"
 #include "node/im/im_worker.h"
 #include "node/im/presence.h"
 #include "replication/replica.h"
@@ -61,30 +60,6 @@ int im_new(const struct im_config *config, struct im **ret_im)
     }
     *ret_im = im;
     return 0;
-}
-
-void im_free(struct im *im)
-{
-    if (!im)
-        return;
-    for (unsigned i = 0; i < im->config.worker_count; i++) {
-        gates_done(im->workers[i]);
-        free(im->workers[i]);
-    }
-    free((void *)im->workers);
-    free((void *)im->loops);
-    free(im->domain);
-    free(im);
-}
-
-int im_worker_open(struct im *im, unsigned index)
-{
-    return im_worker_start(im->workers[index]);
-}
-
-void im_worker_close(struct im *im, unsigned index, void (*closed)(void *arg), void *arg)
-{
-    im_worker_stop(im->workers[index], closed, arg);
 }
 
 struct im_worker *im_worker_of(struct im *im, struct span user)
@@ -162,19 +137,4 @@ void im_counts(const struct im *im, struct im_counts *ret_counts)
         .sessions = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_SESSIONS)),
         .detached = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_DETACHED)),
     };
-}
-
-void im_peer_opened(struct im *im, uint64_t node, uint64_t epoch)
-{
-    inlet_peer_opened(im, node, epoch);
-}
-
-void im_peer_lost(struct im *im, uint64_t node)
-{
-    inlet_peer_lost(im, node);
-}
-
-void im_peer_said(struct im *im, uint64_t from, struct span note)
-{
-    inlet_said(im, from, note);
 }

@@ -5,8 +5,9 @@
  * sessions of the user live there. Users meet only by messages between workers, on one
  * worker too. The durable truth is the replica's; each worker follows its change feed.
  *
- * Threads: im_new(), im_free() by the owner while no worker is open; im_worker_open() and
- * what takes a worker on that worker's loop; the rest from any. */
+ * Threads: im_new(), im_lifecycle_free() by the owner while no worker is open;
+ * im_lifecycle_open_worker() and what takes a worker on that worker's loop; the rest from any.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -59,7 +60,7 @@ struct im_config {
     struct replica *replica; /* borrowed, outlives the core */
     const char *domain;      /* the only one served here */
     uint64_t node_id, node_epoch;
-    struct loop *const *loops; /* of the workers; borrowed until im_free() */
+    struct loop *const *loops; /* of the workers; borrowed until im_lifecycle_free() */
     unsigned worker_count;
     /* Fills in the current settings; called on each worker when it opens and whenever a
      * setting has changed. NULL: the defaults. */
@@ -74,15 +75,6 @@ struct im_config {
 };
 
 int im_new(const struct im_config *config, struct im **ret_im);
-void im_free(struct im *im); /* after all workers closed; NULL is fine */
-
-/* Starts the part of worker `index` on its own loop, which is the calling thread's. */
-int im_worker_open(struct im *im, unsigned index);
-
-/* Ends every session, those that may go on at another node as SESSION_END_ELSEWHERE, else as
- * SESSION_END_SHUTDOWN, and flushes what is known of them; closed() is called later on the
- * worker's loop, once everything it proposed is answered. */
-void im_worker_close(struct im *im, unsigned index, void (*closed)(void *arg), void *arg);
 
 /* The worker that serves a user, and its loop. Any thread. */
 struct im_worker *im_worker_of(struct im *im, struct span user);
@@ -103,16 +95,6 @@ struct span im_actor(const struct im *im, struct span address);
 /* Parts of an address in its prepared form. */
 struct span im_bare(struct span address);
 struct span im_resource(struct span address); /* SPAN_NONE when bare */
-
-/* ---- The other nodes: what struct cluster_live tells. Any thread, one at a time -----------
- */
-
-/* A node can be told things from here on, and knows nothing of ours yet. */
-void im_peer_opened(struct im *im, uint64_t node, uint64_t epoch);
-/* There is no way to it any more; what it has told stays. */
-void im_peer_lost(struct im *im, uint64_t node);
-/* It says something (presenced.live.v1.Note); borrowed. What is none is dropped. */
-void im_peer_said(struct im *im, uint64_t from, struct span note);
 
 /* Numbers of now, for metrics. Any thread; a little old. */
 struct im_counts {

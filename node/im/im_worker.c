@@ -8,10 +8,6 @@
 #include "base/mem.h"
 #include "base/metric.h"
 #include "cluster/failover.h"
-#include "node/im/abroad.h"
-#include "node/im/copies.h"
-#include "node/im/farewell.h"
-#include "node/im/gates.h"
 #include "node/im/session_state.h"
 #include "node/im/user.h"
 #include "replication/read_node.h"
@@ -104,113 +100,39 @@ void im_worker_slim_later(struct im_worker *w)
     loop_at_turn_end(w->loop, &w->slim);
 }
 
-int im_worker_start(struct im_worker *w)
-{
-    const unsigned count = w->im->config.worker_count;
-    im_worker_load_settings(w);
-    drain_open(&w->drain, w);
-    im_worker_load_nodes(w);
-    for (int i = 0; i < IM_WORKER_GAUGES; i++)
-        w->gauges[i] = im_worker_gauge((enum im_worker_gauge)i);
-    w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
-    marks_open(&w->marks, w);
-    progress_open(&w->progress, w);
-    outlet_open(&w->outlet, w);
-    inlet_open(&w->inlet, w);
-    trace_open(&w->trace);
-    const int rc = feed_open(&w->feed, w);
-    if (rc < 0) {
-        free(w->outboxes);
-        w->outboxes = NULL;
-        return rc;
-    }
-    w->is_open = true;
-    orphans_open(&w->orphans, w);
-    outage_open(&w->outage, w);
-    unreached_open(&w->unreached, w);
-    return 0;
-}
-
-/* ---- Stop ----------------------------------------------------------------------------- */
-
-static bool im_worker_is_reaping(const struct im_worker *w)
-{
-    void *value = NULL;
-    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);)
-        if (((const struct user *)value)->is_reaping)
-            return true;
-    return false;
-}
-
-static void im_worker_closed(struct message *m, void *owner)
-{
-    (void)owner;
-    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, closing));
-    void *value = NULL;
-    if (im_worker_is_reaping(w)) { /* the loop has a message that is part of the user */
-        loop_later(w->loop, &w->closing);
-        return;
-    }
-    w->is_open = false;
-    wheel_cancel(loop_wheel(w->loop), &w->outbox_timer);
-    note_flush(w);
-    copies_done(w);
-    w->slimming = NULL;
-    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);)
-        user_free(value);
-    hashmap_done(&w->users);
-    hashmap_done(&w->sessions);
-    marks_done(&w->marks);
-    progress_done(&w->progress);
-    recent_done(&w->recent);
-    hashmap_done(&w->rooms);
-    gates_stop(w);
-    abroad_done(w);
-    absence_log_done(&w->absences);
-    outlet_done(&w->outlet);
-    inlet_done(&w->inlet);
-    trace_done(w);
-    free(w->outboxes);
-    w->outboxes = NULL;
-    w->closed(w->closed_arg);
-}
-
-static void im_worker_close_discard(struct message *m)
-{
-    (void)m; /* part of the worker */
-}
-
 void im_worker_settled(struct im_worker *w)
 {
     if (!w->is_closing || w->pending || w->is_closed)
         return;
     w->is_closed = true;
-    w->closing.deliver = im_worker_closed;
-    w->closing.discard = im_worker_close_discard;
     loop_at_turn_end(w->loop, &w->closing);
 }
 
-static struct session *im_worker_any_session(struct im_worker *w)
+bool im_worker_reaches(const struct im_worker *w, struct span address)
 {
-    void *value = NULL;
-    size_t position = 0;
-    return hashmap_next(&w->sessions, &position, NULL, &value) ? value : NULL;
+    return im_is_local(w->im, address) || hashmap_find(&w->abroad, realm_domain(address));
 }
 
-void im_worker_stop(struct im_worker *w, void (*closed)(void *arg), void *arg)
+bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)
 {
-    w->closed = closed;
-    w->closed_arg = arg;
-    w->is_closing = true;
-    feed_close(&w->feed);
-    orphans_close(&w->orphans);
-    outage_close(&w->outage);
-    unreached_close(&w->unreached);
-    drain_close(&w->drain);
-    progress_flush(&w->progress);
-    for (struct session *s = im_worker_any_session(w); s; s = im_worker_any_session(w))
-        farewell_end(s, farewell_may_move(s) ? SESSION_END_ELSEWHERE : SESSION_END_SHUTDOWN);
-    farewell_give_up(w);
-    progress_flush(&w->progress);
-    im_worker_settled(w);
+    const struct im_config *config = &w->im->config;
+    if (node == config->node_id)
+        return epoch == config->node_epoch;
+    for (size_t i = 0; i < w->inlet.peer_count; i++)
+        if (w->inlet.peers[i].node == node)
+            return w->inlet.peers[i].lost_ms == 0 && w->inlet.peers[i].epoch == epoch;
+    return false;
+}
+
+uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch)
+{
+    const struct im_config *config = &w->im->config;
+    if (node == config->node_id)
+        return epoch < config->node_epoch ? 1 : 0;
+    for (size_t i = 0; i < w->inlet.peer_count; i++) {
+        const struct inlet_peer *peer = &w->inlet.peers[i];
+        if (peer->node == node)
+            return epoch < peer->epoch ? peer->former_lost_ms : peer->lost_ms;
+    }
+    return 0;
 }

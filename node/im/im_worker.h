@@ -74,9 +74,6 @@ struct im_worker {
     struct message closing;
 };
 
-int im_worker_start(struct im_worker *w);
-void im_worker_stop(struct im_worker *w, void (*closed)(void *arg), void *arg);
-
 /* Something that was in flight is not any more: the close may be complete. */
 void im_worker_settled(struct im_worker *w);
 /* user_slim() at the end of the turn. */
@@ -88,3 +85,13 @@ uint64_t im_worker_now_ms(const struct im_worker *w);
 /* The process-wide gauge; this worker's share of it changes. */
 struct metric *im_worker_gauge(enum im_worker_gauge which);
 void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
+
+/* Whether the address is of ours, or of a domain that can be reached. */
+bool im_worker_reaches(const struct im_worker *w, struct span address);
+
+/* Whether that life of a node can be reached, or is this one. */
+bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch);
+
+/* Since when that life of a node is gone, by the loop's clock; 0: it is not, or was never
+ * known. */
+uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch);

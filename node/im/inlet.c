@@ -354,30 +354,6 @@ void inlet_peer_lost(struct im *im, uint64_t node)
     inlet_tell_workers(im, node, 0, false);
 }
 
-bool inlet_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)
-{
-    const struct im_config *config = &w->im->config;
-    if (node == config->node_id)
-        return epoch == config->node_epoch;
-    for (size_t i = 0; i < w->inlet.peer_count; i++)
-        if (w->inlet.peers[i].node == node)
-            return w->inlet.peers[i].lost_ms == 0 && w->inlet.peers[i].epoch == epoch;
-    return false;
-}
-
-uint64_t inlet_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch)
-{
-    const struct im_config *config = &w->im->config;
-    if (node == config->node_id)
-        return epoch < config->node_epoch ? 1 : 0;
-    for (size_t i = 0; i < w->inlet.peer_count; i++) {
-        const struct inlet_peer *peer = &w->inlet.peers[i];
-        if (peer->node == node)
-            return epoch < peer->epoch ? peer->former_lost_ms : peer->lost_ms;
-    }
-    return 0;
-}
-
 /* ---- Life ------------------------------------------------------------------------------- */
 
 static void inlet_open_line(struct inlet_line *line)

@@ -86,9 +86,3 @@ void inlet_done(struct inlet *in);
 void inlet_advance(struct inlet *in);
 /* The feed is about to go on to the index: live stanzas that need no more of it come first. */
 void inlet_make_way(struct inlet *in, uint64_t index);
-
-/* Whether that life of a node can be reached, or is this one. */
-bool inlet_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch);
-/* Since when that life of a node is gone, by the loop's clock; 0: it is not, or was never
- * known. */
-uint64_t inlet_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch);

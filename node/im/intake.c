@@ -12,6 +12,7 @@
 #include "node/im/delivery.h"
 #include "node/im/farewell.h"
 #include "node/im/held.h"
+#include "node/im/im_command.h"
 #include "node/im/im_worker.h"
 #include "node/im/output.h"
 #include "node/im/resumption.h"
@@ -21,23 +22,13 @@
 #include "replication/read.h"
 #include "replication/replica.h"
 
-char *intake_text(struct span text)
-{
-    return mem_text(text.ptr, text.size);
-}
-
-ProtobufCBinaryData intake_bytes(struct span bytes)
-{
-    return (ProtobufCBinaryData){bytes.size, (uint8_t *)mem_text(bytes.ptr, bytes.size)};
-}
-
 /* Why the packet goes no further, or NULL. Classes it anew where nothing of it is kept. */
 static const char *intake_refusal(const struct session *s, struct packet *p)
 {
     const enum realm realm =
         span_is_none(p->room) ? im_realm(s->worker->im, p->to) : REALM_OURS;
     const bool is_away = realm == REALM_COMPONENT && packet_is_message(p) &&
-                         !abroad_is_reached(s->worker, p->to);
+                         !im_worker_reaches(s->worker, p->to);
     /* The archive remembers what a component was sent, but not what never got there. */
     if (realm == REALM_COMPONENT && (p->class != PACKET_KEEP || is_away))
         p->class = PACKET_PASS;
@@ -143,7 +134,7 @@ void intake_refuse(struct work *work, int rc)
     } else if (work->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = work->presence->to,
-                                       .to = session_address(s),
+                                       .to = session_info_address(s),
                                        .id = work->presence->id,
                                        .reason = "resource-constraint"};
         struct presence *made = presence_new(&fault);
@@ -184,7 +175,7 @@ static void intake_applied(struct work *work, const Store__Result *result)
         const bool is_blocked = span_is(span_text(result->reason), "blocked-by-sender");
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = work->presence->to,
-                                       .to = session_address(s),
+                                       .to = session_info_address(s),
                                        .id = work->presence->id,
                                        .reason =
                                            is_blocked ? "blocked" : "resource-constraint"};
@@ -264,31 +255,12 @@ static void intake_answered(struct proposal *p, void *owner)
 static void intake_repair(struct session *s)
 {
     Store__SessionRow *row = NULL;
-    if (read_session(im_view(s->worker->im), session_id(s), &row) < 1) {
+    if (read_session(im_view(s->worker->im), session_info_id(s), &row) < 1) {
         farewell_fence(s);
         return;
     }
     inbound_repair(&s->inbound, row->durable_n);
     store__session_row__free_unpacked(row, NULL);
-}
-
-void intake_borrow_put(const struct im_worker *w, const struct packet *p,
-                       Store__MessagePut *ret_put)
-{
-    store__message_put__init(ret_put);
-    ret_put->from = packet_borrowed(p->from);
-    ret_put->to = packet_borrowed(p->to);
-    ret_put->class_ =
-        p->class == PACKET_KEEP ? STORE__MESSAGE_CLASS__KEEP : STORE__MESSAGE_CLASS__QUEUE;
-    ret_put->kind = packet_stored_kind(p);
-    ret_put->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
-    ret_put->origin_id = packet_borrowed(p->origin_id);
-    ret_put->id = packet_borrowed(p->id);
-    ret_put->is_private = p->is_private;
-    ret_put->lang = packet_borrowed(p->lang);
-    ret_put->inbox_max = w->settings.inbox_max;
-    ret_put->is_online_only = !w->settings.has_offline;
-    ret_put->is_unarchived = !w->settings.has_archive;
 }
 
 /* A message is not copied into a command first: its packet stays until it is committed. */
@@ -297,7 +269,7 @@ static void intake_fill_message(struct work *work, Store__Origin *origin)
     const struct session *s = work->session;
     const struct packet *p = work->packet;
     Store__MessagePut put;
-    intake_borrow_put(s->worker, p, &put);
+    im_command_borrow_put(s->worker, p, &put);
     put.origin = origin;
     put.from = s->live.address;
     if (span_is_none(p->origin_id))
@@ -405,36 +377,12 @@ void intake_command(struct session *s, uint64_t n, Store__Command *command, stru
     intake_moved(s);
 }
 
-Store__Command *intake_subscribe_command(const struct im_worker *w, struct span from,
-                                         const struct presence *p)
-{
-    static const Store__SubscribeKind kinds[] = {
-        [PRESENCE_ASK] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
-        [PRESENCE_GRANT] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT,
-        [PRESENCE_CANCEL] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
-        [PRESENCE_DENY] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY,
-    };
-    Store__Subscribe *subscribe = mem_zeroed(1, sizeof(*subscribe));
-    store__subscribe__init(subscribe);
-    subscribe->from = intake_text(from);
-    subscribe->to = intake_text(im_bare(p->to));
-    subscribe->kind = kinds[p->kind];
-    subscribe->body = intake_bytes(p->body);
-    subscribe->items_max = w->settings.roster_max;
-    subscribe->is_approved = w->settings.has_auto_accept && im_is_local(w->im, from);
-    Store__Command *command = mem_zeroed(1, sizeof(*command));
-    store__command__init(command);
-    command->body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command->subscribe = subscribe;
-    return command;
-}
-
 void intake_subscription(struct session *s, uint64_t n, struct presence *p)
 {
     if (im_realm(s->worker->im, p->to) == REALM_ELSEWHERE) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = p->to,
-                                       .to = session_address(s),
+                                       .to = session_info_address(s),
                                        .id = p->id,
                                        .reason = "remote-server-not-found"};
         struct presence *made = presence_new(&fault);
@@ -445,7 +393,7 @@ void intake_subscription(struct session *s, uint64_t n, struct presence *p)
         return;
     }
     struct work *work = work_new(s, n);
-    work->command = intake_subscribe_command(s->worker, s->live.bare, p);
+    work->command = im_command_subscribe(s->worker, s->live.bare, p);
     work->presence = presence_ref(p);
     inbound_wait(&s->inbound, n, work);
     intake_pump(s);
@@ -519,7 +467,7 @@ void intake_moved(struct session *s)
 {
     if (s->inbound.safe > s->safe_stored)
         progress_touch(s);
-    const uint64_t safe = session_safe(s);
+    const uint64_t safe = session_info_safe(s);
     if (s->front && s->outbound.has_acks && safe != s->safe_told) {
         s->safe_told = safe;
         s->front->safe_moved(s->arg, safe);

@@ -40,16 +40,3 @@ void intake_settle(struct work *work);
 
 /* At the end: drops what was never proposed. */
 void intake_drop(struct session *s);
-
-/* What puts a message into the log, as the settings of now want it. It borrows the packet's
- * memory. */
-void intake_borrow_put(const struct im_worker *w, const struct packet *p,
-                       Store__MessagePut *ret_put);
-
-/* A subscription stanza of somebody (bare) as a command, the caller's. */
-Store__Command *intake_subscribe_command(const struct im_worker *w, struct span from,
-                                         const struct presence *p);
-
-/* malloc()ed copies for commands. */
-char *intake_text(struct span text);
-ProtobufCBinaryData intake_bytes(struct span bytes);

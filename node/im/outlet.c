@@ -357,7 +357,8 @@ void outlet_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms
     }
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
         const struct live *l = value;
-        if (l->changed_ms >= orphans_since_ms && !inlet_has_peer(w, l->node_id, l->node_epoch))
+        if (l->changed_ms >= orphans_since_ms &&
+            !im_worker_has_peer(w, l->node_id, l->node_epoch))
             outlet_tell_copy(w, to, l);
     }
 }

@@ -260,3 +260,16 @@ void output_confirmed(struct session *s, struct outbound_item *items)
         outbound_item_free(item);
     }
 }
+
+/* A push says either what was blocked or what no longer is. */
+void output_block_change(struct session *s, const Store__FeedRow *row)
+{
+    Store__FeedRow half = *row;
+    if (row->n_added > 0 && row->n_removed > 0) {
+        half.n_added = 0;
+        output_blocks(s, &half);
+        half.n_added = row->n_added;
+        half.n_removed = 0;
+    }
+    output_blocks(s, &half);
+}

@@ -39,3 +39,6 @@ void output_pump(struct session *s);
 
 /* The client has these items; frees them. */
 void output_confirmed(struct session *s, struct outbound_item *items);
+
+/* Tells a session of a change of the block list. */
+void output_block_change(struct session *s, const Store__FeedRow *row);

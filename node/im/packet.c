@@ -156,3 +156,15 @@ void packet_borrow_row(const struct packet *p, struct packet_row *ret_row)
     ret_row->room.nick = packet_borrowed(p->nick);
     row->room = span_is_none(p->room) ? NULL : &ret_row->room;
 }
+
+const char *packet_reason(const char *word)
+{
+    static const char *const reasons[] = {
+        "resource-constraint", "remote-server-not-found", "remote-server-timeout",
+        "item-not-found",      "internal-server-error",   "blocked",
+        "forbidden",           "not-acceptable"};
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+        if (strcmp(word, reasons[i]) == 0)
+            return reasons[i];
+    return "service-unavailable";
+}

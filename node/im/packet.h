@@ -122,3 +122,7 @@ static inline bool packet_is_message(const struct packet *p)
 {
     return p->kind <= PACKET_FAULT;
 }
+
+/* The reason of front.h that another node has named; "service-unavailable" for any other word.
+ */
+const char *packet_reason(const char *word);

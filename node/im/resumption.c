@@ -47,7 +47,7 @@ void resumption_complete(struct session *s)
     outlet_tell(s, 0, NULL);
     im_worker_count(s->worker, IM_WORKER_DETACHED, -1);
     s->is_window_closed = false;
-    s->safe_told = session_safe(s);
+    s->safe_told = session_info_safe(s);
     outbound_set_active(&s->outbound, true); /* XEP-0352: not restored */
     claim_answer_resume(r, SESSION_RESUMED, s, s->safe_told);
     if (s->front) {
@@ -169,7 +169,7 @@ static void resumption_taken_over(struct session_request *r)
     }
     const uint64_t since_ms = takeover_since(r->user, copy);
     struct session *s = takeover_session(r->user, copy, row);
-    log_info("im: session goes on here", LOG_SPAN("address", session_address(s)));
+    log_info("im: session goes on here", LOG_SPAN("address", session_info_address(s)));
     takeover_catch_up(s, row, &r->sent, since_ms);
     store__session_row__free_unpacked(row, NULL);
     s->resume = r;
@@ -300,7 +300,7 @@ static void resumption_here(struct session_request *r, struct session *s)
 static bool resumption_has_moved(const struct session *s)
 {
     Store__SessionRow *row = NULL;
-    if (s->is_resuming || read_session(im_view(s->worker->im), session_id(s), &row) < 1)
+    if (s->is_resuming || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
         return false;
     const bool has_moved = row->ended_us == 0 && row->epoch > s->live.epoch;
     store__session_row__free_unpacked(row, NULL);

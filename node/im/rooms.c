@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "node/im/attendance.h"
 #include "node/im/held.h"
+#include "node/im/im_command.h"
 #include "node/im/im_worker.h"
 #include "node/im/intake.h"
 #include "node/im/note.h"
@@ -65,10 +66,10 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_ENTER);
     Store__RoomEnter *enter = mem_zeroed(1, sizeof(*enter));
     store__room_enter__init(enter);
-    enter->room = intake_text(entry->room);
-    enter->nick = intake_text(entry->nick);
-    enter->password = intake_text(entry->password);
-    enter->body = intake_bytes(entry->body);
+    enter->room = im_command_text(entry->room);
+    enter->nick = im_command_text(entry->nick);
+    enter->password = im_command_text(entry->password);
+    enter->body = im_command_bytes(entry->body);
     enter->is_joining = entry->is_joining;
     enter->may_create = settings->may_create_rooms;
     enter->secret = rooms_secret();
@@ -91,8 +92,8 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_LEAVE);
     Store__RoomLeave *leave = mem_zeroed(1, sizeof(*leave));
     store__room_leave__init(leave);
-    leave->room = intake_text(room);
-    leave->body = intake_bytes(body);
+    leave->room = im_command_text(room);
+    leave->body = im_command_bytes(body);
     command->room_leave = leave;
     if (room.size)
         rooms_reach(s, room, 1);
@@ -127,7 +128,7 @@ static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
 {
     struct rooms_question *q = arg;
     struct packet fields = *q->packet;
-    fields.from = session_address(q->session);
+    fields.from = session_info_address(q->session);
     fields.to = span_text(row->address);
     fields.room = im_bare(q->packet->to);
     fields.nick = q->nick;

@@ -8,6 +8,7 @@
 #include "node/im/availability.h"
 #include "node/im/binding.h"
 #include "node/im/farewell.h"
+#include "node/im/im_command.h"
 #include "node/im/im_worker.h"
 #include "node/im/intake.h"
 #include "node/im/outlet.h"
@@ -52,19 +53,9 @@ void session_close(struct session *s)
 
 /* ---- What it is ----------------------------------------------------------------------- */
 
-struct span session_id(const struct session *s)
-{
-    return span_of(s->live.id, SESSION_ID_SIZE);
-}
-
 struct span session_user(const struct session *s)
 {
     return s->live.bare;
-}
-
-struct span session_address(const struct session *s)
-{
-    return span_of(s->live.address, s->live.bare.size + 1 + s->live.resource.size);
 }
 
 struct span session_resource(const struct session *s)
@@ -77,23 +68,9 @@ uint64_t session_epoch(const struct session *s)
     return s->live.epoch;
 }
 
-uint64_t session_safe(const struct session *s)
-{
-    uint64_t safe = s->inbound.safe;
-    if (!s->worker->is_alone && s->safe_applied < safe)
-        safe = s->safe_applied;
-    return inbound_safe_h(&s->inbound, safe);
-}
-
 struct im_worker *session_worker(const struct session *s)
 {
     return s->worker;
-}
-
-uint32_t session_resume_window_ms(const struct session *s)
-{
-    const uint32_t now_ms = s->worker->settings.resume_window_ms;
-    return s->window_told_ms > now_ms ? s->window_told_ms : now_ms;
 }
 
 /* ---- From the client ------------------------------------------------------------------ */
@@ -141,7 +118,7 @@ static char **session_texts(const struct span *texts, size_t count)
 {
     char **copies = (char **)mem_zeroed(count + 1, sizeof(*copies));
     for (size_t i = 0; i < count; i++)
-        copies[i] = intake_text(texts[i]);
+        copies[i] = im_command_text(texts[i]);
     return copies;
 }
 
@@ -158,9 +135,9 @@ void session_roster_set(struct session *s, uint64_t n, const struct session_rost
 {
     Store__RosterSet *set = mem_zeroed(1, sizeof(*set));
     store__roster_set__init(set);
-    set->user = intake_text(s->live.bare);
-    set->contact = intake_text(item->contact);
-    set->name = intake_text(item->name);
+    set->user = im_command_text(s->live.bare);
+    set->contact = im_command_text(item->contact);
+    set->name = im_command_text(item->name);
     set->groups = session_texts(item->groups, item->group_count);
     set->n_groups = item->group_count;
     set->items_max = s->worker->settings.roster_max;
@@ -174,8 +151,8 @@ void session_roster_remove(struct session *s, uint64_t n, struct span contact,
 {
     Store__RosterRemove *remove = mem_zeroed(1, sizeof(*remove));
     store__roster_remove__init(remove);
-    remove->user = intake_text(s->live.bare);
-    remove->contact = intake_text(contact);
+    remove->user = im_command_text(s->live.bare);
+    remove->contact = im_command_text(contact);
     Store__Command *command = session_command(STORE__COMMAND__BODY_ROSTER_REMOVE);
     command->roster_remove = remove;
     intake_command(s, n, command, ticket, done);
@@ -186,7 +163,7 @@ void session_block(struct session *s, uint64_t n, const struct session_block_cha
 {
     Store__BlockSet *set = mem_zeroed(1, sizeof(*set));
     store__block_set__init(set);
-    set->user = intake_text(s->live.bare);
+    set->user = im_command_text(s->live.bare);
     set->add = session_texts(change->add, change->add_count);
     set->n_add = change->add_count;
     set->remove = session_texts(change->remove, change->remove_count);
@@ -204,7 +181,7 @@ void session_archive_prefs(struct session *s, uint64_t n, const Store__ArchivePr
 {
     Store__ArchivePrefsSet *set = mem_zeroed(1, sizeof(*set));
     store__archive_prefs_set__init(set);
-    set->user = intake_text(s->live.bare);
+    set->user = im_command_text(s->live.bare);
     const size_t size = store__archive_prefs__get_packed_size(prefs);
     uint8_t *packed = mem_zeroed(size + 1, 1);
     store__archive_prefs__pack(prefs, packed);
@@ -220,7 +197,7 @@ void session_grant_upload(struct session *s, uint64_t n, uint64_t size, uint64_t
 {
     Store__UploadGrant *grant = mem_zeroed(1, sizeof(*grant));
     store__upload_grant__init(grant);
-    grant->user = intake_text(s->live.bare);
+    grant->user = im_command_text(s->live.bare);
     grant->size = size;
     grant->day_max = day_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
@@ -239,7 +216,7 @@ void session_change_items(struct session *s, uint64_t n, const Store__ItemsChang
     free(packed);
     if (copy->user != protobuf_c_empty_string)
         free(copy->user);
-    copy->user = intake_text(s->live.bare);
+    copy->user = im_command_text(s->live.bare);
     copy->nodes_max = settings->item_nodes_max;
     copy->items_max = settings->items_max;
     copy->size_max = settings->items_size_max;
@@ -254,9 +231,9 @@ void session_subscribe_items(struct session *s, uint64_t n, struct span owner, s
 {
     Store__ItemSubscribe *subscribe = mem_zeroed(1, sizeof(*subscribe));
     store__item_subscribe__init(subscribe);
-    subscribe->user = intake_text(s->live.bare);
-    subscribe->owner = intake_text(owner);
-    subscribe->node = intake_text(node);
+    subscribe->user = im_command_text(s->live.bare);
+    subscribe->owner = im_command_text(owner);
+    subscribe->node = im_command_text(node);
     subscribe->is_cancelled = is_cancelled;
     Store__Command *command = session_command(STORE__COMMAND__BODY_ITEM_SUBSCRIBE);
     command->item_subscribe = subscribe;

@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
+#include "node/im/session_info.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct front;
@@ -91,14 +92,10 @@ void session_close(struct session *s);
 
 /* ---- What it is ----------------------------------------------------------------------- */
 
-struct span session_id(const struct session *s);      /* SESSION_ID_SIZE bytes */
-struct span session_user(const struct session *s);    /* bare address */
-struct span session_address(const struct session *s); /* full address */
+struct span session_user(const struct session *s); /* bare address */
 struct span session_resource(const struct session *s);
 uint64_t session_epoch(const struct session *s);
-uint64_t session_safe(const struct session *s); /* h */
 struct im_worker *session_worker(const struct session *s);
-uint32_t session_resume_window_ms(const struct session *s);
 
 /* ---- From the client ------------------------------------------------------------------ */
 

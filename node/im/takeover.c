@@ -49,7 +49,7 @@ struct session *takeover_session(struct user *u, struct live *copy,
     u->pending++;
     w->pending++;
     user_add_session(u, s);
-    hashmap_set(&w->sessions, session_id(s), s);
+    hashmap_set(&w->sessions, session_info_id(s), s);
     im_worker_count(w, IM_WORKER_SESSIONS, 1);
     im_worker_count(w, IM_WORKER_DETACHED, 1);
     return s;
@@ -58,7 +58,7 @@ struct session *takeover_session(struct user *u, struct live *copy,
 uint64_t takeover_since(const struct user *u, const struct live *copy)
 {
     const struct im_worker *w = u->worker;
-    uint64_t ms = inlet_lost_ms(w, copy->node_id, copy->node_epoch);
+    uint64_t ms = im_worker_peer_lost_ms(w, copy->node_id, copy->node_epoch);
     if (ms == 0)
         ms = im_worker_now_ms(w);
     if (!copy->has_client && copy->lost_ms && copy->lost_ms < ms)
@@ -101,20 +101,6 @@ void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row,
                   LOG_SPAN("user", span_text(row->user)), LOG_RC(rc));
 }
 
-void takeover_sent_done(struct takeover_sent *sent)
-{
-    free(sent->messages);
-    *sent = (struct takeover_sent){0};
-}
-
-bool takeover_has(const struct takeover_sent *sent, uint64_t message)
-{
-    size_t i = 0;
-    while (i < sent->had_count && sent->messages[i] != message)
-        i++;
-    return i < sent->had_count;
-}
-
 static bool takeover_was_to_get(const struct takeover_sent *sent, uint64_t message)
 {
     size_t i = sent->had_count;
@@ -141,7 +127,7 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
     struct session *s = walk->session;
     Store__MessageRow *message = NULL;
     const bool is_mine =
-        span_equal(session_id(s), span_of(row->session_id.data, row->session_id.len));
+        span_equal(session_info_id(s), span_of(row->session_id.data, row->session_id.len));
     const bool is_bounce = row->kind == STORE__INBOX_ROW__KIND__BOUNCE;
     if (index > walk->limit)
         return false;
@@ -254,7 +240,7 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
     if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)
         output_roster(s, span_text(row->contact), index);
     else if (row->kind == STORE__FEED_ROW__KIND__BLOCK && s->live.wants_blocks)
-        feed_push_block(s, row);
+        output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
              takeover_is_open(s, row))
         availability_subscription_to(s, row);

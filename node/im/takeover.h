@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include "presenced/store/v1/store.pb-c.h"
 
@@ -37,9 +38,6 @@ struct takeover_sent {
 /* h: stanzas that the client has. */
 void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row, uint64_t h,
                         struct takeover_sent *ret_sent);
-void takeover_sent_done(struct takeover_sent *sent);
-/* Whether the client has a message, as far as marks tell: then it is not sent again. */
-bool takeover_has(const struct takeover_sent *sent, uint64_t message);
 
 /* Queues what the client lacks. row: as the claim has left it; since_ms: by the loop's clock,
  * takeover_since() of the copy. */
@@ -48,3 +46,18 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
 
 /* From when on the client of a copy may have missed something. */
 uint64_t takeover_since(const struct user *u, const struct live *copy);
+
+/* Whether the client has a message, as far as marks tell: then it is not sent again. */
+static inline bool takeover_has(const struct takeover_sent *sent, uint64_t message)
+{
+    size_t i = 0;
+    while (i < sent->had_count && sent->messages[i] != message)
+        i++;
+    return i < sent->had_count;
+}
+
+static inline void takeover_sent_done(struct takeover_sent *sent)
+{
+    free(sent->messages);
+    *sent = (struct takeover_sent){0};
+}

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mem.h"
-#include "node/im/abroad.h"
+#include "node/im/claim.h"
 #include "node/im/im_worker.h"
 #include "node/im/session_state.h"
 #include "replication/read.h"
@@ -252,12 +252,18 @@ void user_release(struct user *u)
     loop_later(u->worker->loop, &u->reap);
 }
 
+static void user_forget_remote(struct user *u)
+{
+    hashmap_done(&u->seen_abroad);
+    u->seen_abroad = (struct hashmap){0};
+}
+
 void user_free(struct user *u)
 {
     user_clear_map(&u->roster);
     user_clear_map(&u->blocks);
     user_clear_map(&u->rows);
-    abroad_forget(u);
+    user_forget_remote(u);
     free(u->name);
     free(u);
 }
@@ -305,7 +311,7 @@ void user_remove_session(struct user *u, struct session *s)
     s->next = NULL;
     if (--u->session_count == 0) {
         im_worker_count(u->worker, IM_WORKER_USERS, -1);
-        abroad_forget(u);
+        user_forget_remote(u);
     }
     user_remove_live(u, &s->live);
 }
@@ -361,4 +367,12 @@ void user_row_forget(struct user *u, uint64_t index)
     struct user_row *row = user_row(u, index);
     if (row && row->is_done && row->holders == 0)
         free(hashmap_remove(&u->rows, user_row_key(&index)));
+}
+
+bool user_is_binding(const struct user *u, struct span resource)
+{
+    for (const struct session_request *r = u->requests; r; r = r->next)
+        if (r->bound && span_is(resource, r->resource))
+            return true;
+    return false;
 }

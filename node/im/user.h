@@ -99,3 +99,6 @@ bool user_row_drop(struct user *u, uint64_t index);
 void user_row_confirm(struct user *u, uint64_t index);
 /* The store knows it, too. */
 void user_row_forget(struct user *u, uint64_t index);
+
+/* Whether a bind of that resource is under way. */
+bool user_is_binding(const struct user *u, struct span resource);

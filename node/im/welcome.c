@@ -57,7 +57,7 @@ static void welcome_self(const struct attendance *at, const Store__RoomEvent *ev
     if (event)
         own = *event;
     else if (read_room_occupant(welcome_view(at), span_text(at->room->name),
-                                session_id(at->session), &occupant) != 1)
+                                session_info_id(at->session), &occupant) != 1)
         return;
     own.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
     if (occupant)

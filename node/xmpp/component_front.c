@@ -11,6 +11,7 @@
 #include "node/im/im.h"
 #include "node/im/packet.h"
 #include "node/im/presence.h"
+#include "node/xmpp/iq_router.h"
 #include "node/xmpp/line.h"
 #include "node/xmpp/server_info.h"
 #include "node/xmpp/xmpp_iq.h"
@@ -207,7 +208,7 @@ static void component_ask_account(struct component_stanza *in)
                          .arena = in->arena,
                          .stanza = &in->stanza,
                          .to = in->to};
-    xmpp_iq_handle(&iq);
+    iq_router_handle(&iq);
 }
 
 /* A component's stanzas have a namespace of their own, where clients' have theirs. */

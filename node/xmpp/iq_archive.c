@@ -223,8 +223,9 @@ static void archive_write_row(const struct archive_request *r, const struct pack
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span owner = archive_owner(r);
-    struct xml_node *message = stanza_new(&arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
-                                          session_address(r->iq->front->session), SPAN_NONE);
+    struct xml_node *message =
+        stanza_new(&arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
+                   session_info_address(r->iq->front->session), SPAN_NONE);
     struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(&arena, p, owner)
                                                     : muc_render_stored(&arena, p, r->secret);
 

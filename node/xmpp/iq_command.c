@@ -143,8 +143,9 @@ static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role 
     run->inquiry.answered = command_answered;
     run->inquiry.dropped = command_dropped;
     run->inquiry.caller.role = role;
-    (void)snprintf(run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
-                   SPAN_ARG(utf8_cut(session_address(f->session), RPC_CALL_NAME_SIZE - 1)));
+    (void)snprintf(
+        run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
+        SPAN_ARG(utf8_cut(session_info_address(f->session), RPC_CALL_NAME_SIZE - 1)));
     run->front = f;
     run->n = iq->n;
     run->plan.arena = &run->arena;

@@ -437,29 +437,3 @@ void iq_pubsub_list(struct xmpp_iq *iq, struct xml_node *query)
         (void)read_item_nodes(xmpp_iq_view(iq), address_full(&iq->to), pubsub_list_node,
                               &nodes);
 }
-
-struct xml_node *iq_pubsub_event(struct arena *arena, const struct packet *p)
-{
-    static const enum pubsub_stanza_kind kinds[] = {
-        [STORE__ITEM_STEP__KIND__PUBLISH] = PUBSUB_STANZA_PUBLISH,
-        [STORE__ITEM_STEP__KIND__RETRACT] = PUBSUB_STANZA_RETRACT,
-        [STORE__ITEM_STEP__KIND__PURGE] = PUBSUB_STANZA_PURGE,
-        [STORE__ITEM_STEP__KIND__CREATE] = PUBSUB_STANZA_CREATE,
-        [STORE__ITEM_STEP__KIND__CONFIGURE] = PUBSUB_STANZA_CONFIGURE,
-        [STORE__ITEM_STEP__KIND__DELETE] = PUBSUB_STANZA_DELETE,
-    };
-    Store__FeedRow *row =
-        store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
-    struct xml_node *event = NULL;
-
-    if (!row)
-        return NULL;
-    if (row->step <= STORE__ITEM_STEP__KIND__DELETE)
-        event = pubsub_stanza_event(
-            arena, kinds[row->step], arena_copy(arena, span_text(row->contact)),
-            arena_copy(arena, span_text(row->item)),
-            row->body.len ? arena_copy(arena, span_of(row->body.data, row->body.len))
-                          : SPAN_NONE);
-    store__feed_row__free_unpacked(row, NULL);
-    return event;
-}

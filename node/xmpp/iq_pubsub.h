@@ -30,6 +30,3 @@ Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
                                           const struct pubsub_stanza_options *o);
 struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
                                                   const Store__ItemOptions *row);
-
-/* The `<event/>` of a packet of kind PACKET_EVENT; NULL for none. */
-struct xml_node *iq_pubsub_event(struct arena *arena, const struct packet *p);

@@ -14,8 +14,8 @@
 #include "node/xmpp/muc_iq.h"
 #include "node/xmpp/muc_render.h"
 #include "node/xmpp/user_avatar.h"
+#include "node/xmpp/xmpp_body.h"
 #include "node/xmpp/xmpp_front_state.h"
-#include "node/xmpp/xmpp_intake.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/csi.h"
 #include "proto/xmpp/message_class.h"
@@ -26,45 +26,11 @@
 
 /* ---- Refusals --------------------------------------------------------------------------- */
 
-enum stanza_error_condition muc_intake_condition(int rc, const Store__Result *result)
-{
-    static const struct {
-        const char *reason;
-        enum stanza_error_condition condition;
-    } refusals[] = {
-        {"no-such-room", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"locked", STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
-        {"not-occupant", STANZA_ERROR_NOT_ACCEPTABLE},
-        {"no-such-occupant", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"no-such-message", STANZA_ERROR_ITEM_NOT_FOUND},
-        {"nick-conflict", STANZA_ERROR_CONFLICT},
-        {"banned", STANZA_ERROR_FORBIDDEN},
-        {"members-only", STANZA_ERROR_REGISTRATION_REQUIRED},
-        {"not-member", STANZA_ERROR_REGISTRATION_REQUIRED},
-        {"password", STANZA_ERROR_NOT_AUTHORIZED},
-        {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
-        {"no-voice", STANZA_ERROR_FORBIDDEN},
-        {"self", STANZA_ERROR_CONFLICT},
-        {"last-owner", STANZA_ERROR_CONFLICT},
-        {"too-many-rooms", STANZA_ERROR_RESOURCE_CONSTRAINT},
-        {"too-many-members", STANZA_ERROR_RESOURCE_CONSTRAINT},
-    };
-
-    if (rc < 0)
-        return STANZA_ERROR_RESOURCE_CONSTRAINT;
-    if (result->outcome != STORE__RESULT__OUTCOME__REFUSED)
-        return STANZA_ERROR_INTERNAL_SERVER_ERROR;
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
-        if (strcmp(result->reason, refusals[i].reason) == 0)
-            return refusals[i].condition;
-    return STANZA_ERROR_NOT_ALLOWED;
-}
-
 /* The payload as it goes on: what only a room may say is taken out, too. */
 static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
 {
     (void)muc_presence_strip(in->stanza->node);
-    xmpp_intake_body(in->front, in->stanza->node, out);
+    xmpp_body_write(in->front, in->stanza->node, out);
 }
 
 /* ---- Presence --------------------------------------------------------------------------- */
@@ -80,9 +46,9 @@ static void muc_entered(struct session *s, struct span ticket, int rc,
     if (xmpp_iq_is_done(rc, result))
         return;
     struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, STANZA_ERROR, asked.to,
-                                    session_address(s), asked.id);
+                                    session_info_address(s), asked.id);
     xml_node_add_new(&arena, n, "x", XMPP_NS_MUC);
-    xml_node_add(n, stanza_error_node(&arena, muc_intake_condition(rc, result), NULL));
+    xml_node_add(n, stanza_error_node(&arena, muc_iq_condition(rc, result), NULL));
     xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
     session_write(s, strbuf_span(&out));
 }
@@ -155,10 +121,10 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
 
     fields.is_private = true;
     fields.is_important = fields.is_important || csi_weigh(in->stanza) == CSI_SEND;
-    fields.from = session_address(session);
+    fields.from = session_info_address(session);
     fields.room = address_bare(&in->to);
     fields.id = in->stanza->id;
-    fields.lang = xmpp_intake_lang(in->front, in->stanza);
+    fields.lang = xmpp_body_lang(in->front, in->stanza);
     fields.origin_id = span_is_none(origin_id) ? in->stanza->id : origin_id;
     struct packet *p = packet_new(&fields);
     session_send(session, in->n, p);
@@ -226,7 +192,7 @@ static void muc_ask_voice(struct xmpp_iq *in)
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
     const struct span room = address_bare(&in->to);
     muc_message_add_voice(in->arena, n, rooms_nick(in->front->session, room),
-                          session_address(in->front->session));
+                          session_info_address(in->front->session));
     muc_send_made(in, n, room, PACKET_QUEUE, STORE__ROOM_ROLE__ROLE_MODERATOR);
 }
 

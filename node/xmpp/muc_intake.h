@@ -11,6 +11,3 @@
 /* The stanza may be of any kind; in->to is an address that rooms_is(). Ends like a request of
  * xmpp_iq.h. */
 void muc_intake_stanza(struct xmpp_iq *in);
-
-/* The condition that a refusal of the log is answered with (replication/apply_room.h). */
-enum stanza_error_condition muc_intake_condition(int rc, const Store__Result *result);

@@ -15,12 +15,11 @@
 #include "node/xmpp/iq_archive.h"
 #include "node/xmpp/iq_storage.h"
 #include "node/xmpp/muc_disco.h"
-#include "node/xmpp/muc_intake.h"
 #include "node/xmpp/muc_lists.h"
 #include "node/xmpp/muc_options.h"
 #include "node/xmpp/muc_render.h"
+#include "node/xmpp/xmpp_body.h"
 #include "node/xmpp/xmpp_front_state.h"
-#include "node/xmpp/xmpp_intake.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/muc_moderate.h"
 #include "proto/xmpp/muc_presence.h"
@@ -46,8 +45,8 @@ struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq)
         asker.affiliation = member->affiliation;
         store__room_member_row__free_unpacked(member, NULL);
     }
-    if (read_room_occupant(xmpp_iq_view(iq), room, session_id(iq->front->session), &occupant) ==
-        1) {
+    if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->front->session),
+                           &occupant) == 1) {
         asker.role = occupant->role;
         store__room_occupant_row__free_unpacked(occupant, NULL);
     }
@@ -77,7 +76,7 @@ static void muc_iq_changed(struct session *s, struct span ticket, int rc,
     if (xmpp_iq_is_done(rc, result))
         xmpp_iq_answer(s, ticket, rc, result, NULL);
     else
-        xmpp_iq_refuse(s, ticket, muc_intake_condition(rc, result));
+        xmpp_iq_refuse(s, ticket, muc_iq_condition(rc, result));
 }
 
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
@@ -241,15 +240,15 @@ static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
                                              [STANZA_ERROR] = PACKET_REPLY_FAULT};
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
-    xmpp_intake_body(iq->front, iq->stanza->node, &body);
+    xmpp_body_write(iq->front, iq->stanza->node, &body);
     struct packet *p =
         packet_new(&(struct packet){.kind = kinds[iq->stanza->type],
                                     .class = PACKET_PASS,
                                     .is_important = true,
-                                    .from = session_address(iq->front->session),
+                                    .from = session_info_address(iq->front->session),
                                     .to = address_full(&iq->to),
                                     .id = iq->stanza->id,
-                                    .lang = xmpp_intake_lang(iq->front, iq->stanza),
+                                    .lang = xmpp_body_lang(iq->front, iq->stanza),
                                     .body = strbuf_span(&body)});
     const int rc = rooms_ask(iq->front->session, iq->n, p);
     packet_unref(p);
@@ -346,4 +345,38 @@ void muc_iq_handle(struct xmpp_iq *iq)
         }
     }
     xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+}
+
+enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result)
+{
+    static const struct {
+        const char *reason;
+        enum stanza_error_condition condition;
+    } refusals[] = {
+        {"no-such-room", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"locked", STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
+        {"not-occupant", STANZA_ERROR_NOT_ACCEPTABLE},
+        {"no-such-occupant", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"no-such-message", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"nick-conflict", STANZA_ERROR_CONFLICT},
+        {"banned", STANZA_ERROR_FORBIDDEN},
+        {"members-only", STANZA_ERROR_REGISTRATION_REQUIRED},
+        {"not-member", STANZA_ERROR_REGISTRATION_REQUIRED},
+        {"password", STANZA_ERROR_NOT_AUTHORIZED},
+        {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
+        {"no-voice", STANZA_ERROR_FORBIDDEN},
+        {"self", STANZA_ERROR_CONFLICT},
+        {"last-owner", STANZA_ERROR_CONFLICT},
+        {"too-many-rooms", STANZA_ERROR_RESOURCE_CONSTRAINT},
+        {"too-many-members", STANZA_ERROR_RESOURCE_CONSTRAINT},
+    };
+
+    if (rc < 0)
+        return STANZA_ERROR_RESOURCE_CONSTRAINT;
+    if (result->outcome != STORE__RESULT__OUTCOME__REFUSED)
+        return STANZA_ERROR_INTERNAL_SERVER_ERROR;
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(result->reason, refusals[i].reason) == 0)
+            return refusals[i].condition;
+    return STANZA_ERROR_NOT_ALLOWED;
 }

@@ -30,3 +30,6 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick);
 
 /* A text of the arena for a message of protobuf-c; SPAN_NONE: an empty one. */
 char *muc_iq_text(struct arena *arena, struct span text);
+
+/* The condition that a refusal of the log is answered with (replication/apply_room.h). */
+enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result);

@@ -211,7 +211,7 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
         n = muc_notice(arena, p, feed, row);
     else
         n = muc_render_stored(arena, p, muc_secret(row));
-    xml_node_set(arena, n, "to", session_address(f->session));
+    xml_node_set(arena, n, "to", session_info_address(f->session));
     *ret_kind = is_presence                    ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;

@@ -70,7 +70,7 @@ static void old_bookmarks_due(struct wheel_timer *timer, void *arg)
         return;
     struct xml_node *message =
         stanza_new(&arena, STANZA_MESSAGE, STANZA_HEADLINE, span_text(f->user),
-                   session_address(f->session), SPAN_NONE);
+                   session_info_address(f->session), SPAN_NONE);
     xml_node_add(message,
                  pubsub_stanza_event(&arena, PUBSUB_STANZA_PUBLISH, SPAN(BOOKMARKS_STORAGE),
                                      SPAN(OLD_BOOKMARKS_ID), old_bookmarks_payload(f, &arena)));

@@ -31,7 +31,7 @@ static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct cap
     session_await_wishes(f->session);
     xml_writer_node(&out,
                     caps_question(arena, caps, realm_domain(span_text(f->user)),
-                                  session_address(f->session)),
+                                  session_info_address(f->session)),
                     SPAN(XMPP_NS_CLIENT));
     session_write(f->session, strbuf_span(&out));
 }

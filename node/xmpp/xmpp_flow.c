@@ -31,7 +31,7 @@ static void flow_cancel(const struct xmpp_front *f, struct wheel_timer *timer)
 static void flow_answer(struct xmpp_front *f)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    const uint64_t safe = session_safe(f->session);
+    const uint64_t safe = session_info_safe(f->session);
 
     sm_stanza_ack(&out, (uint32_t)safe);
     line_write(f->line, 0, strbuf_span(&out));
@@ -51,7 +51,7 @@ void xmpp_flow_requested(struct xmpp_front *f)
 {
     if (!f->flow.is_on)
         return; /* XEP-0198, 4: only once it was enabled */
-    if (session_safe(f->session) >= f->flow.counted) {
+    if (session_info_safe(f->session) >= f->flow.counted) {
         flow_answer(f);
         return;
     }
@@ -63,7 +63,7 @@ void xmpp_flow_requested(struct xmpp_front *f)
 void xmpp_flow_safe_moved(struct xmpp_front *f)
 {
     if (f->flow.is_on && f->flow.is_ack_owed && f->session &&
-        session_safe(f->session) >= f->flow.counted)
+        session_info_safe(f->session) >= f->flow.counted)
         flow_answer(f);
 }
 
@@ -148,7 +148,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
     }
     struct xml_node *iq =
         stanza_new(&arena, STANZA_IQ, STANZA_GET, realm_domain(span_text(f->user)),
-                   session_address(f->session), SPAN("alive"));
+                   session_info_address(f->session), SPAN("alive"));
     xml_node_add(iq, entity_query_ping(&arena));
     xml_writer_node(&out, iq, SPAN(XMPP_NS_CLIENT));
     session_write(f->session, strbuf_span(&out));

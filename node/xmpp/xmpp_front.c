@@ -24,6 +24,7 @@
 #include "node/xmpp/xmpp_intake.h"
 #include "node/xmpp/xmpp_metrics.h"
 #include "node/xmpp/xmpp_render.h"
+#include "node/xmpp/xmpp_share.h"
 #include "proto/auth/address.h"
 #include "proto/xmpp/csi.h"
 #include "proto/xmpp/sm_stanza.h"
@@ -208,8 +209,8 @@ static void front_enable_acks(struct xmpp_front *f, bool is_resumable, struct st
 
     session_enable_acks(f->session, is_resumable);
     xmpp_flow_start(f, is_resumable, 0);
-    sm_stanza_enabled(out, is_resumable ? hex_write(session_id(f->session), id) : SPAN(""),
-                      session_resume_window_ms(f->session) / 1000,
+    sm_stanza_enabled(out, is_resumable ? hex_write(session_info_id(f->session), id) : SPAN(""),
+                      session_info_resume_window_ms(f->session) / 1000,
                       is_resumable ? span_text(f->refuge) : SPAN_NONE);
     free(f->refuge);
     f->refuge = NULL;
@@ -239,7 +240,7 @@ static void front_bound(void *arg, int rc, struct session *s)
         if (f->wishes & LINE_WISH_BIND2)
             front_enable(f, &enabled);
         const struct line_answer answer = {.kind = LINE_BOUND,
-                                           .address = session_address(s),
+                                           .address = session_info_address(s),
                                            .enabled = strbuf_span(&enabled)};
         line_answer(f->line, &answer);
         return;
@@ -291,7 +292,7 @@ static void front_resumed(void *arg, enum session_resumed outcome, struct sessio
         metric_add(f->metrics->resumed, 1);
         xmpp_flow_start(f, true, h);
         const struct line_answer answer = {
-            .kind = LINE_RESUMED, .h = (uint32_t)h, .address = session_address(s)};
+            .kind = LINE_RESUMED, .h = (uint32_t)h, .address = session_info_address(s)};
         line_answer(f->line, &answer);
         xmpp_caps_resumed(f);
         return;

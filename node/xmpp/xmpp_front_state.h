@@ -9,10 +9,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/allowance.h"
 #include "base/span.h"
 #include "base/wheel.h"
-#include "node/xmpp/xmpp_share.h"
 #include "proto/xmpp/stream_error.h"
+
+struct xmpp_share_item;
+
+struct xmpp_share {
+    struct allowance allowance;            /* µs */
+    struct wheel_timer timer;              /* set: ahead until then */
+    struct xmpp_share_item *first, **rest; /* what waits */
+    bool is_window_closed;                 /* the session takes no more for now (front.h) */
+    bool is_paused;                        /* so the connection was told */
+};
 
 struct admin_server;
 struct im;

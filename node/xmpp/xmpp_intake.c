@@ -10,9 +10,11 @@
 #include "node/im/presence.h"
 #include "node/im/rooms.h"
 #include "node/im/session.h"
+#include "node/xmpp/iq_router.h"
 #include "node/xmpp/iq_upload.h"
 #include "node/xmpp/muc_intake.h"
 #include "node/xmpp/user_avatar.h"
+#include "node/xmpp/xmpp_body.h"
 #include "node/xmpp/xmpp_caps.h"
 #include "node/xmpp/xmpp_flow.h"
 #include "node/xmpp/xmpp_front_state.h"
@@ -28,8 +30,6 @@
 #include "proto/xmpp/stanza.h"
 #include "proto/xmpp/stanza_id.h"
 #include "proto/xmpp/xmpp_ns.h"
-
-enum { INTAKE_BODY_USUAL = 500 }; /* bytes; a larger one grows */
 
 /* One stanza on its way in. */
 struct intake {
@@ -50,26 +50,6 @@ static void intake_answer(const struct intake *in, enum stanza_error_condition c
         session_write(in->front->session, strbuf_span(&out));
     }
     session_handled(in->front->session, in->n);
-}
-
-static bool intake_serves(struct span domain, void *arg)
-{
-    const struct xmpp_front *f = arg;
-    return im_is_local(f->im, domain) || rooms_is(f->im, domain);
-}
-
-void xmpp_intake_body(struct xmpp_front *f, struct xml_node *node, struct strbuf *out)
-{
-    (void)delay_strip(node, intake_serves, f);
-    (void)stanza_id_strip(node, intake_serves, f);
-    (void)carbons_strip(node);
-    (void)strbuf_reserve(out, INTAKE_BODY_USUAL);
-    xml_writer_children(out, node, SPAN(XMPP_NS_CLIENT));
-}
-
-struct span xmpp_intake_lang(const struct xmpp_front *f, const struct stanza *stanza)
-{
-    return stanza->lang.size ? stanza->lang : span_text(f->lang);
 }
 
 /* ---- Messages
@@ -96,7 +76,7 @@ static void intake_message(const struct intake *in)
         return;
     }
     message_class_of(&in->stanza, &class);
-    xmpp_intake_body(in->front, in->stanza.node, &body);
+    xmpp_body_write(in->front, in->stanza.node, &body);
     const struct span origin_id = stanza_id_origin(in->stanza.node);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
@@ -105,10 +85,10 @@ static void intake_message(const struct intake *in)
         .is_carbon_sent = class.is_carbon_sent,
         .is_carbon_received = class.is_carbon_received,
         .is_important = csi_weigh(&in->stanza) == CSI_SEND,
-        .from = session_address(session),
+        .from = session_info_address(session),
         .to = address_full(&in->to),
         .id = in->stanza.id,
-        .lang = xmpp_intake_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->front, &in->stanza),
         .origin_id = span_is_none(origin_id) ? in->stanza.id : origin_id,
         .body = strbuf_span(&body),
     });
@@ -144,17 +124,17 @@ static void intake_presence(const struct intake *in)
     }
     if (in->stanza.type == STANZA_AVAILABLE)
         user_avatar_mark(in->front, in->arena, in->stanza.node);
-    xmpp_intake_body(in->front, in->stanza.node, &body);
+    xmpp_body_write(in->front, in->stanza.node, &body);
     const struct span user = span_text(in->front->user);
     struct presence *p = presence_new(&(struct presence){
         .kind = intake_presence_kinds[in->stanza.type],
         .priority = parsed.priority,
-        .from = is_subscription ? user : session_address(session),
+        .from = is_subscription ? user : session_info_address(session),
         .to = is_subscription ? address_bare(&in->to)
               : in->has_to    ? address_full(&in->to)
                               : SPAN_NONE,
         .id = in->stanza.id,
-        .lang = xmpp_intake_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->front, &in->stanza),
         .body = strbuf_span(&body),
         .stamp_us = monoclock_wall_us(),
     });
@@ -186,15 +166,15 @@ static void intake_pass_iq(const struct intake *in)
     struct session *session = in->front->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
-    xmpp_intake_body(in->front, in->stanza.node, &body);
+    xmpp_body_write(in->front, in->stanza.node, &body);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
         .class = PACKET_PASS,
         .is_important = true,
-        .from = session_address(session),
+        .from = session_info_address(session),
         .to = address_full(&in->to),
         .id = in->stanza.id,
-        .lang = xmpp_intake_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->front, &in->stanza),
         .body = strbuf_span(&body),
     });
     session_send(session, in->n, p);
@@ -233,7 +213,7 @@ static void intake_iq(struct intake *in)
     if (is_upload)
         iq_upload_handle(&iq);
     else
-        xmpp_iq_handle(&iq);
+        iq_router_handle(&iq);
 }
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
@@ -262,7 +242,7 @@ static bool intake_is_from_us(const struct intake *in)
     if (address_parse_in(in->stanza.from, in->arena, &from) < 0)
         return false;
     return span_equal(address_full(&from), span_text(in->front->user)) ||
-           span_equal(address_full(&from), session_address(in->front->session));
+           span_equal(address_full(&from), session_info_address(in->front->session));
 }
 
 void xmpp_intake_stanza(struct xmpp_front *f, struct arena *arena, struct xml_node *node)

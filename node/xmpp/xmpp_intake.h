@@ -16,8 +16,3 @@ struct xmpp_front;
 
 /* node is a first-level element that is neither stream management nor client state. */
 void xmpp_intake_stanza(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
-
-/* The payload of a stanza as it goes on: what we alone may say is taken out of the node. */
-void xmpp_intake_body(struct xmpp_front *f, struct xml_node *node, struct strbuf *out);
-/* The language of a stanza, or else of its stream. */
-struct span xmpp_intake_lang(const struct xmpp_front *f, const struct stanza *stanza);

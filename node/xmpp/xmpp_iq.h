@@ -31,9 +31,6 @@ struct xmpp_iq {
     struct address to;           /* prepared; bare and of this domain */
 };
 
-/* Finds who answers; service-unavailable for what nobody knows. */
-void xmpp_iq_handle(struct xmpp_iq *iq);
-
 /* payload may be NULL: an empty result. */
 void xmpp_iq_result(const struct xmpp_iq *iq, struct xml_node *payload);
 void xmpp_iq_fail(const struct xmpp_iq *iq, enum stanza_error_condition condition);

@@ -8,7 +8,6 @@
 #include "base/strbuf.h"
 #include "node/im/im.h"
 #include "node/im/session.h"
-#include "node/xmpp/iq_pubsub.h"
 #include "node/xmpp/muc_render.h"
 #include "node/xmpp/xmpp_front_state.h"
 #include "node/xmpp/xmpp_metrics.h"
@@ -17,6 +16,7 @@
 #include "proto/xmpp/blocking_stanza.h"
 #include "proto/xmpp/carbons.h"
 #include "proto/xmpp/delay.h"
+#include "proto/xmpp/pubsub_stanza.h"
 #include "proto/xmpp/roster_stanza.h"
 #include "proto/xmpp/stanza.h"
 #include "proto/xmpp/stanza_id.h"
@@ -57,13 +57,40 @@ enum packet_kind xmpp_render_kind_of(const struct stanza *stanza)
     return kind;
 }
 
+/* The <event/> of a PEP notification; NULL when the packet is damaged. */
+static struct xml_node *render_pubsub_event(struct arena *arena, const struct packet *p)
+{
+    static const enum pubsub_stanza_kind kinds[] = {
+        [STORE__ITEM_STEP__KIND__PUBLISH] = PUBSUB_STANZA_PUBLISH,
+        [STORE__ITEM_STEP__KIND__RETRACT] = PUBSUB_STANZA_RETRACT,
+        [STORE__ITEM_STEP__KIND__PURGE] = PUBSUB_STANZA_PURGE,
+        [STORE__ITEM_STEP__KIND__CREATE] = PUBSUB_STANZA_CREATE,
+        [STORE__ITEM_STEP__KIND__CONFIGURE] = PUBSUB_STANZA_CONFIGURE,
+        [STORE__ITEM_STEP__KIND__DELETE] = PUBSUB_STANZA_DELETE,
+    };
+    Store__FeedRow *row =
+        store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
+    struct xml_node *event = NULL;
+
+    if (!row)
+        return NULL;
+    if (row->step <= STORE__ITEM_STEP__KIND__DELETE)
+        event = pubsub_stanza_event(
+            arena, kinds[row->step], arena_copy(arena, span_text(row->contact)),
+            arena_copy(arena, span_text(row->item)),
+            row->body.len ? arena_copy(arena, span_of(row->body.data, row->body.len))
+                          : SPAN_NONE);
+    store__feed_row__free_unpacked(row, NULL);
+    return event;
+}
+
 /* XEP-0163, 4.3: from the account, to the resource that wishes it. */
 static struct xml_node *render_event(struct arena *arena, const struct xmpp_front *f,
                                      const struct packet *p)
 {
     struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_HEADLINE, p->from,
-                                    session_address(f->session), SPAN_NONE);
-    struct xml_node *event = iq_pubsub_event(arena, p);
+                                    session_info_address(f->session), SPAN_NONE);
+    struct xml_node *event = render_pubsub_event(arena, p);
     if (event)
         xml_node_add(n, event);
     return n;
@@ -73,7 +100,7 @@ static struct xml_node *render_announcement(struct arena *arena, const struct xm
                                             const struct packet *p)
 {
     struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, p->from,
-                                    session_address(f->session), SPAN_NONE);
+                                    session_info_address(f->session), SPAN_NONE);
     ProtobufCMessage *said = NULL;
     if (rpc_message_unpack(&store__announce__descriptor, p->body, arena, &said) < 0)
         return n;
@@ -128,7 +155,7 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
     if (wrap != PACKET_WRAP_NONE)
         n = carbons_wrap(&arena,
                          wrap == PACKET_WRAP_CARBON_SENT ? CARBONS_SENT : CARBONS_RECEIVED,
-                         owner, session_address(f->session), n);
+                         owner, session_info_address(f->session), n);
     render_node(out, n);
 }
 
@@ -193,7 +220,8 @@ void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *ou
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
     /* RFC 6121, 3.1.3 and 4.2.2: to the resource where it is availability, else to the user. */
     xmpp_render_presence_to(
-        p, presence_is_subscription(p) ? span_text(f->user) : session_address(f->session), out);
+        p, presence_is_subscription(p) ? span_text(f->user) : session_info_address(f->session),
+        out);
 }
 
 /* ---- Pushes
@@ -230,7 +258,8 @@ void xmpp_render_roster_item(void *arg, struct span contact, const Store__Roster
     else
         *item =
             (struct roster_stanza_item){.jid = contact, .subscription = ROSTER_STANZA_REMOVE};
-    render_node(out, roster_stanza_push(&arena, session_address(f->session), ver, ver, item));
+    render_node(out,
+                roster_stanza_push(&arena, session_info_address(f->session), ver, ver, item));
 }
 
 void xmpp_render_block_push(void *arg, const Store__FeedRow *change, struct strbuf *out)
@@ -245,7 +274,7 @@ void xmpp_render_block_push(void *arg, const Store__FeedRow *change, struct strb
     for (size_t i = 0; i < count; i++)
         items[i] = span_text(texts[i]);
     struct xml_node *n = stanza_new(&arena, STANZA_IQ, STANZA_SET, SPAN_NONE,
-                                    session_address(f->session), SPAN("blocked"));
+                                    session_info_address(f->session), SPAN("blocked"));
     xml_node_add(n, blocking_stanza_new(
                         &arena, is_block ? BLOCKING_STANZA_BLOCK : BLOCKING_STANZA_UNBLOCK,
                         items, count));

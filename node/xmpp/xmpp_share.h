@@ -15,15 +15,6 @@
 
 struct xml_node;
 struct xmpp_front;
-struct xmpp_share_item;
-
-struct xmpp_share {
-    struct allowance allowance;            /* µs */
-    struct wheel_timer timer;              /* set: ahead until then */
-    struct xmpp_share_item *first, **rest; /* what waits */
-    bool is_window_closed;                 /* the session takes no more for now (front.h) */
-    bool is_paused;                        /* so the connection was told */
-};
 
 /* An element of the client, for xmpp_front_take(): now, or when its turn has come. *arena,
  * which holds it, belongs to the callee. */

@@ -6,6 +6,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/parcel.h"
+#include "node/im/im_peer.h"
 #include "node/im/live.h"
 #include "tests/support/imworld.h"
 

@@ -22,6 +22,7 @@
 #include "base/monoclock.h"
 #include "node/im/front.h"
 #include "node/im/im.h"
+#include "node/im/im_lifecycle.h"
 #include "node/im/session_state.h"
 #include "replication/read.h"
 #include "replication/replica.h"
@@ -191,7 +192,7 @@ static inline void imworld_open_im(struct imworld *w)
                                      .arg = w};
     assert_int_equal(im_new(&config, &w->im), 0);
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
-        assert_int_equal(im_worker_open(w->im, i), 0);
+        assert_int_equal(im_lifecycle_open_worker(w->im, i), 0);
 }
 
 /* Opens what is in the directory, which imworld_make() made. */
@@ -260,7 +261,7 @@ static inline void imworld_close_workers(struct imworld *w)
 {
     w->closed_count = 0;
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
-        im_worker_close(w->im, i, imworld_worker_closed, w);
+        im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
     IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
 }
 
@@ -277,7 +278,7 @@ static inline void imworld_close(struct imworld *w)
         loop_run(w->loops[i]);
         loop_free(w->loops[i]);
     }
-    im_free(w->im);
+    im_lifecycle_free(w->im);
     w->im = NULL;
 }
 
@@ -403,7 +404,7 @@ static inline void imclient_bound(void *arg, int rc, struct session *s)
     c->bound_rc = rc;
     c->session = s;
     if (s)
-        memcpy(c->id, session_id(s).ptr, sizeof(c->id));
+        memcpy(c->id, session_info_id(s).ptr, sizeof(c->id));
 }
 
 static inline void imclient_start_bind(struct imclient *c, struct imworld *w, const char *user,
@@ -442,7 +443,7 @@ static inline void imclient_show(struct imclient *c, enum presence_kind kind, in
 
 static inline void imclient_send(struct imclient *c, struct packet fields)
 {
-    fields.from = session_address(c->session);
+    fields.from = session_info_address(c->session);
     struct packet *p = packet_new(&fields);
     session_send(c->session, session_count(c->session), p);
     packet_unref(p);
@@ -561,7 +562,7 @@ static inline void imclient_await_stored(const struct imclient *c)
     while (stored < n) {
         Store__SessionRow *row = NULL;
         assert_true(monoclock_ms() < deadline_ms);
-        assert_int_equal(read_session(im_view(c->w->im), session_id(c->session), &row), 1);
+        assert_int_equal(read_session(im_view(c->w->im), session_info_id(c->session), &row), 1);
         stored = row->durable_n;
         store__session_row__free_unpacked(row, NULL);
     }

@@ -128,5 +128,5 @@ static inline void outsider_allow(struct imworld *w)
 /* Waits until the client's worker knows that the domain can be reached. */
 static inline void outsider_reach(struct imclient *c)
 {
-    IMWORLD_UNTIL(c->w, abroad_is_reached(session_worker(c->session), SPAN(GATE)));
+    IMWORLD_UNTIL(c->w, im_worker_reaches(session_worker(c->session), SPAN(GATE)));
 }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "admin/admin_api.h"
+#include "admin/admin_methods.h"
 #include "base/err.h"
 #include "tests/support/adminbench.h"
 
@@ -98,9 +99,9 @@ static void a_socket_in_use_is_refused(void **state)
 static void every_method_has_types_role_and_handler(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < admin_api_table.count; i++) {
-        const struct rpc_method *method = &admin_api_table.methods[i];
-        assert_ptr_equal(rpc_table_find(&admin_api_table, span_text(method->path)), method);
+    for (size_t i = 0; i < admin_methods_table.count; i++) {
+        const struct rpc_method *method = &admin_methods_table.methods[i];
+        assert_ptr_equal(rpc_table_find(&admin_methods_table, span_text(method->path)), method);
         assert_non_null(method->in);
         assert_non_null(method->out);
         assert_non_null(method->handle);

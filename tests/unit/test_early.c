@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "node/im/bridge.h"
+#include "node/im/im_peer.h"
 #include "node/im/im_worker.h"
 #include "node/im/intake.h"
 #include "node/im/session.h"
@@ -284,7 +285,7 @@ static void make_copy(struct test *t, struct strbuf *ret_note)
 {
     const struct live *from = &t->a.session->live;
     const struct packet fields = {.kind = PACKET_CHAT,
-                                  .from = session_address(t->a.session),
+                                  .from = session_info_address(t->a.session),
                                   .to = SPAN(BOB),
                                   .body = SPAN("m"),
                                   .n = t->a.session->inbound.last_n + 1,

@@ -467,7 +467,7 @@ static void new_credentials_end_the_other_streams(void **state)
     IMWORLD_UNTIL(&t->w, t->b.is_ended);
     assert_int_equal(t->b.end, SESSION_END_REVOKED);
     assert_false(t->a.is_ended);
-    IMWORLD_UNTIL(&t->w, session_safe(t->a.session) == 3);
+    IMWORLD_UNTIL(&t->w, session_info_safe(t->a.session) == 3);
 }
 
 static void it_stops_whatever_is_under_way(void **state)

@@ -4,6 +4,8 @@
 #include "node/im/passage.h"
 
 #include "base/cleanup.h"
+#include "node/im/im_lifecycle.h"
+#include "node/im/im_peer.h"
 #include "node/im/im_worker.h"
 #include "node/im/outlet.h"
 #include "node/im/session_state.h"
@@ -244,7 +246,7 @@ static void its_worker_ends(void **state)
     write_on_a_slow_way(t);
     turn_alone(w);
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
-        im_worker_close(w->im, i, imworld_worker_closed, w);
+        im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
     outage_begin(&im_worker_of(w->im, SPAN(ALICE))->outage); /* so says an answer */
     imcluster_hurry(&t->c);
     IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);

@@ -70,18 +70,18 @@ static void h_counts_everything_that_had_its_effect(void **state)
     imclient_bind(&t->a, &t->w, "alice", "x");
     session_handled(t->a.session, session_count(t->a.session)); /* before the counting */
     session_enable_acks(t->a.session, true);
-    assert_int_equal(session_safe(t->a.session), 0);
+    assert_int_equal(session_info_safe(t->a.session), 0);
     imclient_show(&t->a, PRESENCE_AVAILABLE, 0, NULL);
-    assert_int_equal(session_safe(t->a.session), 1);
+    assert_int_equal(session_info_safe(t->a.session), 1);
     imclient_say(&t->a, BOB, "m");
-    assert_int_equal(session_safe(t->a.session), 1); /* not before it is committed */
-    imclient_hint(&t->a, CAROL, "h");                /* does not wait, but counts behind it */
+    assert_int_equal(session_info_safe(t->a.session), 1); /* not before it is committed */
+    imclient_hint(&t->a, CAROL, "h"); /* does not wait, but counts behind it */
     IMWORLD_UNTIL(&t->w, t->a.safe == 3);
     const uint64_t n = session_count(t->a.session);
     imclient_say(&t->a, BOB, "m2");
     imclient_say(&t->a, BOB, "m3");
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == 3);
-    assert_int_equal(session_safe(t->a.session), 3);
+    assert_int_equal(session_info_safe(t->a.session), 3);
     session_handled(t->a.session, n);
     IMWORLD_UNTIL(&t->w, t->a.safe == 6);
 }

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "node/im/farewell.h"
 #include "node/im/feed.h"
+#include "node/im/im_peer.h"
 #include "node/im/im_worker.h"
 #include "node/im/session.h"
 #include "node/im/session_state.h"

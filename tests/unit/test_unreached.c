@@ -82,7 +82,7 @@ static void who_starts_takes_over(void **state)
     (void)state;
     const unsigned before = unreached_count();
     imclient_say(&alice, BOB, "last words");
-    IMWORLD_UNTIL(&world, session_safe(alice.session) >= 1 || alice.safe >= 1);
+    IMWORLD_UNTIL(&world, session_info_safe(alice.session) >= 1 || alice.safe >= 1);
     imworld_close(&world);
     imworld_open(&world);
     await_count(before + 1);

@@ -31,8 +31,8 @@ static bool doubt_is_known(const struct service_node *n, const struct service_de
 static bool doubt_is_heard(const struct service_node *n, const struct service_node *by,
                            const struct service_device *d)
 {
-    return inlet_has_peer(doubt_worker(n, d), by->number + 1,
-                          cell_get(&sim_node_shared(by->node)->epoch));
+    return im_worker_has_peer(doubt_worker(n, d), by->number + 1,
+                              cell_get(&sim_node_shared(by->node)->epoch));
 }
 
 bool service_doubt_were_parted(const struct service *s, uint64_t since_us)

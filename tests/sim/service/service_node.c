@@ -4,6 +4,8 @@
 
 #include "base/err.h"
 #include "base/mem.h"
+#include "node/im/im_lifecycle.h"
+#include "node/im/im_peer.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
@@ -151,7 +153,7 @@ struct opening {
 static void node_open_worker(void *arg)
 {
     const struct opening *o = arg;
-    if (im_worker_open(o->node->im, o->worker) < 0)
+    if (im_lifecycle_open_worker(o->node->im, o->worker) < 0)
         abort();
 }
 
@@ -244,7 +246,7 @@ static void worker_closed(void *arg)
 static void node_close_worker(void *arg)
 {
     const struct opening *o = arg;
-    im_worker_close(o->node->im, o->worker, worker_closed, o->node);
+    im_lifecycle_close_worker(o->node->im, o->worker, worker_closed, o->node);
 }
 
 static void node_close_cluster(void *arg)
@@ -270,7 +272,7 @@ static void node_bury(struct service_node *n)
         loop_free(n->loops[i]);
         n->loops[i] = NULL;
     }
-    im_free(n->im);
+    im_lifecycle_free(n->im);
     n->im = NULL;
 }
 

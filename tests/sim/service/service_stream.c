@@ -216,7 +216,7 @@ static void node_bound(void *arg, int rc, struct session *session)
         session_set_carbons(session, s->device->number % 2);
     }
     tell_device(s, SERVICE_DOWN_BOUND, (uint64_t)-rc, 0,
-                session ? session_id(session) : SPAN(""));
+                session ? session_info_id(session) : SPAN(""));
 }
 
 static void node_resumed(void *arg, enum session_resumed outcome, struct session *session,
@@ -249,7 +249,7 @@ static void service_stream_send(struct service_stream *s, size_t number)
                                   .is_carbon_sent = is_kept,
                                   .is_carbon_received = is_kept,
                                   .is_important = is_kept,
-                                  .from = session_address(s->session),
+                                  .from = session_info_address(s->session),
                                   .to = span_text(to),
                                   .id = span_text(id),
                                   .body = span_text(id)};

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/admin_methods.h"
+
+#include <grpc/health/v1/health.pb-c.h>
+
+#include "admin/admin_announcement.h"
+#include "admin/admin_archive.h"
+#include "admin/admin_backup.h"
+#include "admin/admin_census.h"
+#include "admin/admin_check.h"
+#include "admin/admin_cluster.h"
+#include "admin/admin_dns.h"
+#include "admin/admin_group.h"
+#include "admin/admin_health.h"
+#include "admin/admin_import.h"
+#include "admin/admin_node.h"
+#include "admin/admin_order.h"
+#include "admin/admin_portable.h"
+#include "admin/admin_probe.h"
+#include "admin/admin_restore.h"
+#include "admin/admin_room.h"
+#include "admin/admin_roster.h"
+#include "admin/admin_sessions.h"
+#include "admin/admin_setting.h"
+#include "admin/admin_status.h"
+#include "admin/admin_team.h"
+#include "admin/admin_trace.h"
+#include "admin/admin_users.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/backup.pb-c.h"
+#include "presenced/admin/v1/probe.pb-c.h"
+#include "presenced/admin/v1/team.pb-c.h"
+
+#define METHOD_OF(service, method, in_, out_, role_, handle_, is_piece_)                       \
+    {                                                                                          \
+        .path = "/presenced.admin.v1." service "/" method,                                     \
+        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
+        .out = &presenced__admin__v1__##out_##__descriptor, .kind = RPC_KIND_UNARY,            \
+        .role = RPC_ROLE_##role_, .handle = (handle_), .is_piece = (is_piece_)                 \
+    }
+#define METHOD(...)       METHOD_OF(__VA_ARGS__, false)
+#define METHOD_PIECE(...) METHOD_OF(__VA_ARGS__, true)
+
+/* Tools for measuring show no certificates. */
+#define PROBE(method, handle_, is_read)                                                        \
+    {                                                                                          \
+        .path = "/presenced.admin.v1.ProbeService/" method,                                    \
+        .in = &presenced__admin__v1__probe_request__descriptor,                                \
+        .out = &presenced__admin__v1__probe_state__descriptor, .kind = RPC_KIND_UNARY,         \
+        .role = RPC_ROLE_ANYONE, .is_consistent = (is_read), .handle = (handle_)               \
+    }
+
+static const struct rpc_method methods[] = {
+    {.path = "/grpc.health.v1.Health/Check",
+     .in = &grpc__health__v1__health_check_request__descriptor,
+     .out = &grpc__health__v1__health_check_response__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = RPC_ROLE_ANYONE,
+     .handle = admin_health_check},
+    {.path = "/grpc.health.v1.Health/Watch",
+     .in = &grpc__health__v1__health_check_request__descriptor,
+     .out = &grpc__health__v1__health_check_response__descriptor,
+     .kind = RPC_KIND_SERVER_STREAM,
+     .role = RPC_ROLE_ANYONE,
+     .handle = admin_health_watch},
+    METHOD("ClusterService", "Initialize", cluster_init_request, cluster_init_response, ADMIN,
+           admin_cluster_initialize),
+    METHOD("ClusterService", "GetStatus", get_cluster_status_request, cluster_status, VIEWER,
+           admin_status_get),
+    METHOD("BackupService", "Open", open_backup_request, backup, ADMIN, admin_backup_open),
+    METHOD_PIECE("BackupService", "Read", read_backup_request, backup_piece, ADMIN,
+                 admin_backup_read),
+    METHOD("BackupService", "BeginRestore", backup, restore_state, ADMIN, admin_restore_begin),
+    METHOD_PIECE("BackupService", "ContinueRestore", restore_piece, restore_state, ADMIN,
+                 admin_restore_go_on),
+    METHOD("NodeService", "CreateToken", create_node_token_request, node_token, ADMIN,
+           admin_node_create_token),
+    METHOD("NodeService", "Join", join_node_request, join_node_response, ADMIN,
+           admin_node_join),
+    METHOD("NodeService", "List", list_nodes_request, list_nodes_response, VIEWER,
+           admin_node_list),
+    METHOD("NodeService", "Remove", remove_node_request, remove_node_response, OPERATOR,
+           admin_node_remove),
+    METHOD("NodeService", "Order", order_node_request, order_node_response, OPERATOR,
+           admin_order_node),
+    METHOD("NodeService", "ListEvents", list_node_events_request, list_node_events_response,
+           VIEWER, admin_order_list_events),
+    METHOD("NodeService", "ListDns", list_dns_request, list_dns_response, VIEWER,
+           admin_dns_list),
+    METHOD("GroupService", "Create", group_request, group, OPERATOR, admin_group_create),
+    METHOD("GroupService", "Change", group_request, group, OPERATOR, admin_group_change),
+    METHOD("GroupService", "List", list_groups_request, list_groups_response, VIEWER,
+           admin_group_list),
+    METHOD("GroupService", "Remove", remove_group_request, remove_group_response, OPERATOR,
+           admin_group_remove),
+    METHOD("UserService", "Create", create_user_request, user, HELPDESK, admin_users_create),
+    METHOD("UserService", "Import", import_users_request, import_users_response, OPERATOR,
+           admin_import_users),
+    METHOD("UserService", "SetPassword", set_password_request, user, HELPDESK,
+           admin_users_set_password),
+    METHOD("UserService", "List", list_users_request, list_users_response, VIEWER,
+           admin_users_list),
+    METHOD("UserService", "Get", get_user_request, user, VIEWER, admin_users_get),
+    METHOD("UserService", "Remove", remove_user_request, remove_user_response, OPERATOR,
+           admin_users_remove),
+    METHOD("UserService", "SetDisabled", set_user_disabled_request, user, HELPDESK,
+           admin_users_switch),
+    METHOD("UserService", "SetRole", set_user_role_request, user, ADMIN, admin_users_set_role),
+    METHOD("UserService", "Trace", trace_request, trace_response, HELPDESK, admin_trace_find),
+    METHOD("UserService", "Export", export_user_request, export_user_response, ADMIN,
+           admin_portable_export),
+    METHOD("UserService", "Restore", restore_user_request, restore_user_response, ADMIN,
+           admin_portable_restore),
+    METHOD("UserService", "Count", count_users_request, user_counts, VIEWER,
+           admin_census_count),
+    METHOD("RosterService", "Link", link_roster_request, link_roster_response, OPERATOR,
+           admin_roster_link),
+    METHOD("RosterService", "List", list_roster_request, list_roster_response, HELPDESK,
+           admin_roster_list),
+    METHOD("TeamService", "Change", change_team_request, team, ADMIN, admin_team_change),
+    METHOD("TeamService", "List", list_teams_request, list_teams_response, VIEWER,
+           admin_team_list),
+    METHOD("TeamService", "ListUsers", list_team_users_request, list_team_users_response,
+           VIEWER, admin_team_list_users),
+    METHOD("TeamService", "Remove", remove_team_request, remove_team_response, ADMIN,
+           admin_team_remove),
+    METHOD("AnnouncementService", "Send", announce_request, announce_response, OPERATOR,
+           admin_announcement_send),
+    METHOD("AnnouncementService", "List", list_announcements_request,
+           list_announcements_response, VIEWER, admin_announcement_list),
+    METHOD("ArchiveService", "Keep", keep_archive_request, keep_archive_response, ADMIN,
+           admin_archive_keep),
+    METHOD("ArchiveService", "Purge", purge_archive_request, purge_archive_response, ADMIN,
+           admin_archive_purge),
+    METHOD("RoomService", "Create", create_room_request, room, OPERATOR, admin_room_create),
+    METHOD("RoomService", "List", list_rooms_request, list_rooms_response, VIEWER,
+           admin_room_list),
+    METHOD("RoomService", "Get", get_room_request, room, VIEWER, admin_room_get),
+    METHOD("RoomService", "Affiliate", affiliate_request, room, OPERATOR, admin_room_affiliate),
+    METHOD("RoomService", "Destroy", destroy_room_request, destroy_room_response, OPERATOR,
+           admin_room_destroy),
+    METHOD("SessionService", "List", list_sessions_request, list_sessions_response, VIEWER,
+           admin_sessions_list),
+    METHOD("SessionService", "End", end_sessions_request, end_sessions_response, HELPDESK,
+           admin_sessions_end),
+    METHOD("SettingService", "List", list_settings_request, list_settings_response, VIEWER,
+           admin_setting_list),
+    METHOD("SettingService", "Get", get_setting_request, setting, VIEWER, admin_setting_get),
+    METHOD("SettingService", "Set", set_setting_request, setting, ADMIN, admin_setting_set),
+    METHOD("LogService", "SetLevel", set_log_level_request, set_log_level_response, OPERATOR,
+           admin_setting_log_level),
+    METHOD("CheckService", "Run", run_checks_request, run_checks_response, VIEWER,
+           admin_check_run),
+    PROBE("Put", admin_probe_put, false),
+    PROBE("Swap", admin_probe_swap, false),
+    PROBE("Get", admin_probe_get, true),
+    PROBE("Append", admin_probe_append, false),
+    PROBE("List", admin_probe_list, true),
+    PROBE("Add", admin_probe_add, false),
+    PROBE("Count", admin_probe_count, true),
+    PROBE("Remove", admin_probe_remove, false),
+};
+
+const struct rpc_table admin_methods_table = {
+    .methods = methods,
+    .count = sizeof(methods) / sizeof(methods[0]),
+};

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Store commands built from packets and presence, for local sessions and remote senders alike.
+ * Threads: the worker's. */
+#pragma once
+
+#include "base/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+struct packet;
+struct presence;
+
+/* malloc()ed copies for commands. */
+char *im_command_text(struct span text);
+
+ProtobufCBinaryData im_command_bytes(struct span bytes);
+
+/* What puts a message into the log, as the settings of now want it. It borrows the packet's
+ * memory. */
+void im_command_borrow_put(const struct im_worker *w, const struct packet *p,
+                           Store__MessagePut *ret_put);
+
+/* A subscription stanza of somebody (bare) as a command, the caller's. */
+Store__Command *im_command_subscribe(const struct im_worker *w, struct span from,
+                                     const struct presence *p);
