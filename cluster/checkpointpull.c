@@ -9,7 +9,7 @@
 #include "base/loop.h"
 #include "base/mem.h"
 #include "cluster/checkpointservice.h"
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 #include "cluster/links.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"

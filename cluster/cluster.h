@@ -10,7 +10,7 @@
  * thread; the rest from any. */
 #pragma once
 
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 
 struct cluster;
 struct filedesk;

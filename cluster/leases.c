@@ -2,7 +2,7 @@
 #include "cluster/leases.h"
 
 #include "base/log.h"
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 #include "cluster/links.h"
 #include "cluster/nodeview.h"
 #include "replication/replica.h"

@@ -5,7 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/err.h"
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"

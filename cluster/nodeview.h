@@ -6,7 +6,7 @@
  * Plain data of the cluster's thread; zeroed is ready. */
 #pragma once
 
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 #include "cluster/links.h"
 #include "cluster/livemesh.h"
 #include "cluster/verdict.h"

@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 #include "base/metric.h"
-#include "cluster/cluster_types.h"
+#include "cluster/cluster_status.h"
 #include "cluster/nodeview.h"
 #include "replication/replica.h"
 
