@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Absence: what a client has missed in its rooms, when its session goes on at this node
- * (takeover.h). Messages: each that it lacks, once; a log index tells them apart. Of occupants
- * and rooms: what has changed since it may have missed something, which says nothing new where
- * it had not. Who has left is in no row of the store; the newest departures are remembered
- * here.
+/* Room catch-up for a session that resumes on this node (takeover.h). Each missed message is
+ * sent exactly once, identified by its log index. Occupant and room changes are replayed from
+ * the earliest point the client may have missed; duplicates are harmless. The store has no rows
+ * for departed occupants, so recent departures are kept here in memory.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stddef.h>
@@ -17,7 +16,7 @@ struct im_worker;
 struct session;
 struct takeover_sent;
 
-/* Over them the oldest go: some clients see who is not there. */
+/* Beyond these limits the oldest departures are dropped; clients may see stale occupants. */
 enum { ABSENCE_DEPARTURES_MAX = 16384, ABSENCE_SIZE_MAX = 16 << 20 };
 
 struct absence_departure {
@@ -27,12 +26,12 @@ struct absence_departure {
 };
 
 struct absence_log {
-    struct absence_departure *departures; /* NULL: there were none */
-    size_t count, forgotten_count; /* ever; the newest is at (count - 1) % DEPARTURES_MAX */
-    size_t size;                   /* of the rows that are kept */
+    struct absence_departure *departures; /* NULL before the first departure */
+    size_t count, forgotten_count; /* totals; the newest is at (count - 1) % DEPARTURES_MAX */
+    size_t size;                   /* bytes of the retained rows */
 };
 void absence_log_done(struct absence_log *log);
-/* The feed shows a row about a room. */
+/* Handles a room row from the change feed. */
 void absence_note(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 
 struct absence {
@@ -42,18 +41,18 @@ struct absence {
     size_t count, capacity, shown_count;
 };
 
-/* Finds the session's rooms, and what was said there that its client lacks. Where it may not
- * know that it is inside, it is shown the room anew, and before that who has left after
- * changes_after. */
+/* Finds the session's rooms and the messages that its client lacks. If the client may have
+ * missed its own join, it is sent the departures after changes_after and then the join sequence
+ * again. */
 void absence_open(struct absence *a, struct session *s, const struct takeover_sent *sent,
                   uint64_t changes_after);
 /* Queues the messages before a log index. */
 void absence_show(struct absence *a, uint64_t before);
-/* Queues the rest. */
+/* Queues the remaining messages. */
 void absence_close(struct absence *a);
 
-/* Occupants that have come, changed or left after a log index. */
+/* Sends the occupant joins, changes and departures after a log index. */
 void absence_changes(struct session *s, uint64_t after);
 
-/* Rows of the feed were trimmed beyond the worker's position: everybody here starts again. */
+/* Resynchronizes all local occupants after the feed was trimmed past the worker's position. */
 void absence_resync(struct im_worker *w);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Announcements: what administrators tell everybody: at once, of the day, or to newcomers. Each
- * node tells the sessions that it serves, when the log says so.
+/* Administrator announcements: immediate broadcasts, the message of the day and the welcome
+ * message. Each node sends them to its own sessions, driven by the Raft log.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -10,8 +10,8 @@
 struct im_worker;
 struct session;
 
-/* A row of the feed: all sessions here are told. */
+/* Sends an announcement from the change feed to all sessions of the worker. */
 void announcement_tell(struct im_worker *w, const Store__Announce *said);
 
-/* A session is available for the first time: it hears what its user has not heard. */
+/* On initial presence: sends the announcements that the user has not yet received. */
 void announcement_greet(struct session *s);

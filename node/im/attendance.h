@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Attendance: which sessions of this worker are in which rooms, and what they are told of them.
+/* Room occupancy (XEP-0045): which sessions of this worker are in which rooms, and delivery of
+ * room events to them.
  *
- * All of it comes from the feed, in the order of the log. Who is inside the log says, too: this
- * is the part of it that concerns the clients served here, so that rows about other rooms cost
- * a look-up. A message goes out like one from the inbox, under its log index, with a send mark
- * where the client may resume: what it lacks after that is known exactly (absence.h).
+ * All events come from the change feed, in log order. The replicated state has the full
+ * occupant lists; this is the local subset, so a row about any other room costs one lookup. A
+ * room message is sent like an inbox message, under its log index and with a send mark if the
+ * session is resumable, so missed messages are known exactly (absence.h).
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,43 +20,44 @@ struct im_worker;
 struct packet;
 struct session;
 
-/* A room with somebody here inside. */
+/* A room with at least one occupant on this worker. */
 struct attendance_room {
     char *name;
-    Store__RoomRow *row; /* as it was when it was configured last; NULL: it is gone */
+    Store__RoomRow *row; /* as of the last configuration change; NULL if the room is gone */
     struct attendance *first;
 };
 
-/* A session inside a room. */
+/* One session's occupancy of one room. */
 struct attendance {
     struct attendance_room *room;
     struct session *session;
-    struct attendance *next;         /* in the room */
-    struct attendance *next_entered; /* of the session */
+    struct attendance *next;         /* in the room's list */
+    struct attendance *next_entered; /* in the session's list */
     char *nick;
     Store__RoomRole role;
     uint64_t entered; /* log index of the RoomEnter */
-    bool is_welcomed; /* since its session goes on here: it was shown who is inside */
+    bool is_welcomed; /* the occupant list was sent since the session resumed here */
 };
 
-/* The feed shows a row about a room. */
+/* Handles a room row from the change feed. */
 void attendance_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
-/* The same of a ROOM_MESSAGE; p is its message. */
+/* For a ROOM_MESSAGE row: find the room, then deliver its message p to the local occupants. */
 struct attendance_room *attendance_find_room(const struct im_worker *w, struct span room);
 void attendance_said(const struct attendance_room *room, const Store__MessageRow *message,
                      struct packet *p);
-/* Whether the message is for that occupant, too. */
+/* Whether this occupant is a recipient of the message. */
 bool attendance_is_meant(const struct attendance *at, const Store__MessageRow *message);
 
-/* The session's place in a room, or NULL. */
+/* The session's occupancy of a room, or NULL. */
 struct attendance *attendance_find(const struct session *s, struct span room);
-/* A session goes on here: what the store says of it. */
+/* Loads the occupancies of a session that resumes here from the store. */
 void attendance_restore(struct session *s);
-/* The session ends, or goes on elsewhere: the log tells those who stay. */
+/* Drops the occupancies of a session that ends or moves to another node. The remaining
+ * occupants are notified through the log. */
 void attendance_forget(struct session *s);
 
-/* Tells an occupant of another, or of itself. row: of kind ROOM_OCCUPANT, or what else the feed
- * says of rooms. */
+/* Sends an occupant an event about itself or another occupant. row: ROOM_OCCUPANT or another
+ * room row of the feed. */
 void attendance_tell(const struct attendance *at, const Store__FeedRow *row);
-/* The same of an occupant as it is. */
+/* The same, for an occupant's current state. */
 void attendance_tell_occupant(const struct attendance *at, const Store__RoomOccupantRow *row);

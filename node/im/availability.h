@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Availability: who sees whom (RFC 6121, 4): broadcast, probes, directed presence and its
- * cleanup, and what blocking hides. Presence never touches the store.
+/* Presence routing (RFC 6121, 4): broadcast, probes, directed presence and its cleanup, and the
+ * effects of blocking. Presence is never written to the store.
  *
- * Each node tells those whom it serves, whichever node the client is at that they see.
+ * Each node notifies the watchers that it serves, whichever node serves the sender.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -21,43 +21,43 @@ struct user;
 
 /* The client's own presence, broadcast or directed. n: see session_count(). */
 void availability_set(struct session *s, uint64_t n, struct presence *p);
-/* Nothing has changed but what the body says, without the client. */
+/* Rebroadcasts the current presence with a new body; initiated by the server. */
 void availability_show_again(struct session *s, struct span body);
 void availability_direct(struct session *s, uint64_t n, struct presence *p);
 
-/* The session ends, or nobody can go on with it: whoever is served here and saw it sees it no
- * more, exactly once. */
+/* The session has ended or cannot be resumed: each local watcher gets unavailable presence
+ * exactly once. */
 void availability_gone(struct user *u, struct live *l);
 
-/* Sessions of the user have gone, or the log has said which is newer: shows what was hidden by
- * another one of its address, and is no more. */
+/* Broadcasts presence that another session with the same full JID no longer hides. Call after
+ * sessions of the user have ended or the log has decided which is newer. */
 void availability_reveal(struct user *u);
 
-/* Another node has told what contacts see of a session of its own: available, how it left, or
- * NULL. Nobody is told what he has seen. */
+/* Applies the presence that another node reports for one of its sessions: available,
+ * unavailable or NULL. Unchanged presence is not sent again. */
 void availability_copied(struct user *u, struct live *l, struct presence *told);
 void availability_copied_directed(struct user *u, struct live *l, const struct presence *p);
 
-/* Somebody else's presence has come for a user. */
+/* Delivers another entity's presence to a user. */
 void availability_received(struct im_worker *w, struct span user, struct presence *p,
                            bool is_directed);
-/* Somebody (full address) asks for a user's presence. since_ms: only for what has changed since
- * that time of the loop, resources that have left included; 0: for all that is there. */
+/* Answers a probe for a user's presence. from: full JID. since_ms: report only changes since
+ * that loop time, including resources that went offline; 0 reports all current presence. */
 void availability_probed(struct im_worker *w, struct span user, struct span from,
                          uint64_t since_ms);
-/* The session's client may have missed what has changed since then: asks all whom it sees. */
+/* Probes all of the session's contacts for changes that its client may have missed. */
 void availability_ask_since(struct session *s, uint64_t since_ms);
 
-/* Each of the user's clients here asks for the contact's presence. */
+/* Probes the contact on behalf of each local session of the user. */
 void availability_ask(struct user *u, struct span contact);
 
-/* The contact may see the user from now on, or may no longer. index: of the change. */
+/* The contact's subscription to the user was approved or revoked. index: of the change. */
 void availability_granted(struct user *u, struct span contact, uint64_t index);
 void availability_revoked(struct user *u, struct span contact, uint64_t index);
 
-/* The block list changed; the cache is the new one. */
+/* Applies a block list change. The cache already holds the new list. */
 void availability_blocked(struct user *u, const Store__FeedRow *change, uint64_t index);
 
-/* A subscription stanza from contact is to be shown to the user's available sessions. */
+/* Delivers a contact's subscription stanza to the user's available sessions. */
 void availability_subscription(struct user *u, const Store__FeedRow *row);
 void availability_subscription_to(struct session *s, const Store__FeedRow *row);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bridge: what a session's client sent and cannot be stored while no node leads (outage.h): its
- * messages go out as early copies, other durable requests are refused.
+/* Sending in degraded mode (outage.h). Without a leader nothing can be stored, so a session's
+ * messages are sent as early copies and its other durable requests are refused.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -10,7 +10,7 @@
 struct marks_mark;
 struct session;
 
-/* Called again and again: who was not there to take a copy may be there now. */
+/* Called periodically, because a recipient that was offline may now accept a copy. */
 void bridge_session(struct session *s);
-/* A session was sent the early copy of stanza n. */
+/* Records that a recipient session was sent the early copy of stanza n. */
 void bridge_taken(struct session *s, uint64_t n, const struct marks_mark *by);

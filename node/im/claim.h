@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Claim: a client's request to begin a session or to go on with one, and the SessionClaim that
- * decides it. Nothing is served before that is applied here (DESIGN 4). A claim is a compare
- * and set on the session's epoch: one that its client has given up, and that commits after a
- * newer one, changes nothing.
+/* Session claim: a bind or resume request, and the SessionClaim command that decides it. The
+ * session is not served until the claim is applied on this node (DESIGN 4). A claim is a
+ * compare-and-set on the session's epoch, so an abandoned claim that commits after a newer one
+ * has no effect.
  *
- * For binding.c and resumption.c. Threads: the user's worker. */
+ * Internal to binding.c and resumption.c. Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,36 +21,36 @@
 struct user;
 
 struct session_request {
-    struct proposal proposal;     /* first */
-    struct message later;         /* answers after the current callback */
-    struct session_request *next; /* of the user */
+    struct proposal proposal;     /* must be first */
+    struct message later;         /* defers the answer until after the current callback */
+    struct session_request *next; /* in the user's list */
     struct im_worker *worker;
-    struct user *user; /* NULL: a resume without a living session */
+    struct user *user; /* NULL when resuming a session that is no longer alive */
     char *user_name;
-    struct session *session; /* to be resumed here, or bound before its claim */
+    struct session *session; /* being resumed here, or bound provisionally */
     char id[SESSION_ID_SIZE];
     char *resource;
     const struct front *front;
     void *arg;
     session_bound_fn bound;
     session_resumed_fn resumed;
-    void (*claimed)(struct session_request *r); /* the claim is answered, or given up */
-    uint32_t client_h;                          /* as the client told it */
+    void (*claimed)(struct session_request *r); /* the claim was answered or abandoned */
+    uint32_t client_h;                          /* as sent by the client */
     uint64_t h;                                 /* the full count */
-    uint64_t epoch;                             /* expected */
-    uint64_t seen_index; /* of a bind: newer sessions of its resource are not replaced */
+    uint64_t epoch;                             /* expected epoch */
+    uint64_t seen_index; /* bind: newer sessions of the resource are not replaced */
     uint64_t failed_h;
     unsigned tries, look_count;
-    struct wheel_timer patience; /* of a bind, while no node leads */
-    struct inlet_echo echo;      /* what is known here is not older than the request */
-    struct takeover_sent sent;   /* of a session that another node has served */
+    struct wheel_timer patience; /* bind: wait while there is no leader */
+    struct inlet_echo echo;      /* ensures local state is no older than the request */
+    struct takeover_sent sent;   /* for a session that another node served */
     int rc;
     enum session_resumed outcome;
     struct wheel_timer retry;
     bool is_cancelled;
-    bool is_resumable;             /* of a bind: session_wish */
-    bool is_claim;                 /* what was proposed last */
-    struct readindex_read barrier; /* of a resume: what was committed when it was asked for */
+    bool is_resumable;             /* bind: from session_wish */
+    bool is_claim;                 /* the last proposal was the claim */
+    struct readindex_read barrier; /* resume: covers all commits before the request */
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
@@ -58,18 +58,19 @@ struct session_request *claim_new(struct im_worker *w, struct span user,
 void claim_attach_user(struct session_request *r, struct user *u);
 void claim_free(struct session_request *r);
 
-/* Answers and frees: now, from wherever; or after the current callback, with what r says. */
+/* Answer the request and free it. The first two do so at once, from any context;
+ * claim_answer_later() does so after the current callback, with the result stored in r. */
 void claim_answer_bind(struct session_request *r, int rc, struct session *s);
 void claim_answer_resume(struct session_request *r, enum session_resumed outcome,
                          struct session *s, uint64_t h);
 void claim_answer_later(struct session_request *r);
 
-/* Proposes the SessionClaim, again and again for a while when no node leads or nobody knows
- * what came of it; claimed() follows. */
+/* Proposes the SessionClaim, then calls claimed(). Retries for a limited time if there is no
+ * leader or the outcome is unknown. */
 void claim_send(struct session_request *r);
-/* Proposes another command about the session; claimed() follows. */
+/* Proposes another command for the session, then calls claimed(). */
 void claim_propose(struct session_request *r, const Store__Command *command);
 
-/* The row of the claim, if it holds: by its answer, or, for one whose outcome was unknown,
- * because the store shows it. The caller's. */
+/* The session row if the claim succeeded, according to its result or, after an unknown outcome,
+ * according to the store. The caller frees it. */
 Store__SessionRow *claim_row(struct session_request *r);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Common items: what one node has found out and all should know, kept in the store as items of
- * the domain itself. Of a node (in the sense of items) the newest COMMON_ITEM_MAX are kept.
- * Nobody waits for them: one that is not taken is found out again.
+/* Cluster-wide cache, stored as pubsub items owned by the domain itself, for data that one node
+ * learns and all can use. Each pubsub node keeps its newest COMMON_ITEM_MAX items. Writes are
+ * best effort and not awaited: a lost item is discovered again.
  *
- * Threads: common_item_put() on the worker given; reads from any. */
+ * Threads: common_item_put() on the given worker; reads from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -16,7 +16,7 @@ struct im_worker;
 
 enum { COMMON_ITEM_MAX = 1000 };
 
-/* Appends the payload; false when it is not there. */
+/* Appends the payload. Returns false if the item does not exist. */
 bool common_item_get(const struct im *im, struct span node, struct span id,
                      struct strbuf *ret_payload);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Copies: the live copies of sessions that other nodes serve. They come and change by what
- * their owners say, and go by the log alone: so a node that dies leaves all of its sessions
- * behind, for whoever their clients turn to.
+/* Session mirrors: local copies of the live records (live.h) of sessions on other nodes. The
+ * owning node creates and updates them; only the Raft log removes them. The sessions of a
+ * failed node therefore stay available to whichever node their clients resume on.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,34 +18,33 @@ struct marks_mark;
 struct session;
 struct user;
 
-/* Another node says something. */
+/* Handles a note from another node. */
 void copies_hear(struct im_worker *w, uint64_t from, const Live__Note *note);
 
-/* The log has ended the session, or has given its address to a newer one. Unknown ones are left
- * alone. */
+/* The log ended the session or gave its JID to a newer one. Unknown ids are ignored. */
 void copies_over(struct im_worker *w, struct span session_id, bool is_replaced);
 
-/* The user was removed. */
+/* Ends the mirrors of a deleted user. */
 void copies_end_user(struct user *u);
 
-/* The session goes on at another node, or a newer one there takes over its address: what
- * contacts see of it stays, as a copy. The session itself then shows nothing. */
+/* Turns a local session's presence into a mirror when it resumes on another node, or a newer
+ * session there takes its JID. The local session has no presence afterwards. */
 void copies_keep(struct session *s, bool is_replaced);
 
-/* A session was sent the early copy of stanza n of a session of this user: it is told, wherever
- * it is. */
+/* Notifies the sending session, on any node, that the early copy of its stanza n was sent to a
+ * recipient session. */
 void copies_taken(struct im_worker *w, struct span session_id, uint64_t n,
                   const struct marks_mark *by);
 
-/* Takes a copy out, for a session that goes on here; the caller's, or NULL. */
+/* Removes the mirror of a session that resumes here. The caller owns it; NULL if none. */
 struct live *copies_take(struct im_worker *w, struct span session_id);
 
-/* A newer session of its address has taken over what it showed. */
+/* Drops a mirror whose presence a newer session with the same JID has inherited. */
 void copies_drop(struct im_worker *w, struct live *l);
 
-/* Now and then: ends replaced ones whose successor never said anything; where entries of the
- * log were skipped also sessions that one of them may have ended. */
+/* Periodic cleanup. Ends replaced mirrors whose successor never reported and, if log entries
+ * were skipped, sessions that those entries may have ended. */
 void copies_sweep(struct im_worker *w, bool is_log_skipped);
 
-/* At the end of the worker. */
+/* Call at worker shutdown. */
 void copies_done(struct im_worker *w);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Drain: an administrator has sent the users of this node away, and it hands its clients over
- * one after the other. Who can resume finds the connection broken off and goes on at another
- * node with the same session, which waits here until then; nobody else sees a change. The
- * others are told that the service shuts down, and sign in anew.
+/* Node drain: disconnects clients gradually after an administrator moves this node's users
+ * away. A resumable client has its connection dropped and resumes on another node; its session
+ * waits here until then, and contacts see no change. Other clients receive a shutdown error and
+ * log in again.
  *
- * Who comes back knows no other way and is served; after a while it is asked again.
+ * A client that reconnects here is assumed to have no alternative. It is served, and
+ * disconnected again after DRAIN_STAY_MS.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,19 +19,19 @@ struct im_worker;
 
 enum {
     DRAIN_TICK_MS = 250,
-    DRAIN_TICK_CLIENTS = 50, /* of all workers together: 200 a second */
-    DRAIN_GRACE_MS = 2000,   /* who signs in so soon after the order did not know of it */
-    DRAIN_STAY_MS = 300000,  /* for who comes back */
+    DRAIN_TICK_CLIENTS = 50, /* across all workers: 200 per second */
+    DRAIN_GRACE_MS = 2000,   /* logins this soon after the drain began are not reconnects */
+    DRAIN_STAY_MS = 300000,  /* for clients that reconnect */
 };
 
 struct drain {
     struct im_worker *worker;
     struct wheel_timer timer;
-    uint64_t since_ms; /* by the loop's clock; 0: nobody is to go */
+    uint64_t since_ms; /* loop time; 0: not draining */
 };
 
 void drain_open(struct drain *d, struct im_worker *w);
 void drain_close(struct drain *d);
 
-/* As the log has it now. */
+/* Applies the current drain state from the log. */
 void drain_follow(struct drain *d, bool is_sent_away);

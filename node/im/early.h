@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Early: while no node leads nothing can be stored, and people talk all the same. Their
- * messages go out as early copies, which are not acknowledged to their senders; the messages
- * are stored when a node leads again, and who had the copy gets no second one (DESIGN: early
+/* Early copies: message delivery without a leader, when nothing can be stored. The recipient
+ * gets an early copy, but the message is not acknowledged to the sender. It is stored once
+ * there is a leader again, and a client that had the copy gets no duplicate (DESIGN: early
  * copies).
  *
- * A copy is known by its message's identity: sender's session and stanza n. The sender learns
- * which sessions were sent it under which number, and the stored message says so: then an
- * acknowledgement of that number counts, also when the client has gone to another node.
+ * A copy is identified by the sender's session and stanza number n. The sender learns which
+ * sessions were sent it under which sequence number, and the stored message records that. An
+ * acknowledgement of that number then counts even if the client has moved to another node.
  *
- * Threads: the worker of the session that is given. */
+ * Threads: the given session's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,31 +21,32 @@ struct im_worker;
 struct outbound_item;
 struct session;
 
-/* What a session knows of copies that its client was sent. */
+/* The early copies that a session's client was sent. */
 struct early {
     struct hashmap copies; /* identity to struct early_copy */
 };
 
-/* Whether the packet is one. */
+/* Whether the packet is an early copy. */
 static inline bool early_is(const struct packet *p)
 {
     return p->n != 0 && p->index == 0;
 }
 
-/* Whether the log here has the message by now, or the end of its sender's session: the copy
- * comes too late. */
+/* Whether the copy is obsolete: the local log already has the message, or the end of the
+ * sender's session. */
 bool early_is_stored(const struct im_worker *w, const struct packet *p);
 
-/* The session is about to be sent a copy: false when it was before, or when it was not sent the
- * one that comes before it: the sender says all again until they are taken. */
+/* Registers a copy that is about to be sent. Returns false for a duplicate, or if the preceding
+ * copy was not sent; the sender retransmits all copies until they are accepted. */
 bool early_begin(struct session *s, const struct packet *p, struct outbound_item *item);
-/* It was written under its number: the sender is told. */
+/* The copy was written with its sequence number. Notifies the sender. */
 void early_written(struct session *s, const struct outbound_item *item);
-/* The client has it. */
+/* The client confirmed the copy. */
 void early_confirmed(struct session *s, const struct outbound_item *item);
 
-/* The message is stored: true when the client was sent the copy and gets nothing more. */
+/* The message is now stored. Returns true if the client was sent the copy and needs no
+ * other. */
 bool early_stored(struct session *s, const struct packet *p);
 
-/* The session ends. Returns whether a row of the inbox became free. */
+/* Call when the session ends. Returns whether an inbox row was released. */
 bool early_done(struct session *s);

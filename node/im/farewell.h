@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Farewell: how a session ends. Whoever saw it sees it no more; what its client does not
- * have goes to the user's other sessions or stays in the inbox; requests it did not answer
- * are answered; what it sent still takes effect; then the store is told.
+/* Session teardown. Watchers get unavailable presence. Unconfirmed messages go to the user's
+ * other sessions or stay in the inbox, and unanswered requests are answered. Stanzas that the
+ * client sent still take effect. Finally the end is recorded in the store.
  *
- *     farewell_end -> farewell_settle (all it sent is in the log) -> SessionEnd -> freed */
+ *   farewell_end -> farewell_settle (all input is in the log) -> SessionEnd -> freed */
 #pragma once
 
 #include <stdbool.h>
@@ -13,38 +13,38 @@
 
 struct im_worker;
 
-/* Ends it now; the front is told. The session is freed later. */
+/* Ends the session now and notifies the front end. The session is freed later. */
 void farewell_end(struct session *s, enum session_end why);
-/* Ends it in order, as its client asked: what was written has arrived. */
+/* Orderly close by the client: everything written counts as delivered. */
 void farewell_close(struct session *s);
-/* Its stream is lost: it waits for a resume, or ends. */
+/* The stream is lost: the session waits for a resume, or ends. */
 void farewell_detach(struct session *s);
 
-/* Ends it after the current callback. */
+/* Schedules the session to end after the current callback. */
 void farewell_doom(struct session *s, enum session_end why);
-/* The store does not know it any more, or takes nothing: ends it after the current callback
- * and drops what it has not proposed. */
+/* The store no longer knows the session or rejects its commands. Ends it after the current
+ * callback and drops what it has not proposed. */
 void farewell_fence(struct session *s);
 
-/* Whether another node can go on with it (SESSION_END_ELSEWHERE). */
+/* Whether another node can resume it (SESSION_END_ELSEWHERE). */
 bool farewell_may_move(const struct session *s);
-/* The node stays, and its client is to go: it waits here for its resume elsewhere, or ends
- * (SESSION_END_SHUTDOWN) where it cannot be resumed. */
+/* Disconnects the client while the node keeps running. The session waits here to be resumed
+ * elsewhere, or ends with SESSION_END_SHUTDOWN if it is not resumable. */
 void farewell_hand_over(struct session *s);
-/* Its client goes on with it at another node. */
+/* The client has resumed the session on another node. */
 void farewell_moved(struct session *s);
 
-/* A newer session takes its resource over. */
+/* A newer session, heir, takes over the resource. */
 void farewell_replaced(struct session *s, struct session *heir);
 
-/* Goes on when nothing of it is in flight. */
+/* Continues the teardown once nothing of the session is in flight. */
 void farewell_settle(struct session *s);
 
-/* Begins to wait for a resume. */
+/* Starts waiting for a resume. */
 void farewell_wait(struct session *s);
 
-/* The worker closes: while nobody leads, ended sessions do not wait for the log any more. */
+/* At worker shutdown: without a leader, ended sessions stop waiting for the log. */
 void farewell_give_up(struct im_worker *w);
 
-/* The last step; also for one that was never shown to anybody. */
+/* The last step. Also for a session that never became visible. */
 void farewell_free(struct session *s);

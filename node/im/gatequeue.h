@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gate queue: messages for a component, which the log keeps until the component has them. The
- * node whose gate serves hands them over in the order of the log, and tells the log how far it
- * has come. Another one that takes over begins behind that: what was handed over shortly before
- * may come twice, and nothing is lost on the way.
+/* Durable outbox for an external component. The log keeps each message until the component has
+ * it. The node with the active connection delivers in log order and records its position in the
+ * log. A node that takes over starts after that position, so delivery is at least once: the
+ * most recent messages may be repeated.
  *
- * Threads: the worker of the queue. */
+ * Threads: the queue's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,7 +17,7 @@ struct im_worker;
 struct packet;
 
 struct gatequeue {
-    struct proposal proposal; /* first: tells the log */
+    struct proposal proposal; /* must be first; records the position */
     struct im_worker *worker;
     const char *domain;                      /* borrowed */
     uint64_t handed_to, telling_to, told_to; /* log indexes */
@@ -28,10 +28,10 @@ struct gatequeue {
 };
 
 void gatequeue_open(struct gatequeue *q, struct im_worker *w, const char *domain);
-/* Nothing is in flight. */
+/* Nothing may be in flight. */
 void gatequeue_done(struct gatequeue *q);
 
-/* This node serves from now on: hands over what has waited. */
+/* This node becomes active: delivers the backlog. */
 void gatequeue_begin(struct gatequeue *q);
-/* The feed shows a message. */
+/* Handles a message from the change feed. */
 void gatequeue_put(struct gatequeue *q, const struct packet *p);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gate work: what came in through a gate (gates.h) until it has its effect. Messages to keep
- * and subscriptions go into the log; what is live for the same user waits behind them, and they
- * behind it, so that nothing overtakes: neither a word nor a contact's presence his consent.
+/* Ordered input queue for stanzas from a remote domain (gates.h). Persistent messages and
+ * subscription stanzas go into the log. For the same user, transient and persistent stanzas
+ * wait for each other, so messages stay in order and a contact's presence never overtakes its
+ * `subscribed`.
  *
- * Threads: the worker of the queue. */
+ * Threads: the queue's worker. */
 #pragma once
 
 #include <stddef.h>
@@ -18,22 +19,23 @@ struct note;
 struct packet;
 struct presence;
 
-/* Ready with worker and callbacks. It outlives what is in flight: the worker waits for that. */
+/* Initialize worker and the callbacks. The queue must outlive what is in flight; the worker
+ * waits for that. */
 struct gatework_queue {
     struct im_worker *worker;
     struct gatework *first, *last;
     size_t count;
-    uint64_t last_index;     /* of the newest that is applied */
-    struct passage_log said; /* live */
-    /* Live, and its turn has come: takes it over. Its after_index is set. */
+    uint64_t last_index;     /* log index of the newest applied entry */
+    struct passage_log said; /* recent transient stanzas */
+    /* A transient stanza may proceed. Takes ownership of n, whose after_index is set. */
     void (*pass)(void *arg, struct note *n);
-    void (*counted)(void *arg); /* the count has changed */
+    void (*counted)(void *arg); /* count has changed */
     void *arg;
 };
 
-/* A message to be kept for a user of ours. It comes back when it is refused. */
+/* Queues a persistent message for a local user. It bounces if it is refused. */
 void gatework_message(struct gatework_queue *q, struct packet *p);
-/* A subscription stanza to a user of ours. */
+/* Queues a subscription stanza for a local user. */
 void gatework_subscription(struct gatework_queue *q, const struct presence *p);
-/* Takes it over. */
+/* Queues a transient stanza. Takes ownership of n. */
 void gatework_live(struct gatework_queue *q, struct note *n);

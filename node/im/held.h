@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Held: live stanzas of a session that may not take their way yet, or count as done yet. One
- * does not overtake an uncommitted message to the same address (rules.md: M2); one whose
- * effect is nowhere but in memory counts when another node has heard of it (M3).
+/* Hold queue for a session's transient stanzas that cannot yet be sent or counted as handled. A
+ * transient stanza never overtakes an uncommitted message to the same JID (rules.md: M2). A
+ * stanza that only changes memory counts as handled once another node has received the change
+ * (M3).
  *
  * Threads: the user's worker. */
 #pragma once
@@ -15,26 +16,27 @@ struct note;
 struct session;
 struct work;
 
-/* Whether a message of the session to the bare address is not committed yet. */
+/* Whether the session has an uncommitted message to the bare JID. */
 bool held_is_behind(const struct session *s, struct span bare);
-/* Posts the note, now or when nothing to its user is uncommitted. Takes it over. n = 0: of
- * the session's end. */
+/* Posts the note as soon as no message to its user is uncommitted. Takes ownership. n is 0 for
+ * a note caused by the session's end. */
 void held_put(struct session *s, uint64_t n, struct note *note);
-/* Whether a message has to wait for what was said live to the same address before it; then the
- * session's are proposed when it need not any more. */
+/* Whether a message must wait for earlier transient stanzas to the same JID. If so, the
+ * session's messages are proposed when the wait ends. */
 bool held_holds(struct work *work);
-/* Sends what nothing holds any more. Takes it over. */
+/* Sends a note that is no longer held. Takes ownership. */
 void held_post(struct session *s, struct note *note);
-/* The message n is committed, or will never be: what waited for it goes, unless an earlier one
- * is still under way. */
+/* Message n has committed or finally failed. Releases what waited for it, unless an earlier
+ * message is still pending. */
 void held_release(struct session *s, uint64_t n);
-/* Presence for the address that is held from before says nothing any more. */
+/* Invalidates presence that is already held for the JID. */
 void held_outdate(struct session *s, struct span bare);
 
-/* The stanza has its effect when another node has heard of it: held_heard(). */
+/* Stanza n takes effect when another node has received it, reported by held_heard(). */
 void held_expect(struct session *s, uint64_t n);
 void held_heard(struct session *s, uint64_t n);
-/* It has not, and will be told again: false when nobody waits for that any more. */
+/* No node received it, and it will be resent. Returns false if nothing waits for it any
+ * more. */
 bool held_told_later(struct session *s, uint64_t n);
-/* The session ends: nobody waits. */
+/* The session ends: stops waiting for other nodes. */
 void held_stop_telling(struct session *s);

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Inbound: the counts of what a session's client sent, and in which order its durable
- * stanzas go into the log. Pure: no store, no clock.
+/* Inbound sequencing (XEP-0198): counts a client's stanzas and orders the durable ones for the
+ * log. Pure: no store, no clock.
  *
- * Every stanza gets a number n. A durable one names the durable one before it (`prev`), so
- * the applier takes them in order or not at all. When one did not get in (it was refused
- * before it reached the log, its outcome is unknown, or a gap was found), nothing more is
- * proposed until all that are in flight are answered; then those that were not applied go
- * again, in order, behind the last one that was.
+ * Every stanza gets a number n. A durable stanza names its durable predecessor (`prev`), so the
+ * applier accepts them in order or not at all. If one fails (refused before the log, unknown
+ * outcome, or a gap), proposing pauses until all in flight are answered. Those not applied are
+ * then proposed again, in order, after the last applied one.
  *
- * `safe` is the highest count up to which every effect has taken place: the only thing a
- * client may be told (XEP-0198's h). A durable stanza carries the safe that will hold once
- * it is applied: everything up to it is either done or stands before it in the log.
+ * `safe` is the highest count up to which all stanzas have taken effect, and the only count
+ * that may be reported to a client as h. A durable stanza carries the safe count that holds
+ * once it is applied: everything up to that count is finished or precedes it in the log.
  *
- * n = generation << 32 | count. Enabling acknowledgements begins a new generation with
- * count 0, as XEP-0198 wants, while n still only grows; h is the low half. */
+ * n = generation << 32 | count. Enabling acknowledgements starts a new generation at count 0,
+ * as XEP-0198 requires, while n keeps increasing. h is the low half. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,39 +20,39 @@
 #include <stdint.h>
 
 enum {
-    INBOUND_UNCOMMITTED_MAX = 256, /* over it the session stops reading */
-    INBOUND_TRIES_MAX = 8,         /* proposals of one stanza before it is given up */
+    INBOUND_UNCOMMITTED_MAX = 256, /* at this limit the session stops reading */
+    INBOUND_TRIES_MAX = 8,         /* proposals per stanza before giving up */
 };
 
 enum inbound_state {
-    INBOUND_OPEN,      /* counted; its effect is under way */
-    INBOUND_DEFERRED,  /* will be durable; later durable ones wait for it */
+    INBOUND_OPEN,      /* counted and in progress */
+    INBOUND_DEFERRED,  /* will be durable; later durable stanzas wait for it */
     INBOUND_WAITING,   /* durable, to be proposed */
     INBOUND_FLIGHT,    /* proposed, not answered */
-    INBOUND_RETRY,     /* answered, not applied; goes again */
-    INBOUND_EFFECTIVE, /* its effect has taken place, or it was refused and told so */
+    INBOUND_RETRY,     /* answered but not applied; to be proposed again */
+    INBOUND_EFFECTIVE, /* has taken effect, or was refused with an error */
 };
 
 enum inbound_verdict {
-    INBOUND_APPLIED, /* applied, or had been; a refusal by a rule counts */
-    INBOUND_AGAIN,   /* not applied because of a gap, or nobody knows */
-    INBOUND_LATER,   /* never entered the log, and is to go again; not a try */
-    INBOUND_NEVER,   /* never entered the log: the client has been told */
+    INBOUND_APPLIED, /* applied now or earlier; includes refusal by a rule */
+    INBOUND_AGAIN,   /* not applied because of a gap, or outcome unknown */
+    INBOUND_LATER,   /* never entered the log; retry without counting a try */
+    INBOUND_NEVER,   /* never entered the log; the client got an error */
 };
 
 struct inbound_entry {
     uint64_t n;
     enum inbound_state state;
     unsigned tries;
-    void *work; /* the caller's, of a durable one */
+    void *work; /* durable stanzas only; owned by the caller */
 };
 
 struct inbound {
-    struct inbound_entry *entries; /* by n; the first is not effective */
+    struct inbound_entry *entries; /* ordered by n; the first is not effective */
     size_t first, count, capacity;
     uint64_t last_n;
     uint64_t safe;
-    uint64_t proposed_n; /* of the last that was proposed: the next prev */
+    uint64_t proposed_n; /* n of the last proposal: the next prev */
     size_t open_count;   /* entries that are not effective */
     size_t flight_count;
     bool is_repairing;
@@ -64,45 +63,45 @@ struct inbound_origin {
     uint64_t n, prev, safe;
 };
 
-/* Ready when zeroed. The works of waiting entries are the caller's. */
+/* Frees the state; a zeroed struct is valid. The caller owns the works of waiting entries. */
 void inbound_done(struct inbound *in);
 
-/* Goes on where another node has stopped: the client sends again what follows safe. What it
- * sent up to durable_n is in the log already, if it was durable. */
+/* Continues from another node's state. The client resends what follows safe; its durable
+ * stanzas up to durable_n are already in the log. */
 void inbound_restore(struct inbound *in, uint64_t safe, uint64_t durable_n);
 
-/* Counts a stanza: its n, state OPEN. */
+/* Counts a stanza as OPEN and returns its n. */
 uint64_t inbound_count(struct inbound *in);
-/* Begins the next generation, count 0. */
+/* Starts the next generation at count 0. */
 void inbound_enable(struct inbound *in);
 
-/* OPEN to EFFECTIVE. A number that is effective already is left alone. */
+/* OPEN to EFFECTIVE. No effect if n is already effective. */
 void inbound_finish(struct inbound *in, uint64_t n);
 /* OPEN to DEFERRED. */
 void inbound_defer(struct inbound *in, uint64_t n);
 /* OPEN or DEFERRED to WAITING. */
 void inbound_wait(struct inbound *in, uint64_t n, void *work);
-/* What is OPEN or DEFERRED becomes EFFECTIVE: nobody is left who could finish it. Entries
- * for which is_kept(n, arg) holds stay. */
+/* Makes OPEN and DEFERRED entries EFFECTIVE, because nothing is left to finish them. Skips
+ * entries for which is_kept(n, arg) is true. */
 void inbound_abandon(struct inbound *in, bool (*is_kept)(uint64_t n, void *arg), void *arg);
 
-/* The work that may be proposed now, and its origin; NULL: none. It stays WAITING until
- * inbound_proposed() or inbound_refused(). A work that has had INBOUND_TRIES_MAX tries is
- * returned all the same: see inbound_is_stuck(). */
+/* The next work to propose and its origin, or NULL. It stays WAITING until inbound_proposed()
+ * or inbound_refused(). A work that has used INBOUND_TRIES_MAX tries is still returned: see
+ * inbound_is_stuck(). */
 void *inbound_next(struct inbound *in, struct inbound_origin *ret_origin);
 bool inbound_is_stuck(const struct inbound *in);
 void inbound_proposed(struct inbound *in, uint64_t n);
-/* It was not taken and the client was told: EFFECTIVE. */
+/* The proposal was refused and the client got an error: EFFECTIVE. */
 void inbound_refused(struct inbound *in, uint64_t n);
-/* The answer to what is in FLIGHT. */
+/* Records the answer for an entry in FLIGHT. */
 void inbound_answered(struct inbound *in, uint64_t n, enum inbound_verdict verdict);
 
-/* A repair waits for the truth: no flight is left. The caller reads the session's row and
- * says the n of its last durable stanza; what was not applied then waits again. */
+/* A repair is due once nothing is in flight. The caller reads the session's row and passes the
+ * n of its last durable stanza; entries that were not applied return to WAITING. */
 bool inbound_wants_repair(const struct inbound *in);
 void inbound_repair(struct inbound *in, uint64_t durable_n);
 
-/* Everything counted is effective. */
+/* Whether all counted stanzas are effective. */
 static inline bool inbound_is_quiet(const struct inbound *in)
 {
     return in->open_count == 0;
@@ -111,17 +110,17 @@ static inline bool inbound_is_full(const struct inbound *in)
 {
     return in->open_count >= INBOUND_UNCOMMITTED_MAX;
 }
-/* The h of a safe count: the client counts within the current generation. */
+/* The h for a safe count. The client counts within the current generation. */
 static inline uint64_t inbound_safe_h(const struct inbound *in, uint64_t safe)
 {
     return safe >> 32 == in->last_n >> 32 ? safe & UINT32_MAX : 0;
 }
-/* Of an n: the count that the client knows. */
+/* The client's count for an n. */
 static inline uint64_t inbound_h(uint64_t n)
 {
     return n & UINT32_MAX;
 }
-/* The h of a stored `safe` for a client that has acknowledgements on. */
+/* The h for a stored safe count, for a client with acknowledgements enabled. */
 static inline uint64_t inbound_stored_h(uint64_t safe)
 {
     return safe >> 32 ? inbound_h(safe) : 0;

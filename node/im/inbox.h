@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Inbox: what waited for a user goes to the session that signs in (rules.md: M5, M6),
- * and what an ended session leaves goes to those that are there.
+/* Offline message delivery (rules.md: M5, M6). Waiting messages go to the session that logs in,
+ * and those left by an ended session go to the remaining sessions.
  *
- * The worker's place in the change feed divides: rows up to it are sent from here, later
- * ones come by the feed. A row that is on its way to another session is not sent twice. */
+ * Rows up to the worker's change feed position are sent from here; later rows arrive through
+ * the feed. A row in flight to another session is not sent again. */
 #pragma once
 
 struct session;
 struct user;
 
-/* The session has sent its first presence with a priority that is not negative. */
+/* Call on the session's first presence with a non-negative priority. */
 void inbox_flush(struct session *s);
 
-/* Rows that nobody holds any more go to all sessions that take messages. */
+/* Sends rows that no session holds to all sessions that accept messages. */
 void inbox_spread(struct user *u);
 
-/* A session that held rows goes on at another node: those that are not for it are handed out
- * here.
- */
+/* A session that held rows resumed on another node: delivers here the rows not meant for it. */
 void inbox_route(struct user *u);

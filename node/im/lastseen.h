@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Last seen: for how long a user has not been there.
+/* Last activity lookup (XEP-0012): how long a user has been offline.
  *
- * Who is there only the user's worker knows, for presence is live; when the last session has
- * ended the store knows. So the question goes to that worker, and the answer comes back to the
- * session that asked, if it is still there.
+ * Presence is not stored, so only the user's worker knows whether the user is online; the store
+ * knows when the last session ended. The query goes to that worker, and the answer returns to
+ * the requesting session if it still exists.
  *
- * Threads: the worker of who asks. */
+ * Threads: the requester's worker. */
 #pragma once
 
 #include <stdint.h>
@@ -15,12 +15,11 @@
 
 struct im_worker;
 
-/* s: that asked; or NULL. seconds: 0 for somebody who is there; UINT64_MAX: it cannot be found
- * out now. */
+/* s: the requesting session, or NULL. seconds: 0 if online, UINT64_MAX if currently unknown. */
 typedef void (*lastseen_fn)(struct im_worker *home, struct session *s, struct span ticket,
                             uint64_t seconds);
 
-/* user: a local account, bare. s: the session that asks, or NULL for somebody who has none.
- * answered() is called later, never from inside, and never for a session that has ended. */
+/* user: bare JID of a local account. s: the requesting session, or NULL if there is none.
+ * answered() is called asynchronously, and never for a session that has ended. */
 void lastseen_ask(struct im_worker *home, const struct session *s, struct span user,
                   struct span ticket, lastseen_fn answered);

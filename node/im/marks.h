@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Marks: send marks of all sessions of a worker, one batch a turn, a few of them in flight, so
- * that a mark seldom waits for those before it. A message to a client that may resume is
- * written when its mark is applied. */
+/* Send marks. A message to a resumable client is written only after its mark is applied. The
+ * marks of all sessions of a worker are proposed in one batch per loop iteration, with several
+ * batches in flight so that a mark seldom waits for earlier ones. */
 #pragma once
 
 #include <stdbool.h>
@@ -16,20 +16,20 @@ struct im_worker;
 
 enum {
     MARKS_BATCH_MAX = 1024,
-    MARKS_FLIGHTS_MAX = 4, /* batches; a slow disk then makes them larger, not more */
+    MARKS_FLIGHTS_MAX = 4, /* batches; a slow disk makes them larger, not more numerous */
 };
 
 struct marks_mark {
     char session_id[SESSION_ID_SIZE];
     uint64_t epoch, seq, message;
-    bool is_early; /* the stanza was an early copy of it */
+    bool is_early; /* the stanza was an early copy of the message */
 };
 
 struct marks {
     struct im_worker *worker;
     struct marks_mark *waiting; /* to be proposed */
     size_t count, capacity, flight_count;
-    struct message turn; /* proposes at the end of the turn */
+    struct message turn; /* proposes at the end of the loop iteration */
     bool is_turn_asked;
     struct wheel_timer retry;
 };
@@ -37,4 +37,4 @@ struct marks {
 void marks_open(struct marks *m, struct im_worker *w);
 void marks_add(struct marks *m, const struct session *s, uint64_t seq, uint64_t message);
 void marks_add_early(struct marks *m, const struct session *s, uint64_t seq, uint64_t message);
-void marks_done(struct marks *m); /* nothing is in flight */
+void marks_done(struct marks *m); /* nothing may be in flight */

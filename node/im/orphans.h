@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Orphans: sessions whose node is down or has started anew. Any node may go on with them; who
- * has not been resumed when the window has passed since ends, by the log, once for all nodes.
+/* Expiry of orphaned sessions, whose node is down or has restarted. Any node may resume them.
+ * Those not resumed within the resume window are ended through the log, once for the whole
+ * cluster.
  *
- * The node that leads looks after it. How long a node has been down the log says, too. */
+ * The leader does this. The log also records how long a node has been down. */
 #pragma once
 
 #include <stddef.h>
@@ -14,10 +15,10 @@
 
 struct im_worker;
 
-enum { ORPHANS_FOUND_MAX = 256 }; /* of one look at all sessions */
+enum { ORPHANS_FOUND_MAX = 256 }; /* per scan of all sessions */
 
 struct orphans {
-    struct proposal proposal; /* first */
+    struct proposal proposal; /* must be first */
     struct im_worker *worker;
     struct wheel_timer timer;
     struct orphans_session {
@@ -25,9 +26,9 @@ struct orphans {
         uint64_t epoch;
     } sessions[ORPHANS_FOUND_MAX]; /* to be ended */
     size_t count;
-    uint64_t searched_us; /* who was lost before that has no living sessions */
+    uint64_t searched_us; /* nodes lost before this time have no sessions left */
 };
 
-/* On each worker; the first one's ends sessions. */
+/* Call on each worker; only the first worker ends sessions. */
 void orphans_open(struct orphans *o, struct im_worker *w);
 void orphans_close(struct orphans *o);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Outage: what a worker does while no node leads. Messages wait for a leader and go out as
- * early copies meanwhile (early.h); other durable requests are refused; presence never notices.
+/* Degraded mode: a worker's behaviour while there is no leader. Messages wait for a leader and
+ * are sent as early copies meanwhile (early.h). Other durable requests are refused. Presence is
+ * unaffected.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,20 +15,20 @@ struct im_worker;
 
 enum {
     OUTAGE_LOOK_MS = 250,
-    OUTAGE_PATIENCE_MS = 2000, /* an election is no outage */
+    OUTAGE_PATIENCE_MS = 2000, /* so that an election does not count as an outage */
 };
 
 struct outage {
     struct im_worker *worker;
     struct wheel_timer timer;
-    uint64_t since_ms; /* no node leads; 0: one does */
+    uint64_t since_ms; /* when the leader was lost; 0: there is one */
     bool is_on;
-    bool has_stalled; /* sessions wait for room in the log */
+    bool has_stalled; /* sessions are waiting for space in the log */
 };
 
 void outage_open(struct outage *o, struct im_worker *w);
 void outage_close(struct outage *o);
 
-/* The log has refused a message for want of a leader, or of room: it goes again later. */
+/* The log refused a message for lack of a leader, or of space. It is retried later. */
 void outage_begin(struct outage *o);
 void outage_stalled(struct outage *o);

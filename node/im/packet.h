@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Packet: a message or a request/reply stanza without its protocol.
+/* Packet: a protocol-independent message, request or reply.
  *
- * The body is opaque bytes of the front end that made it; everything the IM core decides
- * by is a field. Immutable and shared by reference on one thread; who hands it to another
- * thread hands over a copy. All spans point into the packet's own memory, where a zero byte
- * follows each. */
+ * The body is opaque bytes from the front end that created it; everything that the IM core
+ * routes by is a field. Packets are immutable and reference-counted within one thread; pass a
+ * copy to another thread. All spans point into the packet's own memory and are
+ * NUL-terminated. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,28 +19,29 @@ enum packet_kind {
     PACKET_CHAT = 1,
     PACKET_HEADLINE = 2,
     PACKET_GROUPCHAT = 3,
-    PACKET_FAULT = 4,       /* an error that answers a message */
-    PACKET_GET = 5,         /* request, reads */
-    PACKET_SET = 6,         /* request, changes */
-    PACKET_REPLY = 7,       /* answers a request */
-    PACKET_REPLY_FAULT = 8, /* answers it with an error */
-    PACKET_EVENT = 9,       /* of eventing.h, never stored: the body is a packed Store__FeedRow
-                             * whose body is the payload of the item */
-    PACKET_ROOM = 10,       /* what an occupant is told of a room (attendance.h), never stored:
-                             * the body is a packed Store__FeedRow */
-    PACKET_ANNOUNCEMENT = 11, /* of announcement.h, never stored: the body is a packed
-                               * Store__Announce */
+    PACKET_FAULT = 4,       /* error reply to a message */
+    PACKET_GET = 5,         /* read request */
+    PACKET_SET = 6,         /* write request */
+    PACKET_REPLY = 7,       /* reply to a request */
+    PACKET_REPLY_FAULT = 8, /* error reply to a request */
+    /* PEP event (eventing.h), never stored. The body is a packed Store__FeedRow whose body is
+     * the item's payload. */
+    PACKET_EVENT = 9,
+    /* Room event (attendance.h), never stored. The body is a packed Store__FeedRow. */
+    PACKET_ROOM = 10,
+    /* See announcement.h; never stored. The body is a packed Store__Announce. */
+    PACKET_ANNOUNCEMENT = 11,
 };
 enum { PACKET_KINDS = 12 };
 
-/* What happens to it when nobody is there (rules.md: M1). */
+/* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
-    PACKET_PASS,  /* live path, never in the log */
+    PACKET_PASS,  /* transient, never in the log */
     PACKET_KEEP,  /* archive and inbox */
     PACKET_QUEUE, /* inbox only, erased when acknowledged */
 };
 
-/* How a copy is handed to a session: as it is, or as a carbon (XEP-0280). */
+/* How a session receives it: plain, or as a carbon (XEP-0280). */
 enum packet_wrap { PACKET_WRAP_NONE, PACKET_WRAP_CARBON_SENT, PACKET_WRAP_CARBON_RECEIVED };
 
 enum { PACKET_SENDER_SIZE = 16 }; /* bytes of a session id */
@@ -49,66 +50,65 @@ struct packet {
     uint32_t ref_count;
     enum packet_kind kind;
     enum packet_class class;
-    bool is_private;         /* no carbons, told by its sender */
+    bool is_private;         /* the sender disabled carbons */
     bool is_carbon_sent;     /* eligible as a `sent` carbon */
     bool is_carbon_received; /* eligible as a `received` carbon */
     bool is_important;       /* wakes an inactive client (XEP-0352) */
-    struct span from;        /* full address, prepared */
-    struct span to;          /* bare or full address, prepared */
+    struct span from;        /* normalized full JID */
+    struct span to;          /* normalized bare or full JID */
     struct span id, lang, origin_id;
-    /* It goes by way of this room (bare address), where its sender had the nick; SPAN_NONE: by
-     * no room; nick SPAN_NONE: the room itself speaks. Who gets it sees room/nick as the
-     * sender. Of a live request `to` is the real address, and origin_id the one it was sent to.
-     */
+    /* The room that relays it (bare JID, or SPAN_NONE) and the sender's nick there (SPAN_NONE
+     * if the room itself sends). Recipients see room/nick as the sender. In a transient
+     * request, `to` is the real JID and origin_id the JID that it was addressed to. */
     struct span room, nick;
-    uint32_t only_role; /* from a client: for occupants of that Store__RoomRole; 0: for all */
-    bool is_subject;    /* the room's subject from now on */
-    bool is_own;        /* PACKET_ROOM: about who is told it */
-    bool is_address_shown; /* PACKET_ROOM: to who is told it */
+    uint32_t only_role;    /* from a client: only for this Store__RoomRole; 0: for all */
+    bool is_subject;       /* sets the room's subject */
+    bool is_own;           /* PACKET_ROOM: concerns the recipient itself */
+    bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
     struct span body;      /* opaque payload without the envelope */
-    uint64_t index;        /* log index: the stable id of a kept message; 0 when live */
-    uint64_t stamp_us;     /* of the log entry; 0 when live */
-    /* Its identity: which stanza of which session it was; n 0: unknown. A live one that has it
-     * is an early copy: it will be stored, too. */
+    uint64_t index;        /* log index, the stanza id of a stored message; 0 if transient */
+    uint64_t stamp_us;     /* time of the log entry; 0 if transient */
+    /* Identity: the sending session and its stanza number; n is 0 if unknown. A transient
+     * packet with an identity is an early copy and will also be stored. */
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t former_n; /* of an early copy: which one to the same user comes before it; or 0 */
-    uint64_t bound_index;  /* the same: log entry by which its sender's session began; or 0 */
-    uint64_t event_number; /* of an event: FeedRow.item_number. Its origin_id is what it is
-                            * about */
-    struct span early; /* ids of sessions whose clients had such a copy, one after the other */
+    uint64_t former_n;     /* early copy: n of the previous one to the same user, or 0 */
+    uint64_t bound_index;  /* early copy: log index at which the sender was bound, or 0 */
+    uint64_t event_number; /* event: FeedRow.item_number; origin_id names its subject */
+    struct span early;     /* concatenated ids of the sessions that got an early copy */
 };
 
-/* A packet with one reference, the fields and spans copied from `fields`. */
+/* Creates a packet with one reference. Copies the fields and spans of `fields`. */
 struct packet *packet_new(const struct packet *fields);
 
-/* From a stored message, or from a live one of another node: that has no class there. */
+/* Creates a packet from a stored message, or from another node's transient one, whose row has
+ * no class. */
 struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index);
-/* The row of a live packet for another node. It borrows the packet's memory, and must not be
- * copied. */
+/* Row form of a transient packet for another node. Borrows the packet's memory; do not copy. */
 struct packet_row {
     Store__MessageRow message;
     Store__RoomMessage room;
 };
 void packet_borrow_row(const struct packet *p, struct packet_row *ret_row);
 
-/* Whether the client of a session had an early copy of the stored message. */
+/* Whether the session's client got an early copy of this stored message. */
 bool packet_was_early(const struct packet *p, struct span session_id);
 
 struct packet *packet_ref(struct packet *p);
-void packet_unref(struct packet *p); /* NULL is fine */
+void packet_unref(struct packet *p); /* accepts NULL */
 
 /* What MessagePut.kind holds: the kind and the eligibility flags. */
 uint32_t packet_stored_kind(const struct packet *p);
-/* Kind alone, of a stored value; PACKET_NORMAL for one that is not known. */
+/* Extracts the kind from a stored value; PACKET_NORMAL if it is unknown. */
 enum packet_kind packet_kind_of(uint32_t stored);
 
-/* A text for a message of protobuf-c that is packed at once: none is empty there. */
+/* Borrows a span as a string for a protobuf-c message that is packed at once. SPAN_NONE becomes
+ * "". */
 static inline char *packet_borrowed(struct span text)
 {
     return (char *)(uintptr_t)(span_is_none(text) ? "" : text.ptr);
 }
-/* And back. */
+/* The inverse: NULL and "" become SPAN_NONE. */
 static inline struct span packet_optional(const char *text)
 {
     return text && *text ? span_text(text) : SPAN_NONE;

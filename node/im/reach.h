@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reach: how many people a session may tell something, a second. A word to a room, or another
- * presence, costs the client a few bytes and the nodes a delivery for each who hears it: so
- * those are counted. Who is ahead of what the settings allow is read no further until he is not
- * (front.h, window()), like a client that is ahead of its bytes.
+/* Fan-out rate limit: recipients per second for one session. A room message or presence update
+ * costs the client a few bytes but the cluster one delivery per recipient, so recipients are
+ * counted. Reading from a session over the configured rate pauses until it is within it again
+ * (front.h, window()), as with the byte rate limit.
  *
  * Threads: the session's worker. */
 #pragma once
@@ -15,16 +15,16 @@
 
 struct session;
 
-enum { REACH_BURST_S = 4 }; /* so much of the rate may be taken at once */
+enum { REACH_BURST_S = 4 }; /* burst size, in seconds of the rate */
 
 struct reach {
     struct allowance allowance;
-    struct wheel_timer timer; /* set: ahead until then */
+    struct wheel_timer timer; /* armed while the session is throttled */
 };
 
-/* So many people are told something by it. */
+/* Charges the session for count recipients. */
 void reach_add(struct session *s, size_t count);
 bool reach_is_ahead(const struct session *s);
 
-/* The session is going to be freed. */
+/* Call before the session is freed. */
 void reach_done(struct session *s);

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Resumption: how a session goes on over another stream (XEP-0198), wherever it was served.
+/* Stream resumption (XEP-0198), on any node. The steps depend on where the session is:
  *
- *     here:       freeze, end the old stream -> claim (compare and set) -> applied -> number on
- *                 from the client's count -> all that came in has its effect -> resumed()
- *     elsewhere:  claim -> applied -> the live copy becomes a session (takeover.h) -> resumed()
- *     nowhere:    SessionEnd tells what arrived -> resumed(FAILED) */
+ *   this node:  freeze, end the old stream -> claim (compare-and-set) -> applied ->
+ *               renumber from the client's count -> all input takes effect -> resumed()
+ *   other node: claim -> applied -> the mirror becomes a session (takeover.h) -> resumed()
+ *   gone:       SessionEnd reports what was received -> resumed(FAILED) */
 #pragma once
 
 #include <stdint.h>
 
 #include "node/im/session.h"
 
-/* session_resume(). */
+/* Implements session_resume(). */
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
                       uint32_t client_h, const struct front *front, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request);
 
-/* A claimed session has no stanza under way any more: its resume is answered. */
+/* Answers the resume once the claimed session has no stanza in progress. */
 void resumption_complete(struct session *s);
-/* A session ended while a resume waits for it. */
+/* The session ended while a resume was waiting for it. */
 void resumption_failed(struct session *s);

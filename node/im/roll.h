@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Roll: the administration's question about live sessions, passed from worker to worker. */
+/* Administrative query of live sessions, passed from worker to worker. */
 #pragma once
 
 struct admin_hooks_ask;
 struct im;
 
-/* Takes the question, which admin_hooks_answer() hands back when every worker has added its
- * sessions or ended them. Any thread. ERR_FULL, ERR_CLOSED: not taken. */
+/* Takes ownership of the request. admin_hooks_answer() returns it after every worker has listed
+ * or ended its sessions. Any thread. ERR_FULL, ERR_CLOSED: not accepted. */
 int roll_ask(struct im *im, struct admin_hooks_ask *ask);

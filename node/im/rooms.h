@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rooms: what a client does in rooms (group chat). Rooms live in the log (replication/
- * apply_room.h): every node applies what happens there in one order, and tells its own clients
- * of it from the feed (attendance.h). So a call here only proposes; what the client sees of its
- * effect comes from the feed, like what everybody else sees.
+/* Client operations on multi-user chat rooms (XEP-0045). Rooms are replicated state
+ * (replication/apply_room.h): every node applies room events in the same order and notifies its
+ * own clients from the feed (attendance.h). These functions only propose; the caller's client
+ * sees the effect through the feed, like all other occupants.
  *
- * A room is named by its bare address at the service of rooms, an occupant by room/nick; both
- * prepared. Messages go by session_send(), in a packet whose `room` is set: `to` is the room
- * (for all in it), room/nick (for that occupant), or a user to whom the room sends it on. What
- * the log refuses comes back as a bounce.
+ * A room is named by its bare JID and an occupant by room/nick, both normalized. Send messages
+ * with session_send() in a packet whose `room` is set. `to` is the room (all occupants),
+ * room/nick (one occupant), or a user to whom the room forwards it. Messages that the log
+ * refuses are bounced.
  *
- * The calls take a stanza's n and answer as session.h says: done() gets rc, or a result whose
- * outcome and reason are those of apply_room.h. It is called for success, too: then there is
- * nothing to say, but for a request that wants its answer.
+ * The functions take a stanza's n and answer as described in session.h: done() gets rc, or a
+ * result with an outcome and reason from apply_room.h. It is also called on success, which
+ * needs a reply only if the stanza was a request.
  *
- * Threads: the worker of the session's user; rooms_is(), rooms_service() any. */
+ * Threads: the session's worker; rooms_is() and rooms_service() from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -28,44 +28,44 @@ struct im;
 struct im_worker;
 struct packet;
 
-/* Whether an address is of the service of rooms: itself, a room, an occupant. */
+/* Whether a JID is the MUC service, a room or an occupant. */
 bool rooms_is(const struct im *im, struct span address);
-/* Its address. */
+/* Appends the JID of the MUC service. */
 void rooms_service(const struct im *im, struct strbuf *out);
 
 struct rooms_entry {
     struct span room, nick;
-    struct span password; /* may be SPAN_NONE */
-    struct span body;     /* what the others are shown: the payload of the presence */
-    bool is_joining;      /* RoomEnter.is_joining */
-    const Store__RoomHistory *history; /* how much the client wishes; NULL: the usual */
+    struct span password;              /* may be SPAN_NONE */
+    struct span body;                  /* presence payload shown to the other occupants */
+    bool is_joining;                   /* RoomEnter.is_joining */
+    const Store__RoomHistory *history; /* requested history; NULL for the default */
 };
-/* Into a room; inside: another nick, or another presence. */
+/* Joins a room. For an occupant, changes the nick or the presence. */
 void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
                  struct span ticket, session_done_fn done);
-/* room SPAN_NONE: out of all. body: what the others are shown last. */
+/* Leaves a room, or all rooms if room is SPAN_NONE. body: the final presence payload. */
 void rooms_leave(struct session *s, uint64_t n, struct span room, struct span body,
                  struct span ticket, session_done_fn done);
-/* What moderators, admins and owners do; registration. */
+/* Moderator, admin and owner operations, and registration. */
 void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change,
                   struct span ticket, session_done_fn done);
 
-/* The session is about to tell everybody in the room so many things (reach.h). */
+/* Charges the fan-out limit (reach.h) for `times` stanzas to every occupant. */
 void rooms_reach(struct session *s, struct span room, size_t times);
 
-/* A live request from occupant to occupant, or the answer: p->to is room/nick. Returns 0, and
- * the stanza is dealt with; else the caller answers it: ERR_DENIED when the session is not in
- * the room, ERR_NOT_FOUND when nobody has the nick. */
+/* Routes a transient request or reply between occupants; p->to is room/nick. Returns 0 if the
+ * stanza is handled. Otherwise the caller answers it: ERR_DENIED if the session is not an
+ * occupant, ERR_NOT_FOUND if the nick is not in use. */
 int rooms_ask(struct session *s, uint64_t n, const struct packet *p);
 
-/* The nick that the session has in the room; SPAN_NONE: it is not inside. Borrowed until the
- * next turn. */
+/* The session's nick in the room, or SPAN_NONE if it is not an occupant. Valid until the next
+ * loop iteration. */
 struct span rooms_nick(const struct session *s, struct span room);
 
-/* Whether it is in a room, or about to enter one. */
+/* Whether the session is in a room or is joining one. */
 bool rooms_has_any(const struct session *s);
 
-/* The room as the front needs it to render what comes from there; *ret_own is NULL or the
- * caller's to free. NULL: the room is gone. */
+/* The room's row, which the front end needs to render its stanzas; NULL if the room is gone.
+ * The caller frees *ret_own unless it is NULL. */
 const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,
                                 Store__RoomRow **ret_own);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Trace: what a worker remembers of its latest decisions about messages, for the question where
- * one is. Each decision stands at the worker of the user for whom it was taken: that of the
- * sender, or of the recipient on every node. Old ones make room for new ones.
+/* Message trace: a per-worker ring buffer of recent routing decisions, used to find out what
+ * happened to a message. A decision is recorded on the worker of the user concerned: the
+ * sender's, or the recipient's on every node. New entries overwrite the oldest.
  *
- * Threads: the worker's; trace_ask() from any. */
+ * Threads: the owning worker; trace_ask() from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,25 +21,25 @@ struct packet;
 struct trace_question;
 
 enum {
-    TRACE_MAX = 2048, /* decisions that one worker remembers: about half a megabyte */
+    TRACE_MAX = 2048, /* entries per worker, about half a megabyte */
     TRACE_ADDRESS_SIZE = 96,
     TRACE_RESOURCE_SIZE = 48,
-    TRACE_ANSWER_MS = 1000, /* nobody waits longer for the other nodes */
+    TRACE_ANSWER_MS = 1000, /* timeout for the other nodes' replies */
 };
 
-/* On the wire between nodes: never renumber. */
+/* Sent between nodes: never renumber. */
 enum trace_what {
-    TRACE_KEPT = 1,          /* from its sender: for archive and inbox */
-    TRACE_QUEUED = 2,        /* the same: for the inbox alone */
-    TRACE_PASSED = 3,        /* the same: not to be stored */
-    TRACE_REFUSED = 4,       /* the same: it comes back */
-    TRACE_GIVEN = 5,         /* to a client here */
-    TRACE_HELD = 6,          /* waits until the client is active (XEP-0352) */
-    TRACE_CARBON = 7,        /* a copy */
-    TRACE_OTHER_NODE = 8,    /* to a client elsewhere */
-    TRACE_WAITS = 9,         /* nobody is there: in the inbox */
-    TRACE_UNDELIVERED = 10,  /* nobody is there, and it was not to be stored */
-    TRACE_ACKNOWLEDGED = 11, /* the client has it */
+    TRACE_KEPT = 1,          /* from the sender: for archive and inbox */
+    TRACE_QUEUED = 2,        /* from the sender: for the inbox only */
+    TRACE_PASSED = 3,        /* from the sender: transient */
+    TRACE_REFUSED = 4,       /* from the sender: bounced */
+    TRACE_GIVEN = 5,         /* given to a client on this node */
+    TRACE_HELD = 6,          /* held until the client is active (XEP-0352) */
+    TRACE_CARBON = 7,        /* sent as a carbon */
+    TRACE_OTHER_NODE = 8,    /* routed to a client on another node */
+    TRACE_WAITS = 9,         /* recipient offline: in the inbox */
+    TRACE_UNDELIVERED = 10,  /* recipient offline, and the message is transient */
+    TRACE_ACKNOWLEDGED = 11, /* confirmed by the client */
 };
 enum { TRACE_WHATS = 12 };
 
@@ -51,7 +51,7 @@ struct trace_entry {
 
 struct trace {
     struct trace_entry *entries; /* a ring of TRACE_MAX */
-    uint64_t count;              /* that ever were */
+    uint64_t count;              /* total ever added */
     struct trace_question *questions;
     uint64_t last_ticket;
 };
@@ -59,17 +59,17 @@ struct trace {
 void trace_open(struct trace *t);
 void trace_done(struct im_worker *w);
 
-/* resource: that it is about, or SPAN_NONE. What is no message is not remembered. */
+/* Records a decision. resource: the one concerned, or SPAN_NONE. Only messages are recorded. */
 void trace_add(struct im_worker *w, enum trace_what what, const struct packet *p,
                struct span resource);
 
-/* The same of a stored message that is not at hand: a client of its recipient has it. */
+/* Records that a recipient's client confirmed a stored message, known only by its index. */
 void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
                         struct span resource);
 
-/* Another node asks, or answers. */
+/* Handles a trace request or reply from another node. */
 void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note);
 
-/* Asks this node and all others about a user; the answer comes by admin_hooks_trace_answer().
- * Returns 0, or a negative error: the question is not taken. */
+/* Queries all nodes about a user; the result arrives through admin_hooks_trace_answer().
+ * Returns 0, or a negative error if the request is not accepted. */
 int trace_ask(struct im *im, struct admin_hooks_trace *ask);

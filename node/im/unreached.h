@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Unreached: messages that no client of their user has acknowledged a while after their commit,
- * for there is none, its stream is lost, or its device sleeps. Whoever is to call such a user
- * in another way, a push service say, is to be told here; so far a metric counts them.
+/* Trigger for push notifications: detects messages that no client has acknowledged some time
+ * after their commit, because the user is offline, disconnected or on a sleeping device. A push
+ * service would attach here; currently only a metric counts them.
  *
- * The node that leads looks, once in the cluster: each message when it is due, at its inbox
- * row, which is gone when a client has it. A new leader takes over what was due from
- * UNREACHED_GAP_MS ago; when there was none for longer, nobody is told of what was due
- * meanwhile.
+ * Only the leader checks, so each message is checked once per cluster. When a message is due,
+ * it looks for the inbox row, which is deleted on acknowledgement. A new leader covers messages
+ * due in the last UNREACHED_GAP_MS; those due earlier in a longer outage are not reported.
  *
- * What it costs: a few bytes of memory a message, and one read; each worker looks at its share.
- * Threads: the worker's. */
+ * Cost: a few bytes of memory and one read per message. Each worker checks its own share.
+ *
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,17 +24,17 @@ struct im_worker;
 struct metric;
 
 enum {
-    UNREACHED_SLOTS = 10,          /* parts of the delay */
-    UNREACHED_GAP_MS = 3000,       /* without a leader, as usual when one dies */
-    UNREACHED_ENTRIES_MAX = 20000, /* of the log that a new leader looks at: 40 ms */
-    UNREACHED_SIZE_MAX = 16 << 20, /* bytes of a slot: of 500,000 messages */
+    UNREACHED_SLOTS = 10,          /* time slots per delay */
+    UNREACHED_GAP_MS = 3000,       /* typical time without a leader after one fails */
+    UNREACHED_ENTRIES_MAX = 20000, /* log entries that a new leader scans: 40 ms */
+    UNREACHED_SIZE_MAX = 16 << 20, /* bytes per slot: 500,000 messages */
 };
 
 struct unreached {
     struct im_worker *worker;
     struct wheel_timer timer;
-    /* By when they came: index and user, the latter with a NUL. One more than the delay has,
-     * for the present one fills up. */
+    /* Records of index and NUL-terminated user, by arrival time. The extra slot is the one
+     * being filled. */
     struct strbuf slots[UNREACHED_SLOTS + 1];
     unsigned now;
     bool is_leading;
@@ -44,6 +44,6 @@ struct unreached {
 void unreached_open(struct unreached *u, struct im_worker *w);
 void unreached_close(struct unreached *u);
 
-/* The feed shows a new message of a user. */
+/* Handles a user's new message from the change feed. */
 void unreached_stored(struct unreached *u, uint64_t index, struct span user,
                       const Store__MessageRow *message);

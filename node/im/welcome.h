@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Welcome: what who enters a room is shown, in the order of XEP-0045, 7.1: who is inside, then
- * oneself, what was said before, and last the subject. A client that has the subject has all of
- * it, and so says its send mark.
+/* Room join sequence (XEP-0045, 7.1): occupant list, self-presence, history, then the subject.
+ * The subject's send mark stands for the whole sequence, since a client that has the subject
+ * has all of it.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -11,10 +11,10 @@
 struct attendance;
 struct takeover_sent;
 
-enum { WELCOME_HISTORY_SIZE_MAX = 1 << 20 }; /* bytes of payloads, whatever the client wishes */
+enum { WELCOME_HISTORY_SIZE_MAX = 1 << 20 }; /* payload bytes, whatever the client requests */
 
-/* event: that the feed shows, which goes on behind it. */
+/* event: the join from the change feed, which continues after it. */
 void welcome_show(const struct attendance *at, const Store__RoomEvent *event);
-/* The client may have missed it, when its session was elsewhere: it is shown who is inside now,
- * and of what was said what it does not have. */
+/* Repeats the sequence for a client that may have missed it on another node: the current
+ * occupants, and the history that it lacks. */
 void welcome_again(const struct attendance *at, const struct takeover_sent *sent);
