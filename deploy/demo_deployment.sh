@@ -162,7 +162,7 @@ login() { # USER
     for node in $(known_nodes); do
         central+=("$(address_of "$node")")
     done
-    [ ${#central[@]} -gt 0 ] || die "nothing runs yet: ./deploy/demo"
+    [ ${#central[@]} -gt 0 ] || die "nothing is running yet: ./deploy/demo"
     ! is_known dns || server=$(dns_server)
     exec ./deploy/demo_login.py -- "$1" "$password" "$pki/ca.pem" "$domain" "$server" "${central[@]}"
 }
