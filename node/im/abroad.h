@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Abroad: users of this worker and their contacts at domains that others serve (gates.h): which
- * of those can be reached now, and what was seen of whom there.
+/* Presence exchange with remote domains (gates.h). Tracks which domains are reachable and which
+ * remote resources each user of this worker has seen as available.
  *
- * As soon as a domain can be reached, its contacts are told who is there, and asked the same;
- * when it cannot be reached any more, clients see its contacts leave. Each node does so for the
- * sessions that it serves.
+ * When a domain becomes reachable, its contacts are sent our users' presence and are probed.
+ * When it becomes unreachable, clients receive unavailable presence for its contacts. Each node
+ * does this for the sessions that it serves.
  *
- * Threads: the worker given; abroad_tell() any. */
+ * Threads: the given worker; abroad_tell() from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,16 +19,17 @@ struct im_worker;
 struct presence;
 struct user;
 
-enum { ABROAD_SEEN_MAX = 5000 }; /* of one user; what is beyond it is not seen to leave */
+/* per user; no unavailable presence is generated for the excess */
+enum { ABROAD_SEEN_MAX = 5000 };
 
-/* Tells all workers here of a domain. node: that has a new connection of it, or 0. is_reached:
- * somebody has one. */
+/* Notifies all local workers of a domain's state. node: the node that has a new connection for
+ * it, or 0. is_reached: at least one node has a connection. */
 void abroad_tell(struct im *im, struct span domain, uint64_t node, bool is_reached);
 
-/* The user's clients are shown presence of a contact abroad. */
+/* Records a remote contact's presence that is sent to the user's clients. */
 void abroad_seen(struct user *u, const struct presence *p);
 
-/* Sends the contact the user's request to see him, which is not answered yet. */
+/* Resends the user's pending subscribe request to the contact. */
 void abroad_ask_again(struct im_worker *w, struct span user, struct span contact);
 
 void abroad_done(struct im_worker *w);

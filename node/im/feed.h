@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Feed: a worker follows the change feed of the store by its own position. A wake-up is
- * only a hint that there is more; a lost one or a full mailbox skips nothing, for rows are
- * read by index. What concerns nobody online here is passed over.
+/* Change feed reader. Each worker follows the store's change feed at its own position. Wakeups
+ * are only hints: rows are read by index, so a lost wakeup or a full mailbox skips nothing.
+ * Rows that concern no user online here are ignored.
  *
- * Before it follows up to an index the messages that were posted to the loop until then are
- * delivered: a live stanza that was sent before a message was proposed comes first. */
+ * Before advancing to an index, the worker delivers the messages already posted to its loop. A
+ * transient stanza sent before a message was proposed therefore arrives first. */
 #pragma once
 
 #include <stdbool.h>
@@ -22,11 +22,11 @@ struct feed {
     struct wakeup *wakeup;
     struct message turn;
     bool is_turn_asked, is_following;
-    uint64_t position; /* rows up to it were dealt with */
+    uint64_t position; /* rows up to this index are processed */
 };
 
 int feed_open(struct feed *f, struct im_worker *w);
 void feed_close(struct feed *f);
 
-/* Deals with all rows up to index, as far as that is applied, before it returns. */
+/* Synchronously processes all applied rows up to index. */
 void feed_follow(struct im_worker *w, uint64_t index);

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gates: domains beside ours that somebody outside serves, through a connection to one node or
- * to several. The setting `component.DOMAIN` says which there are (replication/realm.h).
+/* Remote domains: domains served by an external component that is connected to one or more
+ * nodes. A gate is one such connection. The settings `component.DOMAIN` define the domains
+ * (replication/realm.h).
  *
- * A gate lives on the worker to which its domain falls, like a user; that worker of every node
- * knows which nodes have a connection. Of several the one at the node with the lowest id
- * serves: it gets messages, requests and subscriptions, and the others stand by. Presence is
- * told like that of sessions: each node tells its own gate.
+ * A domain hashes to a worker like a user does, and on every node that worker knows which nodes
+ * have a connection. The connection on the lowest node id is active and receives messages,
+ * requests and subscriptions; the others are standbys. Presence is sent by each node to its own
+ * gate, as it is to sessions.
  *
- * A message that an archive keeps, and each subscription, a gate is handed when the log shows
- * it: so it comes from any node, and not before it is there to stay (gatequeue.h). Nothing is
- * taken for a domain that cannot be reached: who writes to it is told remote-server-timeout.
- * What a gate sends to users of ours is kept for them like all else (gatework.h).
+ * Archived messages and subscription stanzas reach a gate through the log, so they can come
+ * from any node and arrive only once committed (gatequeue.h). Stanzas for an unreachable domain
+ * are refused with remote-server-timeout. Messages from a gate to local users are stored like
+ * any others (gatework.h).
  *
- * Threads: the domain's worker; gates_each() any. */
+ * Threads: the domain's worker; gates_each() from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -29,49 +30,49 @@ struct packet;
 struct presence;
 
 enum {
-    GATES_NODES_MAX = 8,   /* that have a connection of one domain */
-    GATES_WORKS_MAX = 256, /* stanzas on their way (gatework.h); over it a gate waits */
+    GATES_NODES_MAX = 8,   /* nodes with a connection for one domain */
+    GATES_WORKS_MAX = 256, /* inbound stanzas in progress (gatework.h); then the gate waits */
 };
 
-/* What the protocol end of a gate fills in. None may close the gate from inside. */
+/* Callbacks of a gate's protocol side. They must not close the gate reentrantly. */
 struct gate_front {
-    /* reason: NULL, or why a packet of the gate's comes back (front.h). */
+    /* reason: NULL, or why a packet from this gate bounced (front.h). */
     void (*packet)(void *arg, const struct packet *p, const char *reason);
     void (*presence)(void *arg, const struct presence *p);
     void (*window)(void *arg, bool is_open);
-    void (*replaced)(void *arg); /* by a newer connection to this node: close it */
+    void (*replaced)(void *arg); /* by a newer connection to this node; close this one */
 };
 
-/* Domains of all gates, open or not; each until it returns false. */
+/* Calls each() for every remote domain, connected or not, until it returns false. */
 void gates_each(const struct im *im, bool (*each)(struct span domain, void *arg), void *arg);
 
 struct gate *gates_open(struct im_worker *w, struct span domain, const struct gate_front *front,
                         void *arg);
 void gates_close(struct gate *g);
 
-/* From the gate, whose domain the sender must be of. Borrowed. Messages go to users of ours
- * and to other gates. */
+/* Routes a stanza from the gate; p is borrowed. The sender must be in the gate's domain.
+ * Messages may go to local users and to other gates. */
 void gates_send(struct gate *g, struct packet *p);
 void gates_send_presence(struct gate *g, struct presence *p);
 
-/* What the server itself answers somebody outside. Borrowed. */
+/* Sends the server's own reply to a remote entity; p is borrowed. */
 void gates_answer(struct im_worker *w, struct packet *p);
 
-/* The node that serves the domain of an address; 0: nobody can be reached. */
+/* The active node for the domain of a JID; 0 if it is unreachable. */
 uint64_t gates_where(const struct im_worker *w, struct span address);
 
-/* A note of this node's for an address that is not ours. */
+/* Handles an actor message from this node to a remote JID. */
 void gates_take(struct im_worker *w, struct span to, const struct note *n);
-/* A MESSAGE or SUBSCRIPTION row of the feed for such an address; message: may be NULL. */
+/* Handles a MESSAGE or SUBSCRIPTION feed row for a remote JID. message may be NULL. */
 void gates_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
                const Store__MessageRow *message);
-/* Has the gate of a node told what a contact there may see of a user of this worker. */
+/* Sends a node's gate the presence of a user of this worker that the contact may see. */
 void gates_introduce(struct im_worker *w, uint64_t node, struct span user, struct span contact);
-/* The same of another node's. */
+/* Handles a note about gates from another node. */
 void gates_heard(struct im_worker *w, uint64_t from, const Live__Note *note);
 /* Tells a node which gates are open here. */
 void gates_tell(struct im_worker *w, uint64_t to);
-/* Another node is lost, and its gates with it; or it is back. */
+/* Another node, and with it its gates, was lost or has returned. */
 void gates_peers_changed(struct im_worker *w);
-void gates_stop(struct im_worker *w); /* nothing of them is in flight any more */
+void gates_stop(struct im_worker *w); /* afterwards nothing of the gates is in flight */
 void gates_done(struct im_worker *w);

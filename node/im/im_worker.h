@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* IM worker: one worker's part of the IM core: its users and sessions, its place in the
- * change feed, and the proposals it puts together for all its sessions. */
+/* Per-worker state of the IM core: its users and sessions, its position in the change feed, and
+ * the proposals that it batches across sessions. */
 #pragma once
 
 #include <stdbool.h>
@@ -41,11 +41,11 @@ struct im_worker {
     unsigned index;
     struct loop *loop;
     struct im_settings settings;
-    struct hashmap users;    /* bare address to struct user */
+    struct hashmap users;    /* bare JID to struct user */
     struct hashmap sessions; /* id to struct session, while it can be resumed */
-    struct hashmap copies;   /* id to struct live: sessions that other nodes serve */
+    struct hashmap copies;   /* id to struct live: mirrors of other nodes' sessions */
     struct hashmap gates;    /* domain to struct gate_place (gates.h) */
-    struct hashmap abroad;   /* the domains that can be reached (abroad.h) */
+    struct hashmap abroad;   /* reachable remote domains (abroad.h) */
     struct feed feed;
     struct marks marks;
     struct progress progress;
@@ -54,17 +54,17 @@ struct im_worker {
     struct drain drain;
     struct outlet outlet;
     struct inlet inlet;
-    struct session *leaving; /* have ended, and what they sent is not all in the log */
-    size_t peer_count;       /* nodes that hear what is said here */
-    struct user *slimming;   /* by slim_next */
+    struct session *leaving; /* ended sessions whose input is not all in the log yet */
+    size_t peer_count;       /* nodes that receive this worker's notes */
+    struct user *slimming;   /* users with caches to evict, linked by slim_next */
     struct message slim;
-    struct note_outbox *outboxes; /* by worker */
+    struct note_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
     size_t pending; /* proposals in flight, and objects that wait for them */
     struct metric *gauges[IM_WORKER_GAUGES];
     struct recent recent;
     struct unreached unreached;
-    struct hashmap rooms; /* address to struct attendance_room: those with somebody here */
+    struct hashmap rooms; /* JID to struct attendance_room, for rooms with local occupants */
     struct absence_log absences;
     struct trace trace;
     bool is_open, is_closing, is_closed, is_slim_asked;
@@ -74,15 +74,15 @@ struct im_worker {
     struct message closing;
 };
 
-/* Something that was in flight is not any more: the close may be complete. */
+/* Call when a pending operation finishes; this may complete the shutdown. */
 void im_worker_settled(struct im_worker *w);
-/* user_slim() at the end of the turn. */
+/* Schedules user_slim() for the end of the loop iteration. */
 void im_worker_slim_later(struct im_worker *w);
 void im_worker_load_settings(struct im_worker *w);
-void im_worker_load_nodes(struct im_worker *w); /* is_alone, drain */
+void im_worker_load_nodes(struct im_worker *w); /* updates is_alone and drain */
 uint64_t im_worker_now_ms(const struct im_worker *w);
 
-/* The process-wide gauge; this worker's share of it changes. */
+/* The process-wide gauge, and a change to this worker's share of it. */
 struct metric *im_worker_gauge(enum im_worker_gauge which);
 void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Inlet: what the other nodes say to a worker, in the order in which they say it: one line for
- * the news of sessions, one for live stanzas and all else.
+/* Ordered receive queues for notes from other nodes. Each worker has two: one for session
+ * updates, and one for transient stanzas and everything else.
  *
- * Nothing is looked at before this node has applied what it must not overtake: a message that
- * went before a presence, a block that hides it. While that is missing, its line waits, but not
- * for longer than INLET_PATIENCE_MS: presence never waits for consensus. What a live stanza
- * waits for was committed before it was sent; so no message that was sent after it is delivered
- * first, since the feed makes way for what is due (inlet_make_way()).
+ * A note is processed only after this node has applied the log entries that it must not
+ * overtake, such as an earlier message or a block that hides a presence. Its queue waits for at
+ * most INLET_PATIENCE_MS, so presence does not depend on consensus. The entries that a
+ * transient stanza waits for were committed before it was sent, and the feed yields to stanzas
+ * that are due (inlet_make_way()), so no later message overtakes it.
  *
- * Threads: the worker's. */
+ * Threads: the owning worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,23 +24,23 @@ struct inlet_note;
 
 enum {
     INLET_PATIENCE_MS = 2000,
-    INLET_WAITING_MAX = 100000, /* notes; over it order gives way */
+    INLET_WAITING_MAX = 100000, /* notes; beyond it ordering is not enforced */
     INLET_PEERS_MAX = 64,
 };
 
 struct inlet_peer {
     uint64_t node, epoch;
-    uint64_t lost_ms;        /* 0: it is there */
-    uint64_t former_lost_ms; /* when its life before this one ended, or was known to have */
+    uint64_t lost_ms;        /* 0: connected */
+    uint64_t former_lost_ms; /* when its previous incarnation ended, or was found to have */
 };
 
 struct inlet_line {
-    struct inlet_note *first, *last; /* not looked at yet */
+    struct inlet_note *first, *last; /* not yet processed */
     size_t waiting_count;
     struct wheel_timer timer;
-    uint64_t patience_end_ms; /* of the first; 0: it does not wait */
-    uint64_t stuck_index;     /* applied when patience ended: nobody waits before more is */
-    bool is_hearing;          /* the one before the first */
+    uint64_t patience_end_ms; /* deadline of the first note; 0: not waiting */
+    uint64_t stuck_index; /* applied index at the last timeout; no waiting until it advances */
+    bool is_hearing;      /* the note before `first` is being processed */
 };
 
 struct inlet {
@@ -52,29 +52,29 @@ struct inlet {
     uint64_t last_ticket;
 };
 
-/* A question to all nodes that can be reached: everything that they said before the client's
- * request came here is here when they have answered. Embed it; zeroed is ready. */
+/* An echo round trip to all reachable nodes. Once they have answered, everything they sent
+ * before the client's request has arrived. Embed it; a zeroed struct is valid. */
 struct inlet_echo {
-    struct inlet_echo *next; /* of those that wait */
+    struct inlet_echo *next; /* in the waiting list */
     uint64_t ticket;
     size_t missing_count;
     struct wheel_timer timer;
     bool is_done;
-    void (*done)(void *arg); /* NULL: nobody waits yet; else called once, when is_done is set */
+    void (*done)(void *arg); /* called once, when is_done is set; NULL: no waiter yet */
     void *arg;
 };
-enum { INLET_ECHO_MS = 100 }; /* nobody waits for longer */
+enum { INLET_ECHO_MS = 100 }; /* timeout */
 
-/* user: whose workers ask and answer. */
+/* user: selects the workers that ask and answer. */
 void inlet_ask(struct inlet *in, struct span user, struct inlet_echo *echo);
 void inlet_answered(struct inlet *in, uint64_t ticket);
 void inlet_forget(struct inlet *in, struct inlet_echo *echo);
 
-/* Looks at once at what was said of a session. Only when it was claimed anew and that is
- * applied here: what came before is, too, and the rest never will be. */
+/* Processes a session's queued notes at once. Call only after a new claim of it is applied
+ * here: all earlier entries are then applied too, and the rest never will be. */
 void inlet_hear_of(struct inlet *in, struct span session_id);
 
-/* The whole of im_peer_opened(), im_peer_lost() and im_peer_said(). Any thread. */
+/* Implement im_peer_opened(), im_peer_lost() and im_peer_said(). Any thread. */
 void inlet_peer_opened(struct im *im, uint64_t node, uint64_t epoch);
 void inlet_peer_lost(struct im *im, uint64_t node);
 void inlet_said(struct im *im, uint64_t from, struct span bytes);
@@ -82,7 +82,8 @@ void inlet_said(struct im *im, uint64_t from, struct span bytes);
 void inlet_open(struct inlet *in, struct im_worker *w);
 void inlet_done(struct inlet *in);
 
-/* The feed has come further. */
+/* Call after the feed has advanced. */
 void inlet_advance(struct inlet *in);
-/* The feed is about to go on to the index: live stanzas that need no more of it come first. */
+/* Call before the feed advances to index: delivers the transient stanzas that are already
+ * due. */
 void inlet_make_way(struct inlet *in, uint64_t index);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Intake: what a session's client sent, on its way to have its effect: durable commands into
- * the log in order, live stanzas to other users (held.h). Each is a work until then (work.h).
- */
+/* Session input: proposes a client's durable commands to the log in order, and routes its
+ * transient stanzas to other users (held.h). Each is a pending operation (work.h) until it
+ * takes effect. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,25 +18,27 @@ struct packet;
 struct presence;
 struct work;
 
-/* The whole of session_send() and session_subscribe(). */
+/* Implement session_send() and session_subscribe(). */
 void intake_packet(struct session *s, uint64_t n, struct packet *p);
 void intake_subscription(struct session *s, uint64_t n, struct presence *p);
 
-/* A durable request. Takes over the command: every field from malloc(), no origin yet. */
+/* Queues a durable request. Takes ownership of command, whose fields must all come from
+ * malloc() and whose origin is not yet set. */
 void intake_command(struct session *s, uint64_t n, Store__Command *command, struct span ticket,
                     session_done_fn done);
 
-/* Proposes what may be proposed. */
+/* Proposes everything that is ready. */
 void intake_pump(struct session *s);
-/* What held something up is over. */
+/* Continues after a blocking condition has cleared. */
 void intake_go_on(struct session *s);
-/* After a change of the inbound: tells the front, wakes who waits. */
+/* Call after the inbound state changes: notifies the front end and wakes waiters. */
 void intake_moved(struct session *s);
-/* The stream is gone: what only it could finish counts as finished. */
+/* The stream is gone: stanzas that only it could finish count as finished. */
 void intake_abandon(struct session *s);
-/* A work that never entered the log: its client is told. Then it is done with. */
+/* intake_refuse() sends the client an error for a work that never entered the log;
+ * intake_settle() then completes it. */
 void intake_refuse(struct work *work, int rc);
 void intake_settle(struct work *work);
 
-/* At the end: drops what was never proposed. */
+/* At session end: drops what was never proposed. */
 void intake_drop(struct session *s);

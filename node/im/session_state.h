@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Session state: the inside of a session, for the files of this folder that work on it:
- * binding, resumption and takeover, intake (from the client), output (to the client), farewell
- * (its end), availability and inbox. One worker, no locks. */
+/* Internal state of a session, shared by the modules of the IM core that operate on it:
+ * binding, resumption, takeover, input, output, teardown, availability and inbox.
+ *
+ * Threads: one worker, no locks. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,55 +26,56 @@ struct user;
 
 struct session {
     struct im_worker *worker;
-    struct user *user;                             /* outlives it */
-    struct session *next;                          /* of the user */
-    struct session *leaving_next, **leaving_where; /* of the worker's that have ended */
-    struct live live;                              /* what other nodes know of it, too */
+    struct user *user;                             /* outlives the session */
+    struct session *next;                          /* in the user's list */
+    struct session *leaving_next, **leaving_where; /* in the worker's list of ended sessions */
+    struct live live;                              /* the part that other nodes mirror */
 
     const struct front *front; /* NULL while detached */
     void *arg;
-    uint64_t front_ms; /* loop time since when it is this one */
+    uint64_t front_ms; /* loop time when this front end attached */
 
     /* From the client. */
     struct inbound inbound;
-    struct work *works, *works_tail; /* by n: not effective yet */
+    struct work *works, *works_tail; /* pending operations, ordered by n */
     struct passage_log said;
     uint64_t safe_told;
-    uint32_t window_told_ms; /* a shorter one is for who comes after the change */
+    /* advertised resume window; a shorter setting does not reduce it */
+    uint32_t window_told_ms;
     struct reach reach;
 
     /* To the client. */
     struct outbound outbound;
     struct early early;
     struct eventing eventing;
-    struct attendance *attendances; /* the rooms that it is in */
+    struct attendance *attendances; /* its room occupancies */
     uint64_t flushed_to;            /* inbox rows up to here were flushed; 0: not flushed */
-    uint64_t queried_to;            /* archive rows it may have seen; 0: never asked */
+    uint64_t queried_to;            /* it may have seen archive rows up to here; 0: no query */
 
-    /* What Progress has not told the store yet. */
+    /* Progress not yet written to the store. */
     struct session *progress_next;
     uint64_t safe_stored, acked_stored;
-    uint64_t safe_applied; /* the store has it: whoever goes on with the session knows it */
-    uint64_t *confirmed;   /* inbox rows the client has */
+    uint64_t safe_applied; /* stored safe count, visible to any node that resumes it */
+    uint64_t *confirmed;   /* inbox rows that the client has confirmed */
     size_t confirmed_count, confirmed_capacity;
 
-    struct wheel_timer timer;       /* resume window; grace of a replaced resource */
-    struct session_request *resume; /* waits until all that came in has its effect */
-    struct message doom;            /* ends it after the current callback */
+    struct wheel_timer timer;       /* resume window, or grace period of a replaced resource */
+    struct session_request *resume; /* waits until all input has taken effect */
+    struct message doom;            /* scheduled close, after the current callback */
     struct proposal farewell;       /* its SessionEnd */
     struct wheel_timer farewell_retry;
     enum session_end end;
-    unsigned claim_count; /* claims in flight: it is not freed before */
+    unsigned claim_count; /* claims in flight; not freed until they finish */
 
     bool is_window_closed;
     bool is_pumping;
     bool is_in_progress; /* in the worker's list */
     bool is_resumable, is_resumable_stored;
-    bool is_resuming; /* its claim is in flight: nothing of it is proposed meanwhile */
-    bool is_ending;   /* nothing goes in or out any more */
+    bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
+    bool is_ending;   /* no further input or output */
     bool is_doomed;
-    bool is_orderly; /* its client closed it: the last count is final */
-    bool is_fenced;  /* the store takes nothing from it any more */
-    bool is_dropped; /* it ends, and what was not in the log is given up: see intake_drop() */
+    bool is_orderly; /* closed by its client, so the last count is final */
+    bool is_fenced;  /* the store rejects its commands */
+    bool is_dropped; /* ending, and input not in the log is discarded: see intake_drop() */
     bool is_farewell_sent;
 };

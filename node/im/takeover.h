@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Takeover: a client goes on here with a session that another node has served. The live copy
- * says what others see of it, the store how far it got in both directions (DESIGN: resuming).
+/* Session takeover: resumes a session that another node served. The mirror supplies its
+ * presence, and the store its progress in both directions (DESIGN: resuming).
  *
- * What the client lacks is sent in this order: messages that were never with it, each exactly
- * once; then what else has changed since it may have missed something: roster, block list,
- * presence, and events once it is known which it wishes. Of these a repetition says nothing
- * new.
+ * The client first gets the messages that it never received, each exactly once. Then come the
+ * changes that it may have missed: roster, block list, presence and, once its interests are
+ * known, PEP events. Duplicates of these are harmless.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -22,32 +21,32 @@ struct live;
 struct session;
 struct user;
 
-/* Makes the session, detached and frozen, out of its copy, which it takes over. row: as the
- * claim has left it. */
+/* Creates a detached, frozen session from its mirror and takes ownership of `copy`. row: the
+ * session row after the claim. */
 struct session *takeover_session(struct user *u, struct live *copy,
                                  const Store__SessionRow *row);
 
-/* What the log says before the claim of which messages are with the client. The claim takes the
- * marks away, and leaves a position behind the newest message that the client has; after an
- * outage it may lack older ones, for an early copy is there before its time. */
+/* The messages sent to the client, read from the store before the claim. The claim deletes the
+ * send marks and leaves only a position after the newest message that the client has. After an
+ * outage the client may lack older ones, because early copies arrive ahead of log order. */
 struct takeover_sent {
-    uint64_t position;       /* of the session's row; 0: not read yet */
-    uint64_t *messages;      /* log indexes by the marks, in the order of the stanzas */
-    size_t count, had_count; /* the client has the first of them */
+    uint64_t position;       /* from the session row; 0: not read yet */
+    uint64_t *messages;      /* log indexes from the send marks, in stanza order */
+    size_t count, had_count; /* the client has the first had_count messages */
 };
-/* h: stanzas that the client has. */
+/* h: the number of stanzas that the client has received. */
 void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row, uint64_t h,
                         struct takeover_sent *ret_sent);
 
-/* Queues what the client lacks. row: as the claim has left it; since_ms: by the loop's clock,
- * takeover_since() of the copy. */
+/* Queues what the client lacks. row: the session row after the claim. since_ms: loop time, from
+ * takeover_since() of the mirror. */
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms);
 
-/* From when on the client of a copy may have missed something. */
+/* The time from which the client of a mirrored session may have missed updates. */
 uint64_t takeover_since(const struct user *u, const struct live *copy);
 
-/* Whether the client has a message, as far as marks tell: then it is not sent again. */
+/* Whether the send marks show that the client has a message, so that it is not resent. */
 static inline bool takeover_has(const struct takeover_sent *sent, uint64_t message)
 {
     size_t i = 0;

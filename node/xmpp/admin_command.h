@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Service administration (XEP-0133): each command as a row of one table: the form that it asks,
- * the calls of the admin API that carry it out, and what of their answers is shown.
+/* Service administration commands (XEP-0133). Each is a table row with its data form, the admin
+ * API calls that implement it, and the formatting of their responses.
  *
- * Pure: whoever runs a command (iq_command.h) asks the calls one after the other, and stops at
- * the first that fails. All memory is the arena's. */
+ * Pure: the caller (iq_command.h) makes the calls in sequence and stops at the first failure.
+ * All memory comes from the arena. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
 
 #include "proto/xml/xml_node.h"
 
-enum { ADMIN_COMMAND_CALLS_MAX = 100 }; /* of one command: users at once */
+enum { ADMIN_COMMAND_CALLS_MAX = 100 }; /* per command, which limits users per request */
 
-struct admin_command; /* a row */
+struct admin_command; /* a table row */
 
 struct admin_command_call {
     const char *path;
@@ -20,36 +20,36 @@ struct admin_command_call {
     const ProtobufCMessageDescriptor *answer;
 };
 
-/* What a filled-in form comes to. */
+/* The API calls for a submitted form, and their result. */
 struct admin_command_plan {
     const struct admin_command *command;
     struct arena *arena;
-    const struct xml_node *form; /* NULL: none was asked */
-    int detail;                  /* of a command that several rows share */
-    uint32_t max;                /* of lists */
+    const struct xml_node *form; /* NULL if the command has no form */
+    int detail;                  /* variant, where several rows share an implementation */
+    uint32_t max;                /* maximum list length */
     struct admin_command_call calls[ADMIN_COMMAND_CALLS_MAX];
     size_t call_count;
-    const char *fault;       /* a sentence: the form cannot be carried out */
-    struct xml_node *result; /* of the answers so far; NULL: nothing to show */
+    const char *fault;       /* error text if the form cannot be executed */
+    struct xml_node *result; /* built from the responses so far; NULL if empty */
 };
 
-/* The command of a node; NULL when it is none of these. */
+/* Finds the command for an ad-hoc node name; NULL if unknown. */
 const struct admin_command *admin_command_find(struct span node);
 
-/* All of them in order: calls each with the node and the name. */
+/* Calls each() with the node and name of every command, in order. */
 void admin_command_each(void (*each)(const char *node, const char *name, void *arg), void *arg);
 
-/* The form to fill in; NULL: it asks nothing. */
+/* The command's form, or NULL if it has none. */
 struct xml_node *admin_command_form(const struct admin_command *command, struct arena *arena);
 
-/* A sentence for what is not done this way, and where it is; or NULL. */
+/* For an unsupported command, a sentence that names the alternative; otherwise NULL. */
 const char *admin_command_refusal(const struct admin_command *command);
 
-/* Fills the plan; command, arena and form are set. */
+/* Fills in the plan. Set command, arena and form first. */
 void admin_command_plan(struct admin_command_plan *plan);
 
-/* The same without a form: removes this user. */
+/* Plans the deletion of a user, without a form. */
 void admin_command_remove(struct admin_command_plan *plan, struct span user);
 
-/* Adds what an answer says to the result. */
+/* Adds an API response to the result. */
 void admin_command_show(struct admin_command_plan *plan, const void *answer);

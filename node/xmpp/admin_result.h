@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What administrators are shown of the answers of the admin API (XEP-0133): fields of a form of
- * results. Each function takes one answer of the types that its commands ask for. */
+/* Formats admin API responses as result form fields (XEP-0133). Each function takes one
+ * response of a type that its commands request. */
 #pragma once
 
 #include "node/xmpp/admin_command.h"
 
-/* Which number of users, or which users. */
+/* Which users to count or list. */
 enum {
     ADMIN_RESULT_REGISTERED,
     ADMIN_RESULT_DISABLED,
     ADMIN_RESULT_ONLINE,
-    ADMIN_RESULT_ACTIVE, /* a client of theirs is available */
+    ADMIN_RESULT_ACTIVE, /* at least one client is available */
     ADMIN_RESULT_IDLE,
 };
 

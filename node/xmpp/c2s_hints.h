@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a client's connection is told of the other nodes (cluster/signpost.h). Nothing where
- * this one is the only one.
+/* Redirect and failover hints for a client connection (cluster/signpost.h). A single node gives
+ * none.
  *
  * Threads: the connection's loop. */
 #pragma once
@@ -13,11 +13,11 @@
 
 struct c2s;
 
-/* Adds the home and backup of who the client says it is. */
+/* Adds the home and backup nodes of the user that the client claims to be. */
 void c2s_hints_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
 
-/* Whether the client had better go elsewhere: adds where. Once for each connection. */
+/* Whether to redirect the client; if so, appends the target. Checked once per connection. */
 bool c2s_hints_detour(struct c2s *c, struct strbuf *ret_host);
 
-/* Adds where the client may go on when this node is gone. */
+/* Appends the failover target to use if this node fails. */
 void c2s_hints_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client connection's end of the line to its session (node/xmpp/line.h): questions and
- * stanzas up, bytes down.
+/* The connection's end of the stream channel (node/xmpp/line.h): sends requests and stanzas to
+ * the session and receives bytes to write.
  *
  * Threads: the connection's loop. */
 #pragma once
@@ -11,14 +11,14 @@
 struct c2s;
 struct wheel_timer;
 
-/* XMPP_STREAM_BIND or XMPP_STREAM_RESUME: the session answers. Lays the line first. */
+/* Sends XMPP_STREAM_BIND or XMPP_STREAM_RESUME to the session, creating the channel first. */
 void c2s_line_ask(struct c2s *c, enum xmpp_stream_action action);
 
-/* Hands a stanza up; holds the reading when the session's mailbox is full. */
+/* Passes a stanza to the session. Pauses reading if the session's mailbox is full. */
 void c2s_line_hand_up(struct c2s *c, const struct xml_reader_event *event);
 
-/* Tells the session how far the peer's TCP has come; looks again until it has it all. */
+/* Tells the session how much TCP has acknowledged, and polls until all of it is. */
 void c2s_line_look_drained(struct c2s *c);
 
-/* The drain timer of a connection. */
+/* Callback of the connection's drain timer. */
 void c2s_line_drain_due(struct wheel_timer *timer, void *arg);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Accounts that strangers make before they sign in (XEP-0077), where the setting
- * registration.enabled lets them: by the same call of the admin API that administrators use.
+/* In-band registration (XEP-0077) by unauthenticated clients, if registration.enabled is set.
+ * Uses the same admin API call as administrators do.
  *
  * Threads: the connection's loop. */
 #pragma once
 
 struct c2s;
 
-/* The client's stream asks for it: it is answered later. */
+/* Starts the registration that the stream requested. The reply is asynchronous. */
 void c2s_register_start(struct c2s *c);
 
-/* The connection goes; what is under way comes to its end. */
+/* The connection is closing. A registration in progress still completes. */
 void c2s_register_cancel(struct c2s *c);

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Warm connections: those whose reader may hold an XML parser, newest first.
+/* LRU list of the connections that may hold an XML parser ("warm" connections).
  *
- * A parser is 12 KB in 35 pieces and takes 3 us to make again. When everybody speaks at once
- * (a server that comes back, a storm of presence), one for each would be a third of all
- * memory, for a moment, and leave its holes for ever. So only so many are warm; one more, and
- * the one that was silent longest is put away.
+ * A parser takes 12 KB in 35 allocations and 3 us to recreate. When all clients send at once (a
+ * server restart, a presence storm), one parser each would briefly take a third of all memory
+ * and fragment the heap permanently. The number of parsers is therefore capped, and the least
+ * recently active connection releases its parser.
  *
  * Threads: the connections' loop. */
 #pragma once
 
 #include <stdbool.h>
 
-enum { C2S_WARM_MAX = 512 }; /* a worker: 6 MB */
+enum { C2S_WARM_MAX = 512 }; /* per worker: 6 MB */
 
 struct c2s;
 
-/* It has just read. */
+/* Marks the connection as most recently used; call after a read. */
 void c2s_warm_up(struct c2s *c);
 
-/* Puts the parser away, and what else a quiet connection can do without. False while something
- * holds an element of it. */
+/* Releases the parser and other memory that an idle connection does not need. Returns false
+ * while one of its elements is in use. */
 bool c2s_warm_cool(struct c2s *c);
 
-/* It ends. */
+/* Removes a closing connection from the list. */
 void c2s_warm_forget(struct c2s *c);

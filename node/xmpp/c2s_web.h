@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The web's door to c2s (port 5443): HTTPS that answers where XMPP is (XEP-0156), carries the
- * requests of BOSH (bosh.h) and files (XEP-0363), and becomes a WebSocket at C2S_WEB_PATH (RFC
- * 7395). From then on the connection is a client's like any other: only its bytes are framed
- * differently, here.
+/* The HTTPS listener of c2s (port 5443). Serves connection discovery (XEP-0156), BOSH (bosh.h)
+ * and file transfer (XEP-0363), and upgrades to WebSocket at C2S_WEB_PATH (RFC 7395). After the
+ * upgrade it is an ordinary client connection, and this module only does the framing.
  *
  * Threads: the connection's loop. */
 #pragma once
@@ -19,42 +18,42 @@ struct c2s_web; /* opaque */
 struct signpost_node;
 
 #define C2S_WEB_PATH      "/xmpp-websocket"
-#define C2S_WEB_PATH_BOSH "/http-bind" /* and /httpbinding, where Cisco's clients look */
+#define C2S_WEB_PATH_BOSH "/http-bind" /* also /httpbinding, for Cisco clients */
 
-enum { C2S_WEB_FILES_MAX = 256 }; /* uploads and downloads of a worker at a time */
+enum { C2S_WEB_FILES_MAX = 256 }; /* concurrent uploads and downloads per worker */
 
 struct c2s_web *c2s_web_new(struct c2s *c);
-void c2s_web_free(struct c2s *c); /* without one, too */
+void c2s_web_free(struct c2s *c); /* also if c has no web state */
 
-/* Whether it waits for an answer, not for its peer; or a file goes through it. */
+/* Whether it is waiting for the server rather than the client, or is transferring a file. */
 bool c2s_web_is_busy(const struct c2s_web *w);
-/* Whether what comes is a file. */
+/* Whether it is receiving an upload. */
 bool c2s_web_is_taking(const struct c2s_web *w);
 
-/* The client's TCP has taken all. */
+/* TCP has acknowledged all output. */
 void c2s_web_drained(struct c2s *c);
 
 /* ---- For uploads and downloads (upload_put.h, upload_get.h) ---- */
-/* Sends what they have said. */
+/* Sends their pending output. */
 void c2s_web_flush(struct c2s *c);
-/* One is over and will be answered now. */
+/* A transfer has finished and is about to get its response. */
 void c2s_web_file_done(struct c2s *c);
-/* One more (1), or one less (-1). ERR_FULL: there are C2S_WEB_FILES_MAX. */
+/* Changes the transfer count by 1 or -1. ERR_FULL: C2S_WEB_FILES_MAX is reached. */
 int c2s_web_file_count(struct c2s_service *s, int change);
 
-/* Takes what TLS gave. */
+/* Handles decrypted input. */
 void c2s_web_received(struct c2s *c, struct span bytes);
 
 /* The next event of the stream, like xml_reader_next(). */
 int c2s_web_next(struct c2s *c, struct xml_reader_event *ret_event);
 
-/* Sends whole elements. While it is still HTTP there is nobody to hear them. */
+/* Sends complete elements. They are dropped before the WebSocket upgrade. */
 void c2s_web_write(struct c2s *c, struct span elements);
 
-/* Says the WebSocket's last word. is_stream_over: the stream has ended before; else the client
- * is to go on elsewhere. */
+/* Sends the WebSocket close. is_stream_over: the stream has already ended; otherwise the client
+ * should resume elsewhere. */
 void c2s_web_end(struct c2s *c, bool is_stream_over);
 
-/* Adds the URI of a path at a node: all nodes use the same port. */
+/* Appends the URI of a path on a node. All nodes use the same port. */
 void c2s_web_uri(const struct c2s *c, const struct signpost_node *node, const char *path,
                  struct strbuf *out);

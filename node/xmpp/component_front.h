@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Component front: what a component says to the IM core, and hears of it (XEP-0114). It stands
- * at the upper end of a line (line.h) whose lower end is the connection (component.h), and
- * opens the gate of its domain (node/im/gates.h).
+/* Component session (XEP-0114): translates between a component's stanzas and the IM core. It is
+ * the upper end of a stream channel (line.h) from the connection (component.h), and opens the
+ * gate of its domain (node/im/gates.h).
  *
- * Threads: component_front_start() on the connection's loop; all else on the domain's worker.
- */
+ * Threads: component_front_start() on the connection's loop; the rest on the domain's
+ * worker. */
 #pragma once
 
 #include "base/span.h"
@@ -12,5 +12,5 @@
 struct im;
 struct line;
 
-/* Returns 0; or ERR_FULL or ERR_CLOSED, and the line is still the caller's alone. */
+/* Returns 0, or ERR_FULL or ERR_CLOSED, in which case the caller still owns the channel. */
 int component_front_start(struct im *im, struct line *line, struct span domain);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Detour: who is sent on to another node (see-other-host) when it comes to one whose users are
- * away. Some clients do not know the word, or know no other node: whoever comes back soon is
- * served, so that nobody stands between two doors.
+/* Redirect loop guard. A node whose users have been moved away redirects clients with
+ * see-other-host. Some clients do not support that or know no other node, so one that returns
+ * soon is served instead.
  *
- * It remembers addresses, each for one more connection: of the many clients behind one address
- * half are served in a storm, and handed over later (node/im/drain.h).
+ * Each redirect lets one later connection from the same IP address in. In a login storm, half
+ * of the clients behind one address are therefore served, and drained later (node/im/drain.h).
  *
- * Threads: any; all workers share one, for a client comes back to any of them. */
+ * Threads: any. All workers share one instance, because a client may return to any of them. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,10 +17,10 @@
 
 enum { DETOUR_SLOTS = 4096, DETOUR_BACK_MS = 120000 };
 
-/* Zeroed is ready. */
+/* A zeroed struct is valid. */
 struct detour {
-    struct cell told_ms[DETOUR_SLOTS]; /* by the hash of an address; 0: nobody */
+    struct cell told_ms[DETOUR_SLOTS]; /* indexed by address hash; 0: unused */
 };
 
-/* A client has come from there: true, send it on. */
+/* Records a connection from peer. Returns true if it should be redirected. */
 bool detour_take(struct detour *d, const struct sockaddr_storage *peer, uint64_t now_ms);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The account of the signed-in user by jabber:iq:register (XEP-0077, 3.3): a new password,
- * for itself alone. Accounts are neither made (registration is off) nor removed here.
+/* Password change for the logged-in user with jabber:iq:register (XEP-0077, 3.3). This module
+ * neither creates nor deletes accounts.
  *
- * The password is derived on the pool; meanwhile later durable stanzas of the session wait.
- * Once it is committed this session goes on and the user's other sessions end
- * (not-authorized). One change at a time on a front. Passwords are wiped after use, also
- * from the stanza.
+ * The verifiers are derived on the thread pool, and the session's later durable stanzas wait
+ * meanwhile. After the commit this session continues and the user's other sessions end with
+ * not-authorized. Each stream allows one change at a time. Passwords are wiped after use, in
+ * the stanza too.
  *
- * Handler of xmpp_iq.c; the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,6 +18,6 @@ struct xmpp_iq;
 
 void iq_account_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* The front loses its session: a change that is not yet committed to is given up. The client
- * is told so if it resumes; has_session: there still is one to tell it. */
+/* Abandons a change that is not yet proposed when the stream loses its session. has_session:
+ * the session still exists, so the client gets an error if it resumes. */
 void iq_account_cancel(struct xmpp_front *f, bool has_session);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Message archives (XEP-0313, urn:xmpp:mam:2 with #extended; XEP-0059): the user's own, and
- * those of rooms, for who may read them (muc_iq.h).
+/* Message Archive Management (XEP-0313, urn:xmpp:mam:2 with #extended; XEP-0059) for the user's
+ * own archive and for room archives that the user may read (muc_iq.h).
  *
- * The id of a message is the log index of its commit, in decimal: the stanza-id that every
- * other way of seeing it shows. A client may come with one that this node has not applied
- * yet, from another node: a page would then have a hole, so the request is refused with
- * `wait`. An id that names no message of this archive is item-not-found.
+ * A message id is the decimal log index of its commit, the same stanza-id as everywhere else. A
+ * client coming from another node may send an id that this node has not applied yet; the page
+ * would have a gap, so the request fails with a `wait` error. An id that is not in this archive
+ * gives item-not-found.
  *
- * A page ends early when it holds IQ_ARCHIVE_PAGE_BYTES; it then says that more follows.
+ * A page ends early at IQ_ARCHIVE_PAGE_BYTES and is then marked incomplete.
  *
- * Handlers of xmpp_iq.c; the user's worker. */
+ * IQ handlers (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct strbuf;
@@ -18,20 +18,20 @@ struct xmpp_front;
 struct xmpp_iq;
 
 enum {
-    IQ_ARCHIVE_PAGE = 50,                  /* messages, when the client names no number */
-    IQ_ARCHIVE_PAGE_MAX = 100,             /* messages, whatever number it names */
-    IQ_ARCHIVE_PAGE_BYTES = 1024 * 1024,   /* of payload: well within what may be unsent */
-    IQ_ARCHIVE_COUNT_MAX = 1000,           /* a page tells the size of a set up to here */
-    IQ_ARCHIVE_COUNT_ASKED_MAX = 10 * 1000 /* the count itself was asked for (max = 0) */
+    IQ_ARCHIVE_PAGE = 50,                  /* default page size, in messages */
+    IQ_ARCHIVE_PAGE_MAX = 100,             /* maximum page size */
+    IQ_ARCHIVE_PAGE_BYTES = 1024 * 1024,   /* payload; well below the output queue limit */
+    IQ_ARCHIVE_COUNT_MAX = 1000,           /* a page reports the set's size up to this */
+    IQ_ARCHIVE_COUNT_ASKED_MAX = 10 * 1000 /* the same for a count query (max = 0) */
 };
 
-/* `<query/>`: get is the form, set a page. A page that is not limited to one contact or to
- * some ids is a client catching up: session_archive_queried(). */
+/* `<query/>`: get returns the form, set a page. A query not limited to one contact or to
+ * specific ids counts as catching up: see session_archive_queried(). */
 void iq_archive_query(struct xmpp_iq *iq, const struct xml_node *payload);
 
 /* `<metadata/>`: the first and last message. */
 void iq_archive_metadata(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* The same as text, for a client that has just bound its resource (XEP-0386); nothing when the
- * archive cannot be read. */
+/* Appends the metadata as XML for a Bind 2 response (XEP-0386); nothing if the archive cannot
+ * be read. */
 void iq_archive_describe(const struct xmpp_front *f, struct strbuf *out);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The blocking command (XEP-0191): list, block, unblock.
  *
- * Handler of xmpp_iq.c; the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

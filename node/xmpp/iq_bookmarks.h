@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bookmarks for clients that keep them in private data (XEP-0048): what they read is made of
- * the items of XEP-0402, what they write goes there. What is no room stays private data.
+/* Converts between bookmarks in private XML storage (XEP-0048) and PEP bookmarks (XEP-0402).
+ * Rooms are stored only as PEP items; other bookmarks stay in private storage.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -13,11 +13,11 @@ struct statedb_view;
 struct xml_node;
 struct xmpp_iq;
 
-/* Adds the user's rooms to a `<storage/>` that is read. */
+/* Adds the user's rooms to a `<storage/>` that is being read. */
 void iq_bookmarks_show(const struct statedb_view *view, struct span user, struct arena *arena,
                        struct xml_node *storage);
 
-/* The user writes a `<storage/>`: takes the rooms out of it, and adds the steps that make the
- * items those rooms. */
+/* Removes the rooms from a `<storage/>` that is being written, and adds the steps that make the
+ * PEP items match them. */
 void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
                        struct item_steps *steps);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* IQs with ad-hoc commands (XEP-0050): those of administrators (XEP-0133), which go to the
- * admin API in the name of the user, one call after the other. Who may, an account's role says.
+/* Ad-hoc commands (XEP-0050) for service administration (XEP-0133). A command runs as a
+ * sequence of admin API calls on behalf of the user, authorized by the account's admin role.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -15,15 +15,15 @@ struct xmpp_iq;
 
 void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* Removes the account of the user who asks. Its end may reach the client before the answer. */
+/* Deletes the requester's account. The stream may end before the reply reaches the client. */
 void iq_command_remove_account(struct xmpp_iq *iq);
 
-/* What the user of a request may do in the administration; RPC_ROLE_UNSET: nothing. */
+/* The requester's admin role; RPC_ROLE_UNSET if none. */
 enum rpc_role iq_command_role(const struct xmpp_iq *iq);
 
-/* disco#items of the node of commands, to who has a role. */
+/* Answers disco#items for the commands node, for users with an admin role. */
 void iq_command_list(struct xmpp_iq *iq);
 
-/* Nobody waits for the front's command any more; what is under way comes to its end, and no
- * further call is made. has_session: its session goes on, and is told. */
+/* Cancels the stream's command: the current call completes and no further call is made.
+ * has_session: the session continues and is notified. */
 void iq_command_cancel(struct xmpp_front *f, bool has_session);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests that any entity answers: discovery (XEP-0030, 0115), version (0092), ping (0199),
- * time (0202), the legacy session; and carbons (0280), a switch of the session.
+/* Basic entity queries: service discovery (XEP-0030, XEP-0115), version (XEP-0092), ping
+ * (XEP-0199), time (XEP-0202) and the legacy session request. Also enables and disables carbons
+ * (XEP-0280).
  *
- * Handlers of xmpp_iq.c; the user's worker. */
+ * IQ handlers (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,8 +11,8 @@
 struct xml_node;
 struct xmpp_iq;
 
-/* Whether the account that is asked lets the asker see its presence: only then does it
- * show that it exists (RFC 6121, 8.5.1; XEP-0030, 8). */
+/* Whether the requester may see the queried account's presence. Only then is the account's
+ * existence revealed (RFC 6121, 8.5.1; XEP-0030, 8). */
 bool iq_entity_is_shown(const struct xmpp_iq *iq);
 
 void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Last activity (XEP-0012): of an account since its user has left, for who sees its presence;
- * of the server since when it serves. Handler of xmpp_iq.c; the user's worker. */
+/* Last activity (XEP-0012): a user's time offline, for presence subscribers, and the server's
+ * uptime. IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

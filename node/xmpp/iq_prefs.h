@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the user wants archived (XEP-0441): `<prefs/>` of urn:xmpp:mam:2, get and set. The
- * answer to either is what holds from now on.
+/* Archive preferences (XEP-0441): get and set of `<prefs/>` in urn:xmpp:mam:2. Both return the
+ * preferences now in effect.
  *
- * Handler of xmpp_iq.c; the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

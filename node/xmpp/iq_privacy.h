@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Privacy lists (XEP-0016) as a thin view over the block list, for clients that can block in
- * no other way.
+/* Privacy lists (XEP-0016) as a thin view over the block list, for clients that have no other
+ * way to block.
  *
- * There is one list, whatever name the client gives it, and it is in force for all of the
- * user's sessions. Its items deny one address each, all stanzas; an item that allows an
- * address, or the rest, says what holds anyway. All else is feature-not-implemented.
+ * There is one list, whatever the client names it, and it applies to all of the user's
+ * sessions. Each deny item blocks all stanzas for one JID. Allow items, for a JID or as the
+ * fall-through, only restate the default. Anything else gives feature-not-implemented.
  *
- * Handler of xmpp_iq.c; the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

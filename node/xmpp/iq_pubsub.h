@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Personal eventing (XEP-0163): the nodes of an account, for its owner and for who may read
- * them. Handler of xmpp_iq.c; who is told of changes: node/im/eventing.h.
+/* Personal eventing (XEP-0163): requests to an account's pubsub nodes from the owner and from
+ * readers. For notifications see node/im/eventing.h.
  *
- * Who does not see the owner's presence and asks for what is not open is told the same as for
- * nobody; a contact, the same as for a node that is not there. So neither learns anything.
+ * Errors reveal nothing. A requester without a presence subscription who asks for a node that
+ * is not open gets the error for an unknown account. A contact without access gets the error
+ * for an unknown node.
  *
- * Threads: the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 #include "base/span.h"
@@ -19,13 +20,13 @@ struct xmpp_iq;
 
 void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* Adds an account's nodes that the asker may read to the answer of disco#items. */
+/* Adds the account's nodes that the requester may read to a disco#items result. */
 void iq_pubsub_list(struct xmpp_iq *iq, struct xml_node *query);
-/* Whether the asker may read such a node of the account: then it has a disco#info. */
+/* Whether the account has this node and the requester may read it, as disco#info requires. */
 bool iq_pubsub_has_node(const struct xmpp_iq *iq, struct span node);
 
-/* Options of a node as they are stored, and as a form shows them. All in the arena, texts too.
- */
+/* Converts node options to and from their stored form. The result, with its strings, is in the
+ * arena. */
 Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
                                           const struct pubsub_stanza_options *o);
 struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The roster (RFC 6121, 2): get with versions, set and removal of one item.
+/* Roster management (RFC 6121, 2): versioned get, and set or removal of one item.
  *
- * The version is the log index of the roster's last change. A client may come with one that
- * this node has not applied yet, from another node: such a roster would be older than what
- * the client has, so the request is refused with `wait`.
+ * The version is the log index of the roster's last change. A client coming from another node
+ * may send a version that this node has not applied yet. The local roster would be older than
+ * the client's, so the request fails with a `wait` error.
  *
- * Handler of xmpp_iq.c; the user's worker. */
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* IQs of jabber:iq:search (XEP-0055): users of this server, by the names of their accounts and
- * by what their vCards say. The setting search.allowed says who may. */
+/* User search (XEP-0055, jabber:iq:search) by account name and vCard fields. The setting
+ * search.allowed controls access. */
 #pragma once
 
 #include "proto/xml/xml_node.h"

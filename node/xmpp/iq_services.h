@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Services beside this server (XEP-0215, settings calls.*): the STUN and TURN servers that
- * clients call through, with credentials of their own. Handler of xmpp_iq.c; the user's
- * worker. */
+/* External service discovery (XEP-0215, settings calls.*): STUN and TURN servers for calls,
+ * with per-client credentials. IQ handler (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Handlers of xmpp_iq.c: the vCard of an account (XEP-0054), which its contacts may read, and
- * private data (XEP-0049). Threads: the user's worker. */
+/* vCards (XEP-0054), which a user's contacts may read, and private XML storage (XEP-0049).
+ *
+ * IQ handlers (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
 
 #include "base/span.h"
@@ -14,8 +15,8 @@ struct xmpp_iq;
 void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload);
 void iq_storage_private(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* The user's bookmarks as private data shows them, a `<storage/>`. */
+/* The user's bookmarks as a `<storage/>` element of private storage. */
 struct xml_node *iq_storage_bookmarks(const struct statedb_view *view, struct span user,
                                       struct arena *arena);
-/* Adds the steps that store an element (which is changed) as private data. */
+/* Adds the steps that put an element into private storage. Modifies the element. */
 void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct item_steps *steps);

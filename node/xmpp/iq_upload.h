@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The upload service at upload.DOMAIN (XEP-0363): what it is, and slots for files.
+/* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery and slot requests.
  *
- * Handler of xmpp_intake.c; the user's worker. */
+ * Called from xmpp_intake.c. Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,11 +12,11 @@ struct xml_node;
 struct xmpp_front;
 struct xmpp_iq;
 
-enum { IQ_UPLOAD_SLOT_S = 300 }; /* for the upload to begin */
+enum { IQ_UPLOAD_SLOT_S = 300 }; /* time allowed to start the upload */
 
-/* Whether requests to that address are the service's. */
+/* Whether the domain is the upload service. */
 bool iq_upload_is_for(const struct xmpp_front *f, struct span domain);
 void iq_upload_handle(struct xmpp_iq *iq);
 
-/* Adds the service to the domain's items. */
+/* Adds the service to the domain's disco#items. */
 void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Steps: what a request changes in the nodes of the user who asks, put together and committed
- * as one. Borrows names, ids and payloads until item_steps_commit(). */
+/* PEP batch: collects a request's changes (steps) to the requester's pubsub nodes and commits
+ * them atomically. Borrows names, ids and payloads until item_steps_commit(). */
 #pragma once
 
 #include <stdbool.h>
@@ -13,11 +13,11 @@ struct arena;
 struct xml_node;
 struct xmpp_iq;
 
-/* Nodes of our own beside those of XEP-0163, which does not show them. */
+/* Internal nodes, hidden from PEP (XEP-0163). */
 #define ITEM_STEPS_VCARD   "vcard-temp"
 #define ITEM_STEPS_PRIVATE "jabber:iq:private"
 bool item_steps_is_hidden(struct span node);
-/* The items in them: the vCard; and private data, by name and namespace of the element. */
+/* Their item ids: fixed for the vCard; element name and namespace for private storage. */
 #define ITEM_STEPS_VCARD_ID "current"
 struct span item_steps_private_id(struct arena *arena, const struct xml_node *element);
 
@@ -25,27 +25,27 @@ struct item_steps {
     struct arena *arena;
     Store__ItemStep **steps;
     size_t count, capacity;
-    Store__Person *person; /* what they say of the user; NULL: nothing */
+    Store__Person *person; /* the user's new search fields, or NULL */
 };
 
-/* Appends a step; the caller may say more of it. item: SPAN_NONE where none is meant. */
+/* Appends a step, which the caller may extend. item: SPAN_NONE if not applicable. */
 Store__ItemStep *item_steps_add(struct item_steps *s, Store__ItemStep__Kind kind,
                                 struct span node, struct span item);
-/* Publishes an element: what the user does not say himself, but means. */
+/* Publishes an element that the user's request implies. */
 Store__ItemStep *item_steps_publish(struct item_steps *s, struct span node, struct span item,
                                     const struct xml_node *payload);
-/* Publishes into a hidden node of many items. */
+/* Publishes to a hidden multi-item node. */
 void item_steps_hide(struct item_steps *s, struct span node, struct span item,
                      struct span payload);
 
-/* How others find the user from now on, by this vCard. */
+/* Updates the user's search fields from this vCard. */
 void item_steps_introduce(struct item_steps *s, const struct xml_node *vcard);
 
-/* A stored payload as an element; NULL when it is none. And what stands in a stanza, in an
- * element without a name. */
+/* Parses a stored payload as one element, NULL if invalid; or stanza content, as the children
+ * of an unnamed element. */
 struct xml_node *item_steps_element(struct arena *arena, struct span payload);
 struct xml_node *item_steps_content(struct arena *arena, struct span bytes);
 
-/* done: answers with the ticket after the commit. */
+/* done is called with the ticket after the commit, and sends the reply. */
 void item_steps_commit(struct xmpp_iq *iq, const struct item_steps *s, struct span ticket,
                        session_done_fn done);

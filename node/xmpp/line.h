@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The line between a client's connection and its session.
+/* Stream channel between a client connection and its session.
  *
- * The connection (the lower end) stays on the worker that accepted it; the session (the
- * upper end) lives on the worker that owns its user. Stanzas go up together with the arena
- * that holds them, bytes come down. Both directions keep their order, also when both ends
- * stand on one thread: nothing is ever delivered from inside the call that sent it.
+ * The connection (lower end) stays on the worker that accepted it; the session (upper end) runs
+ * on its user's worker. Stanzas go up together with their arena, and bytes come down. Both
+ * directions are ordered and asynchronous, even if both ends are on one thread.
  *
- * Life: the lower end makes the line and hands it to the upper loop in a message, whose
- * delivery joins the upper end before anything that follows can arrive. Whoever ends
- * first, the lower end says line_gone() when its socket is closed, as its last word; the
- * upper end answers line_release(), as its last word; then the lower end gets released()
- * and the line is freed. So neither end ever calls into a freed one.
+ * Lifecycle: the lower end creates the channel and posts it to the upper loop, which joins it
+ * before anything else can arrive. Whichever side ends first, the lower end's last call is
+ * line_gone(), after closing its socket. The upper end's last call is line_release(), in
+ * response. The lower end then gets released() and the channel is freed, so neither end ever
+ * calls into freed memory.
  *
- * Threads: functions under "lower" on the connection's loop, "upper" on the session's. */
+ * Threads: "Lower" functions on the connection's loop, "Upper" functions on the session's. */
 #pragma once
 
 #include <stdbool.h>
@@ -27,11 +26,11 @@ struct xml_node;
 
 enum line_answer_kind { LINE_BOUND, LINE_BIND_REFUSED, LINE_RESUMED, LINE_RESUME_REFUSED };
 
-/* What a client of Bind 2 (XEP-0386) asks for with its resource; or-ed. */
+/* Inline features of a Bind 2 request (XEP-0386); a bit mask. */
 enum line_wish {
-    LINE_WISH_BIND2 = 1,     /* it reads the archive: the inbox is not for it */
-    LINE_WISH_ACKS = 2,      /* XEP-0198 … */
-    LINE_WISH_RESUMABLE = 4, /* … and resumption */
+    LINE_WISH_BIND2 = 1,     /* the client uses the archive, not the inbox */
+    LINE_WISH_ACKS = 2,      /* XEP-0198 acknowledgements */
+    LINE_WISH_RESUMABLE = 4, /* XEP-0198 resumption */
     LINE_WISH_CARBONS = 8,
     LINE_WISH_INACTIVE = 16,
 };
@@ -39,57 +38,56 @@ enum line_wish {
 /* The session's answer to a request to bind or resume. */
 struct line_answer {
     enum line_answer_kind kind;
-    int condition;       /* of a refusal: enum stanza_error_condition */
-    bool has_h;          /* of LINE_RESUME_REFUSED: h is known all the same */
-    uint32_t h;          /* of LINE_RESUMED, and as above */
-    struct span address; /* of the session, where there is one; borrowed */
-    struct span
-        enabled; /* of LINE_BOUND by Bind 2: elements that answer the wishes; borrowed */
+    int condition;       /* refusal: enum stanza_error_condition */
+    bool has_h;          /* LINE_RESUME_REFUSED: h is known */
+    uint32_t h;          /* for LINE_RESUMED, or if has_h */
+    struct span address; /* the session's JID, if any; borrowed */
+    struct span enabled; /* LINE_BOUND by Bind 2: the inline feature responses; borrowed */
 };
 
-/* What the connection fills in. Called on its loop. */
+/* Callbacks of the connection, called on its loop. */
 struct line_lower {
     void (*answered)(void *arg, const struct line_answer *answer);
-    /* Bytes to send, borrowed. seq names the last stanza in them; 0 for none. */
+    /* Bytes to send, borrowed. seq: number of the last stanza in them, or 0. */
     void (*write)(void *arg, uint64_t seq, struct span bytes);
-    void (*pause)(void *arg, bool is_paused); /* stop or go on reading stanzas */
-    /* Send this, end the stream, close; nothing to send: close without ending the stream. */
+    void (*pause)(void *arg, bool is_paused); /* pause or resume reading stanzas */
+    /* Sends `last`, ends the stream and closes. If empty, closes without ending the stream. */
     void (*shut)(void *arg, struct span last);
-    void (*released)(void *arg); /* after line_gone(); the line is no more */
+    void (*released)(void *arg); /* after line_gone(); the channel is now invalid */
 };
 
-/* What the session fills in. Called on its loop. */
+/* Callbacks of the session, called on its loop. */
 struct line_upper {
-    /* The client wants a resource (empty: any) or its old session back; answer each with
-     * line_answer(). Spans are borrowed. wishes: enum line_wish. */
+    /* Bind (an empty resource means any) and resume requests. Answer each with line_answer().
+     * Spans are borrowed. wishes: enum line_wish. */
     void (*bind)(void *arg, struct span resource, unsigned wishes);
     void (*resume)(void *arg, struct span previd, uint32_t h);
-    /* One element at depth 1. *arena, which holds it, now belongs to the callee. */
+    /* One top-level element. The callee takes ownership of *arena, which holds it. */
     void (*stanza)(void *arg, struct arena *arena, struct xml_node *node);
-    void (*drained)(void *arg, uint64_t seq); /* the peer's TCP has all up to seq */
-    void (*gone)(void *arg, bool is_orderly); /* the connection ended; answer release */
+    void (*drained)(void *arg, uint64_t seq); /* TCP has acknowledged up to seq */
+    void (*gone)(void *arg, bool is_orderly); /* the connection ended; call line_release() */
 };
 
 /* ---- Lower ---- */
-/* Makes a line from the lower loop to the upper one. */
+/* Creates a channel from the lower loop to the upper one. */
 struct line *line_new(struct loop *lower_loop, const struct line_lower *lower, void *lower_arg,
                       struct loop *upper_loop);
 
-/* Frees a line that was never handed up. */
+/* Frees a channel that was never passed to the upper loop. */
 void line_free(struct line *line);
 
-/* Asks the session to bind or resume; one question at a time. wishes: enum line_wish. */
+/* Asks the session to bind or resume, one request at a time. wishes: enum line_wish. */
 void line_bind(struct line *line, struct span resource, unsigned wishes);
 void line_resume(struct line *line, struct span previd, uint32_t h);
 
-/* Hands a stanza up and takes the arena over (*arena is empty afterwards). Returns 0; or
- * ERR_FULL, and the caller still has both: stop reading and try again. */
+/* Sends a stanza up and takes ownership of the arena, leaving *arena empty. On ERR_FULL the
+ * caller keeps both and should pause reading and retry. */
 int line_stanza(struct line *line, struct arena *arena, struct xml_node *node);
 void line_drained(struct line *line, uint64_t seq);
 void line_gone(struct line *line, bool is_orderly);
 
-/* ---- Upper. None of these fails: what they send is bounded by the session's limits. ---- */
-/* First of all, on the delivery that brings the line. */
+/* ---- Upper. These never fail: the session's limits bound what they send. --------------- */
+/* Must be called first, while handling the message that delivers the channel. */
 void line_join(struct line *line, const struct line_upper *upper, void *upper_arg);
 void line_answer(struct line *line, const struct line_answer *answer);
 void line_write(struct line *line, uint64_t seq, struct span bytes);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who finds what of rooms (XEP-0045, 6): the service lists public rooms, page by page; a room
- * says what it is to who knows its name, and who is inside to those who are. The user's worker.
- */
+/* Room discovery (XEP-0045, 6). The service lists public rooms in pages. A room gives its info
+ * to anyone who knows its name, and its occupant list only to occupants.
+ *
+ * Threads: the user's worker. */
 #pragma once
 
 struct xml_node;
@@ -9,5 +10,5 @@ struct xmpp_iq;
 
 enum { MUC_DISCO_PAGE = 100, MUC_DISCO_PAGE_MAX = 500 }; /* rooms */
 
-/* `<query/>` of disco#info or disco#items, to the service or to a room that is there. */
+/* A disco#info or disco#items `<query/>` to the service or to an existing room. */
 void muc_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload);

@@ -1,34 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests to the service of rooms, to a room, or to one of its occupants. The first two are
- * answered here and in the other muc_*.c; the last goes on to the occupant's client, both known
- * to each other by nick (XEP-0045, 17.4), but for the question whether one is still inside
- * (XEP-0410).
+/* IQ requests to the MUC service, a room or an occupant. The first two are answered here and in
+ * the other muc_*.c files. Requests to an occupant are relayed to its client, with both sides
+ * identified by nick (XEP-0045, 17.4), except for self-ping (XEP-0410).
  *
  * Threads: the user's worker. */
 #pragma once
 
 #include "node/xmpp/xmpp_iq.h"
 
-/* iq->to is an address that rooms_is(); the stanza may be an answer, too. */
+/* iq->to satisfies rooms_is(). The stanza may also be a reply. */
 void muc_iq_handle(struct xmpp_iq *iq);
 
-/* What the asker is in the room that the request is for. */
+/* The requester's affiliation and role in the addressed room. */
 struct muc_iq_asker {
     Store__RoomAffiliation affiliation;
-    Store__RoomRole role; /* ROLE_NONE: is not inside */
+    Store__RoomRole role; /* ROLE_NONE: not an occupant */
 };
 struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq);
 
-/* Whether the asker may read what was said there. */
+/* Whether the requester may read the room's archive. */
 bool muc_iq_may_read(const struct xmpp_iq *iq);
 
-/* Proposes a change of the room, and answers the request after the commit. */
+/* Proposes a room change and answers the request after the commit. */
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change);
 
-/* A moderator's answer to a visitor who wants to speak. It comes as a message. */
+/* Handles a moderator's approval of a voice request, which arrives as a message. */
 void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick);
 
-/* A text of the arena for a message of protobuf-c; SPAN_NONE: an empty one. */
+/* Copies text into the arena for a protobuf-c message. SPAN_NONE becomes "". */
 char *muc_iq_text(struct arena *arena, struct span text);
 
 /* The condition that a refusal of the log is answered with (replication/apply_room.h). */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The lists of a room (muc#admin: XEP-0045, 8.2 to 9.8 and 10.3 to 10.8): who has which
- * affiliation or role, and what becomes of whom. The user's worker. */
+/* muc#admin requests (XEP-0045, 8.2 to 9.8 and 10.3 to 10.8): list and change affiliations and
+ * roles. Threads: the user's worker. */
 #pragma once
 
 struct xml_node;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the owners of a room ask of it (XEP-0045, 10): its options, who owns and administers it,
- * its end. The user's worker. */
+/* muc#owner requests (XEP-0045, 10): room configuration, its owners and admins, and room
+ * destruction. Threads: the user's worker. */
 #pragma once
 
 #include "node/xmpp/xmpp_iq.h"
@@ -9,5 +9,6 @@
 /* `<query/>` of muc#owner. */
 void muc_options_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 
-/* The options of the store in those of XEP-0045, without people. Borrows the texts. */
+/* Converts stored options to their XEP-0045 form, without the user lists. Borrows the
+ * strings. */
 void muc_options_show(const Store__RoomConfig *stored, struct muc_config *ret_config);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a room sends (XEP-0045): of its occupants, of itself, and what they say, all of it from
- * room/nick. Made of packets whose `room` is set (node/im/packet.h).
+/* Renders room stanzas (XEP-0045): occupant presence, room events and messages, sent from
+ * room/nick. The input is a packet whose `room` is set (node/im/packet.h).
  *
  * Threads: the user's worker. */
 #pragma once
@@ -13,17 +13,17 @@
 struct strbuf;
 struct xmpp_front;
 
-/* A stanza for the front's client; *ret_kind says what it is. */
+/* Renders a stanza for f's client and returns its kind in *ret_kind. */
 struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
                             const struct packet *p, enum stanza_kind *ret_kind);
 
-/* A message as the archive of its room shows it. secret: RoomRow.secret. */
+/* Renders a message for the room's archive. secret: RoomRow.secret. */
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
                                    struct span secret);
 
-/* The words of the store in those of XEP-0045, and back. */
+/* Converts between stored and XEP-0045 affiliations. */
 enum muc_affiliation muc_render_affiliation(Store__RoomAffiliation affiliation);
 Store__RoomAffiliation muc_render_stored_affiliation(enum muc_affiliation affiliation);
 
-/* room/nick, in the arena; nick SPAN_NONE: the room. */
+/* Builds room/nick in the arena; the room's JID if nick is SPAN_NONE. */
 struct span muc_render_address(struct arena *arena, struct span room, struct span nick);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Portable data (XEP-0227), in: elements from inside of a `<user/>`, as this and other servers
- * write them, become commands that bring back what they say.
+/* XEP-0227 import: converts the children of a `<user/>` element, from this or another server,
+ * into commands that recreate the data.
  *
- * What was said long ago keeps its time in the message (XEP-0203), and stands in the archive
- * behind all that was there: an archive grows at its end only.
+ * Archives are append-only, so imported messages follow all existing ones and keep their
+ * original time in a delay stamp (XEP-0203).
  *
- * Pure but for memory, which is the arena's. Any thread. */
+ * Pure; allocates from the arena. Threads: any. */
 #pragma once
 
 #include <stddef.h>
@@ -17,13 +17,13 @@ struct arena;
 
 struct portable_in {
     struct arena *arena;
-    const char *user; /* bare address */
+    const char *user; /* bare JID */
     Store__Command **commands;
     size_t count, capacity;
-    const char **refused; /* what cannot be taken, and why */
+    const char **refused; /* what cannot be imported, and why */
     size_t refused_count, refused_capacity;
 };
 
-/* Takes bytes of whole elements; arena and user are set, the rest was zeroed. Returns 0, or
- * ERR_PROTOCOL: this is no XML. */
+/* Parses complete elements. Set arena and user, and zero the rest. Returns 0, or ERR_PROTOCOL
+ * for malformed XML. */
 int portable_in_read(struct portable_in *in, struct span xml);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pages of a node's items (XEP-0060, 6.5; XEP-0059), for who may read it. The user's worker. */
+/* Paged retrieval of a node's items (XEP-0060, 6.5; XEP-0059) for authorized readers. Threads:
+ * the user's worker. */
 #pragma once
 
 struct pubsub_stanza;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Server info: what the domain says that it is (XEP-0030), and whom to turn to (XEP-0157,
- * settings contact.*).
+/* The server's disco#info (XEP-0030), with contact addresses (XEP-0157, settings contact.*).
  *
  * Threads: any. */
 #pragma once
@@ -10,10 +9,10 @@
 
 struct statedb_view;
 
-/* The `<query/>`; node SPAN_NONE: without. */
+/* Builds the `<query/>`. node may be SPAN_NONE. */
 struct xml_node *server_info(const struct statedb_view *view, struct arena *arena,
                              struct span node);
 
-/* Sets ver to its hash (XEP-0115, SHA-1), always of one size: who borrowed the former text sees
- * the new one. */
+/* Sets ver to its capabilities hash (XEP-0115, SHA-1). The size is constant, so a borrowed span
+ * of the old value shows the new one. */
 void server_info_ver(const struct statedb_view *view, struct strbuf *ver);

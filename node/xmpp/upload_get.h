@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Download: gives an uploaded file, or a part of it, through a connection of the web's door. It
- * is read on a thread for files, a piece whenever the client has taken the one before. A file
- * that this node does not have it gets from another one first (cluster/filedesk.h).
+/* HTTP download of an uploaded file or a range of it (XEP-0363). A file thread reads one chunk
+ * each time the client has received the previous one. A file that is missing on this node is
+ * first fetched from another (cluster/filedesk.h).
  *
  * Threads: the connection's loop. */
 #pragma once
@@ -12,12 +12,12 @@ struct upload_get;
 
 enum {
     UPLOAD_GET_PIECE_SIZE = 256 * 1024,
-    UPLOAD_GET_PIECE_MS = 60000, /* for a client to take one */
+    UPLOAD_GET_PIECE_MS = 60000, /* time for a client to receive one chunk */
 };
 
-/* A GET or HEAD. NULL: it is answered. */
+/* Starts a GET or HEAD. Returns NULL if the response is already complete. */
 struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x);
-/* The client's TCP has taken all. */
+/* TCP has acknowledged all output. */
 void upload_get_drained(struct upload_get *g);
-/* The connection is gone: it ends by itself. */
+/* The connection is gone. The download cleans up after itself. */
 void upload_get_cancel(struct upload_get *g);

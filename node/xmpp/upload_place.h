@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where this node keeps uploaded files and how clients reach them: what the requests for slots
- * (iq_upload.h) and the web's door (upload_put.h, upload_get.h) have in common. Immutable; of
- * the node's crew. Threads: any. */
+/* Upload configuration: where this node stores files and how clients reach them. Shared by slot
+ * requests (iq_upload.h) and the HTTPS handlers (upload_put.h, upload_get.h). Immutable; owned
+ * by the node's worker set. Threads: any. */
 #pragma once
 
 #include <stdint.h>
@@ -14,11 +14,11 @@ struct replica;
 struct upload_place {
     const char *data_dir;
     const char *domain;
-    uint16_t web_port;       /* the same at all nodes; 0: no web, no uploads */
-    uint64_t node_id;        /* this one */
+    uint16_t web_port;       /* the same on all nodes; 0 disables uploads */
+    uint64_t node_id;        /* this node */
     struct replica *replica; /* settings, and the secret that signs slots */
-    struct filedesk *desk;   /* the other nodes; NULL: there never are any */
+    struct filedesk *desk;   /* access to other nodes; NULL if there never are any */
 };
 
-/* And the domain: the service's address, and the web's host. */
+/* Prefixed to the domain, this gives the service's JID and its HTTPS host. */
 #define UPLOAD_PLACE_HOST "upload."

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Upload: takes one file into a slot (XEP-0363, 7) through a connection of the web's door. It
- * goes to the disk as it comes, on a thread for files; a client that is faster than the disk
- * waits, and one that is too slow is cut off. 201 says that another node has the file, too, if
- * there is one.
+/* HTTP upload of one file into a slot (XEP-0363, 7). A file thread writes it to disk as it
+ * arrives. A client faster than the disk is paused, and one that is too slow is disconnected.
+ * Status 201 means that a second node, if there is one, also has the file.
  *
  * Threads: the connection's loop. */
 #pragma once
@@ -16,14 +15,15 @@ struct http_exchange;
 struct upload_put;
 
 enum {
-    UPLOAD_PUT_WAITING_MAX = 256 * 1024, /* bytes that the disk has yet to take */
-    UPLOAD_PUT_PACE_MS = 30000,          /* in that time … */
-    UPLOAD_PUT_PACE_SIZE = 64 * 1024,    /* … so many bytes must come */
+    UPLOAD_PUT_WAITING_MAX = 256 * 1024, /* bytes queued for the disk */
+    UPLOAD_PUT_PACE_MS = 30000,          /* minimum speed: in this time */
+    UPLOAD_PUT_PACE_SIZE = 64 * 1024,    /* this many bytes must arrive */
 };
 
-/* The head of a PUT is there. NULL: it was answered, and nobody takes its body. */
+/* Starts a PUT after its headers. Returns NULL if it is already answered; its body is not
+ * read. */
 struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x);
-/* A piece of the body; SPAN_NONE: that was all. */
+/* Handles a chunk of the body; SPAN_NONE marks the end. */
 void upload_put_received(struct upload_put *p, struct span bytes);
-/* The connection is gone: it ends by itself, and nothing of the file remains. */
+/* The connection is gone. The upload cleans up after itself and deletes the partial file. */
 void upload_put_cancel(struct upload_put *p);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What every answer about uploaded files says: pages of any site may read it, and no browser
- * takes a file for a page of ours, or runs what is in it. */
+/* Common headers of upload and download responses. They allow cross-origin access (CORS) and
+ * stop browsers from treating a file as a page of this origin or running its content. */
 #pragma once
 
 #include <stddef.h>
@@ -9,14 +9,14 @@
 
 enum { UPLOAD_REPLY_FIELDS = 5 };
 
-/* Fills in the fields that all answers have; returns how many: UPLOAD_REPLY_FIELDS. */
+/* Fills in the common header fields and returns their count, UPLOAD_REPLY_FIELDS. */
 size_t upload_reply_begin(struct httpmsg_field *fields);
 
-/* A whole answer: its status and a sentence. */
+/* Sends a complete response with a status and a short text. */
 void upload_reply(struct http_exchange *x, int status, struct span text);
 
-/* To OPTIONS: what pages of other sites may do. */
+/* Answers a CORS preflight (OPTIONS). */
 void upload_reply_options(struct http_exchange *x);
 
-/* "inline" for what a browser only ever shows (pictures, sound, films), else "attachment". */
+/* "inline" for passive media (images, audio, video), otherwise "attachment". */
 struct span upload_reply_disposition(struct span type);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The avatar that a user has published (XEP-0084), as others want to see it: in the vCard and,
- * by its hash, in presence (XEP-0153, XEP-0398).
+/* Avatar conversion (XEP-0398): exposes a PEP avatar (XEP-0084) in the vCard, and its hash in
+ * presence (XEP-0153).
  *
  * Threads: the user's worker. */
 #pragma once
@@ -16,25 +16,25 @@ struct xmpp_front;
 
 enum user_avatar {
     USER_AVATAR_NEVER,   /* none was ever published */
-    USER_AVATAR_REMOVED, /* there is none any more */
+    USER_AVATAR_REMOVED, /* published, then removed */
     USER_AVATAR_THERE,
 };
 
-/* id and type. */
+/* Looks up the avatar's id and type. */
 enum user_avatar user_avatar_find(const struct statedb_view *view, struct span owner,
                                   struct arena *arena, struct avatar *ret_avatar);
 
-/* Puts it into a vCard that somebody reads, if he may see it. */
+/* Adds the avatar to a vCard that is being read, if the reader may see it. */
 void user_avatar_show(const struct statedb_view *view, struct span owner, struct span reader,
                       struct arena *arena, struct xml_node *vcard);
 
-/* The user sets a vCard: takes its photo out of it, and adds the steps that publish it. */
+/* Removes the photo from a vCard that is being set, and adds the steps that publish it. */
 void user_avatar_take(const struct statedb_view *view, struct span owner,
                       struct xml_node *vcard, struct item_steps *steps);
 
-/* An available presence of the user's: has it say the hash. */
+/* Adds the avatar hash to the user's available presence. */
 void user_avatar_mark(const struct xmpp_front *f, struct arena *arena,
                       struct xml_node *presence);
 
-/* The user has published to a node: a new avatar is said by a new presence. arg: the front. */
+/* Publish callback: rebroadcasts presence if the avatar changed. arg: the struct xmpp_front. */
 void user_avatar_published(void *arg, struct span node);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which events a client wishes (XEP-0163, 4.3), found out from the capabilities in its presence
- * (XEP-0115): what a hash stands for is asked of one client and known to all nodes from then on
- * (node/im/common_item.h). Only what has that hash is kept; any other answer counts for its own
- * session alone.
+/* Discovers a client's +notify interests (XEP-0163, 4.3) from the entity capabilities in its
+ * presence (XEP-0115). A hash is resolved by querying one client and then cached for all nodes
+ * (node/im/common_item.h). Only a reply that matches the hash is cached; any other applies to
+ * its own session only.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -14,12 +14,12 @@ struct stanza;
 struct xml_node;
 struct xmpp_front;
 
-/* The client shows a presence to its contacts; NULL: it shows none any more. */
+/* The client broadcast a presence; NULL if it became unavailable. */
 void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena,
                      const struct xml_node *presence);
 
-/* The session goes on over this front; maybe another node has served it before. */
+/* The session was resumed on this stream, possibly from another node. */
 void xmpp_caps_resumed(struct xmpp_front *f);
 
-/* Takes an IQ result or error if it answers our question. */
+/* Handles an IQ result or error if it answers our disco#info query. */
 void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct stanza *iq);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XMPP flow: acknowledgements in both directions (XEP-0198), and the question to a client
- * that has been silent for long.
+/* Stream management acknowledgements (XEP-0198) in both directions, and the liveness check of
+ * idle clients.
  *
- * The client's <r/> is answered at once when every stanza has taken effect, else when that
- * is so, but after XMPP_FLOW_ANSWER_MS at the latest with the h there is; what commits
- * later is then told unasked. We ask XMPP_FLOW_ASK_MS after the first unacknowledged
- * stanza, or when many have gathered; no answer in the time of the setting xmpp.answer_within
- * detaches the session: its stream is dead.
+ * A client's <r/> is answered as soon as all its stanzas have taken effect, or after
+ * XMPP_FLOW_ANSWER_MS with the current h; later commits are then acknowledged unsolicited. The
+ * server sends <r/> XMPP_FLOW_ASK_MS after the first unacknowledged stanza, or sooner if many
+ * accumulate. Without an answer within xmpp.answer_within, the stream is considered dead and
+ * the session is detached.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -19,21 +19,21 @@ struct xmpp_front;
 enum {
     XMPP_FLOW_ANSWER_MS = 250,
     XMPP_FLOW_ASK_MS = 1000,
-    XMPP_FLOW_ASK_COUNT = 32, /* unacknowledged stanzas that make us ask at once */
+    XMPP_FLOW_ASK_COUNT = 32, /* unacknowledged stanzas that trigger <r/> at once */
 };
 
-/* The front has joined its line. */
+/* Call once the stream channel is joined. */
 void xmpp_flow_open(struct xmpp_front *f);
 
-/* No timer fires any more. */
+/* Stops all timers. */
 void xmpp_flow_stop(struct xmpp_front *f);
 
-/* Acknowledgements are on from here; h stanzas of the client's are counted already. */
+/* Enables acknowledgements, with h client stanzas already counted. */
 void xmpp_flow_start(struct xmpp_front *f, bool is_resumable, uint64_t h);
 
-void xmpp_flow_heard(struct xmpp_front *f);             /* any element came */
-void xmpp_flow_counted(struct xmpp_front *f);           /* a stanza came */
-void xmpp_flow_wrote(struct xmpp_front *f);             /* a stanza went */
-void xmpp_flow_safe_moved(struct xmpp_front *f);        /* more of them took effect */
+void xmpp_flow_heard(struct xmpp_front *f);             /* any element was received */
+void xmpp_flow_counted(struct xmpp_front *f);           /* a stanza was received */
+void xmpp_flow_wrote(struct xmpp_front *f);             /* a stanza was sent */
+void xmpp_flow_safe_moved(struct xmpp_front *f);        /* the safe count advanced */
 void xmpp_flow_requested(struct xmpp_front *f);         /* <r/> */
 void xmpp_flow_acked(struct xmpp_front *f, uint32_t h); /* <a h='…'/> */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XMPP front: the session's end of an XMPP stream, on the worker of its user.
+/* XMPP session: the front end of a client stream, on its user's worker.
  *
- * It stands at the upper end of a line: answers bind and resume, takes the client's stanzas
- * apart, answers the requests that are the server's or the account's own, hands the rest to
- * the IM core, and renders what the core has for the client (node/im/front.h). Stream
- * management (XEP-0198) and client state (XEP-0352) live here too.
+ * As the upper end of a stream channel it answers bind and resume, parses the client's stanzas,
+ * answers requests to the server or the account, passes the rest to the IM core, and renders
+ * the core's output (node/im/front.h). It also handles stream management (XEP-0198) and client
+ * state indication (XEP-0352).
  *
- * Threads: xmpp_front_start() on the connection's loop; all else on the user's worker. */
+ * Threads: xmpp_front_start() on the connection's loop; the rest on the user's worker. */
 #pragma once
 
 #include "base/span.h"
@@ -18,19 +18,19 @@ struct pool;
 struct upload_place;
 struct xmpp_metrics;
 
-/* Who has signed in on the connection. Borrowed for the call. */
+/* The authenticated client. Borrowed for the call. */
 struct xmpp_front_client {
-    struct span user;                   /* bare address, prepared */
+    struct span user;                   /* normalized bare JID */
     struct span lang;                   /* xml:lang of the stream, or SPAN_NONE */
-    struct span address;                /* of the peer: "192.0.2.1:50000" */
+    struct span address;                /* of the client: "192.0.2.1:50000" */
     struct span tls;                    /* "TLSv1.3" */
-    struct span refuge;                 /* host:port for when this node is gone, or empty */
-    const struct xmpp_metrics *metrics; /* outlives the front */
-    struct pool *pool;                  /* for new passwords; outlives the front */
-    struct admin_server *admin;         /* the same; NULL: no administrators here */
-    const struct upload_place *uploads; /* or NULL; the same */
+    struct span refuge;                 /* failover target as host:port, or empty */
+    const struct xmpp_metrics *metrics; /* outlives the front end */
+    struct pool *pool;                  /* for new passwords; outlives the front end */
+    struct admin_server *admin;         /* outlives it too; NULL: no admin commands */
+    const struct upload_place *uploads; /* outlives it too; may be NULL */
 };
 
-/* Makes the front on the worker of the user, which line leads to, and joins it. Returns 0;
- * or ERR_FULL or ERR_CLOSED, and the line is still the caller's alone. */
+/* Creates the front end on the user's worker and joins it to the channel. Returns 0, or
+ * ERR_FULL or ERR_CLOSED, in which case the caller still owns the channel. */
 int xmpp_front_start(struct im *im, struct line *line, const struct xmpp_front_client *client);

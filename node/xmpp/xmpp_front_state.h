@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of an XMPP front, for the files of this folder that work on it: xmpp_front
- * (life, bind, resume), xmpp_flow (stream management, silence), xmpp_share (whose turn it is),
- * xmpp_intake (stanzas from the client), xmpp_caps (which events it wishes), xmpp_iq and the
- * iq_* files (requests that are answered here), xmpp_render (stanzas to the client). The user's
- * worker only. */
+/* Internal state of an XMPP session, shared by the modules that operate on it: lifecycle,
+ * stream management, CPU limit, input, capabilities, IQ handlers and rendering.
+ *
+ * Threads: the user's worker only. */
 #pragma once
 
 #include <stdbool.h>
@@ -40,43 +39,42 @@ struct xmpp_metrics;
 struct xmpp_flow {
     bool is_on;
     bool is_resumable;
-    uint64_t counted;          /* inbound stanzas of the session */
-    bool is_ack_owed;          /* the client asked; the last answer did not cover everything */
-    bool is_asked;             /* we asked; no answer yet */
-    struct wheel_timer answer; /* the client's <r/> is answered now, commit or not */
-    struct wheel_timer ask;    /* <r/> is due, or its answer overdue */
+    uint64_t counted; /* inbound stanzas of the session */
+    bool is_ack_owed; /* the last reply to the client's <r/> did not cover everything */
+    bool is_asked;    /* our <r/> is unanswered */
+    struct wheel_timer answer; /* deadline for answering the client's <r/> */
+    struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */
 };
 
 struct xmpp_front {
     struct im *im;
     struct im_worker *worker;
     struct line *line;
-    char *user; /* bare address */
-    char *lang; /* of the stream; "" when it named none */
+    char *user; /* bare JID */
+    char *lang; /* of the stream; "" if not given */
     char *address, *tls;
-    char *refuge; /* host:port for when this node is gone; until the client was told */
+    char *refuge; /* failover target as host:port; kept until sent to the client */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
-    const struct upload_place *uploads;       /* NULL: no files are taken */
+    const struct upload_place *uploads;       /* NULL: uploads are disabled */
     struct session *session;                  /* NULL before bind and after the end */
-    struct session_request *request;          /* a bind or resume under way */
-    unsigned wishes;                          /* enum line_wish, of that bind */
-    struct iq_account_change *account_change; /* a password that is being derived, or NULL */
-    struct iq_command_run *command;           /* of an administrator, under way, or NULL */
-    char *caps;   /* the capabilities that its client last showed; or NULL (xmpp_caps.h) */
-    bool is_shut; /* the stream is being ended: nothing goes in or out */
+    struct session_request *request;          /* bind or resume in progress */
+    unsigned wishes;                          /* enum line_wish, for that bind */
+    struct iq_account_change *account_change; /* password change in progress, or NULL */
+    struct iq_command_run *command;           /* admin command in progress, or NULL */
+    char *caps;   /* the client's last capabilities, or NULL (xmpp_caps.h) */
+    bool is_shut; /* the stream is closing: no input or output */
     struct xmpp_flow flow;
     struct xmpp_share share;
-    struct wheel_timer bookmarks; /* its client is told of them: old_bookmarks.h */
-    struct wheel_timer silence;   /* a silent client is asked whether it is there */
+    struct wheel_timer bookmarks; /* pending notification: old_bookmarks.h */
+    struct wheel_timer silence;   /* liveness check of an idle client */
 };
 
-/* An element of the client, whose turn has come; *arena, which holds it, belongs to the callee.
- */
+/* Processes a client element that has passed the CPU limit. Takes ownership of *arena, which
+ * holds it. */
 void xmpp_front_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
 
-/* Ends the stream with an error; detaches a session that may be resumed, unless it has
- * ended already. */
+/* Ends the stream with an error. Detaches a resumable session unless it has already ended. */
 void xmpp_front_fail(struct xmpp_front *f, enum stream_error_condition condition,
                      const char *text);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The numbers that XMPP clients make, for /metrics. One table for the process; filled once,
- * then read by every worker (the cells behind it are each thread's own). */
+/* XMPP client metrics for /metrics. One table per process, initialized once and then read by
+ * all workers; the counters behind it are per thread. */
 #pragma once
 
 #include <stdint.h>
@@ -12,7 +12,7 @@ struct metric;
 enum xmpp_metrics_way { XMPP_METRICS_IN, XMPP_METRICS_OUT };
 
 struct xmpp_metrics {
-    struct metric *stanzas[STANZA_IQ + 1][2]; /* by enum stanza_kind and way */
+    struct metric *stanzas[STANZA_IQ + 1][2]; /* by enum stanza_kind and direction */
     struct metric *sessions;                  /* with a stream */
     struct metric *signed_in, *refused;
     struct metric *resumed, *resume_failed;
@@ -22,5 +22,5 @@ struct xmpp_metrics {
 
 void xmpp_metrics_init(struct xmpp_metrics *ret_metrics);
 
-/* A stored message goes to a client that was there when it was stamped. */
+/* Records the latency of a stored message whose recipient was online at its timestamp. */
 void xmpp_metrics_delivered(const struct xmpp_metrics *m, uint64_t stamp_us);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XMPP render: what the IM core has for a client, as stanzas of jabber:client. The functions
- * of struct front (node/im/front.h) that make bytes; arg is the struct xmpp_front.
+/* Renders IM core output as jabber:client stanzas. Implements the render callbacks of struct
+ * front (node/im/front.h); arg is the struct xmpp_front.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -24,22 +24,22 @@ void xmpp_render_block_push(void *arg, const Store__FeedRow *change, struct strb
 void xmpp_render_bounce(void *arg, const struct packet *p, const char *reason,
                         struct strbuf *out);
 
-/* A packet from that address, without what the server adds. */
+/* Renders a packet with the given sender, without server-added elements. */
 struct xml_node *xmpp_render_plain(struct arena *arena, const struct packet *p,
                                    struct span from);
-/* A presence for somebody else than a client. */
+/* Renders a presence for a recipient that is not a client. */
 void xmpp_render_presence_to(const struct presence *p, struct span to, struct strbuf *out);
-/* What a message or IQ is to the IM core. */
+/* The IM core's packet kind for a message or IQ. */
 enum packet_kind xmpp_render_kind_of(const struct stanza *stanza);
 
-/* A kept message as the archive of `owner` shows it: with its stanza-id. */
+/* Renders a stored message, with its stanza-id, for the archive of `owner`. */
 struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner);
 
-/* The condition that goes by a name of RFC 6120, 8.3.3; undefined-condition otherwise. */
+/* Looks up a condition by its name (RFC 6120, 8.3.3); undefined-condition if unknown. */
 enum stanza_error_condition xmpp_render_condition(const char *name);
 
-/* A roster row as an item of a result or a push. */
+/* Converts a roster row to an item for a result or push. */
 struct roster_stanza_item;
 void xmpp_render_item_of_row(struct span contact, const Store__RosterRow *row,
                              struct roster_stanza_item *ret_item);
