@@ -24,7 +24,7 @@ int cli_announce_send(struct cli_command *command)
         cli_command_call(command, SERVICE "Send", &request.base,
                          &presenced__admin__v1__announce_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        (void)printf(request.text[0] ? "announced\n" : "taken back\n");
+        (void)printf(request.text[0] ? "announced\n" : "announcement removed\n");
     return exit_code;
 }
 

@@ -45,7 +45,7 @@ int cli_archive_purge(struct cli_command *command)
         char *end = NULL;
         const unsigned long days = strtoul(command->before, &end, 10);
         if (days == 0 || days > 36500 || *end != '\0') {
-            cli_output_error(NULL, "--before wants a number of days");
+            cli_output_error(NULL, "--before takes a number of days");
             return CLI_EXIT_USAGE;
         }
         request.before_us = monoclock_wall_us() - days * DAY_US;

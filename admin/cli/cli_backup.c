@@ -48,7 +48,7 @@ static void backup_tell(const struct cli_command *command, const char *what,
     brief.manifest.len = 0;
     if (backup->is_alone)
         cli_output_error("compare with the other nodes, if there are any",
-                         "no node led: the backup holds what this one node had");
+                         "no leader: the backup contains only this node's local state");
     if (cli_command_print(command, &brief))
         return;
     (void)printf("%s %s: %s as of entry %llu, %s, %llu users, %s\n", command->args[0], what,
@@ -142,7 +142,7 @@ int cli_backup_make(struct cli_command *command)
     backup->users = users;
     exit_code = backup_write(command, file, backup);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "is written", backup);
+        backup_tell(command, "written", backup);
     return exit_code;
 }
 
@@ -179,7 +179,7 @@ int cli_backup_verify(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = backup_check(file);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "is whole", cli_backupfile_about(file));
+        backup_tell(command, "verified", cli_backupfile_about(file));
     return exit_code;
 }
 
@@ -200,7 +200,8 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
     int exit_code = CLI_EXIT_OK;
     while (*state && !(*state)->is_over && (*state)->received < from + bytes.size) {
         if ((*state)->received < from) {
-            cli_output_error("begin again", "the node has lost some of what it had");
+            cli_output_error("start the restore again",
+                             "the node has lost part of the uploaded backup");
             return CLI_EXIT_REFUSED;
         }
         const struct span rest = span_from(bytes, (size_t)((*state)->received - from));
@@ -229,7 +230,8 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
         const uint64_t from = progress.done;
         exit_code = cli_backupfile_next(file, &bytes);
         if (exit_code == CLI_EXIT_OK && bytes.size == 0) {
-            cli_output_error("begin again", "the node wants more than there is");
+            cli_output_error("start the restore again",
+                             "the node expects more data than the backup contains");
             return CLI_EXIT_REFUSED;
         }
         if (exit_code == CLI_EXIT_OK)
@@ -252,6 +254,6 @@ int cli_backup_restore(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = restore_files(command, file);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "is restored", cli_backupfile_about(file));
+        backup_tell(command, "restored", cli_backupfile_about(file));
     return exit_code;
 }

@@ -50,7 +50,7 @@ int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *
     ret_passphrase->size = strcspn(line, "\r\n");
     if (ret_passphrase->size > 0 && ret_passphrase->size < PASSPHRASE_MAX)
         return CLI_EXIT_OK;
-    cli_output_error(NULL, "%s: the first line is no passphrase of 1 to %d bytes", path,
+    cli_output_error(NULL, "%s: the first line must be a passphrase of 1 to %d bytes", path,
                      PASSPHRASE_MAX - 1);
     return CLI_EXIT_USAGE;
 }
@@ -98,7 +98,7 @@ int cli_backupfile_create(const char *path, struct span passphrase,
                           struct cli_backupfile **ret_file)
 {
     if (access(path, F_OK) == 0) {
-        cli_output_error("name a file that is not there yet", "%s is there already", path);
+        cli_output_error("name a file that does not exist yet", "%s already exists", path);
         return CLI_EXIT_USAGE;
     }
     CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
@@ -138,19 +138,18 @@ int cli_backupfile_finish(struct cli_backupfile *f)
 
 static int file_is_damaged(const struct cli_backupfile *f)
 {
-    cli_output_error("take another copy of it", "%s is damaged, or not all of it is there",
-                     f->path);
+    cli_output_error("use another copy of the backup", "%s is damaged or truncated", f->path);
     return CLI_EXIT_REFUSED;
 }
 
 static int file_is_refused(const struct cli_backupfile *f, int rc)
 {
     if (rc == ERR_DENIED)
-        cli_output_error(NULL, "%s: the passphrase is another one", f->path);
+        cli_output_error(NULL, "%s: wrong passphrase", f->path);
     else if (rc == ERR_FOREIGN)
-        cli_output_error("update presencectl", "%s was made by a later version", f->path);
+        cli_output_error("update presencectl", "%s was created by a newer version", f->path);
     else if (rc == ERR_PROTOCOL)
-        cli_output_error(NULL, "%s is no backup", f->path);
+        cli_output_error(NULL, "%s is not a backup", f->path);
     else
         return file_is_damaged(f);
     return CLI_EXIT_REFUSED;

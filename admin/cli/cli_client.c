@@ -67,7 +67,7 @@ static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
         return;
     if (reply->status == RPC_STATUS_OK) {
         reply->status = RPC_STATUS_INTERNAL;
-        strbuf_add_text(&reply->message, "the node's answer cannot be read");
+        strbuf_add_text(&reply->message, "cannot parse the node's response");
         return;
     }
     strbuf_add(&reply->message, outcome->message);
@@ -130,8 +130,8 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
     ret_reply->status = rc;
     strbuf_add_text(&ret_reply->message, rc == RPC_STATUS_DEADLINE_EXCEEDED
                                              ? "the node did not answer in time"
-                                             : "the connection to the node broke");
-    strbuf_add_text(&ret_reply->hint, "look whether it was done before you repeat it");
+                                             : "the connection to the node was lost");
+    strbuf_add_text(&ret_reply->hint, "check whether the change was applied before you retry");
 }
 
 void cli_client_reply_done(struct cli_reply *reply)

@@ -23,16 +23,15 @@ enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 512, HELP_COLUMN = 44 };
 static const char options_help[] =
     "Options for every command:\n"
     "  -o, --output FORMAT   table, wide, json or yaml\n"
-    "      --socket PATH     admin socket of a node on this machine\n"
+    "      --socket PATH     admin socket of a node on this host\n"
     "      --node HOST:PORT  admin listener of a node (PRESENCECTL_NODE)\n"
     "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT)\n"
     "      --key FILE        its private key (PRESENCECTL_KEY)\n"
     "      --ca FILE         CA of the node's certificate (PRESENCECTL_CA)\n"
-    "      --timeout SECONDS how long to wait for an answer, 60\n"
-    "      --consistent      see all that any node has acknowledged before\n"
-    "  -h, --help            of a command, when it is named before\n"
-    "      --version\n"
-    "\n"
+    "      --timeout SECONDS response timeout (default 60)\n"
+    "      --consistent      linearizable read: see every acknowledged change\n"
+    "  -h, --help            show help; after a command, its usage\n"
+    "      --version\n\n"
     "Exit codes: 0 done, 1 refused, 2 usage, 3 unreachable, 4 degraded.\n";
 
 static void help_print_all(const struct cli_verb *verbs, size_t count)
@@ -227,10 +226,10 @@ static int option_add(struct cli_command *command, struct arguments *a, const ch
     /* Only its name: the value may be a secret put in the wrong place. */
     const int size = (int)strcspn(argument, "=");
     if (rc < 0)
-        return usage_fault(command, "%.*s needs a proper value", size, argument);
+        return usage_fault(command, "%.*s needs a valid value", size, argument);
     if (rc > 0)
         return -1;
-    const int exit_code = usage_fault(command, "there is no option %.*s", size, argument);
+    const int exit_code = usage_fault(command, "unknown option %.*s", size, argument);
     if (command->verb && command->verb->flags)
         (void)fputs("hint: --help lists the options\n", stderr);
     return exit_code;
@@ -242,7 +241,7 @@ static int word_add(struct cli_command *command, const struct cli_verb *verbs, s
 {
     if (command->verb) {
         if (command->arg_count == CLI_ARGS_MAX)
-            return usage_fault(command, "too many arguments, from \"%s\"", argument);
+            return usage_fault(command, "too many arguments, starting at \"%s\"", argument);
         command->args[command->arg_count++] = argument;
         return -1;
     }
@@ -267,8 +266,8 @@ static int word_add(struct cli_command *command, const struct cli_verb *verbs, s
     char hint[128] = "presencectl --help lists the commands";
     if (meant)
         (void)snprintf(hint, sizeof(hint), "did you mean \"%s\"?", meant);
-    cli_output_error(hint, "there is no command \"%s%s%s\"", *noun ? *noun : "",
-                     *noun ? " " : "", argument);
+    cli_output_error(hint, "unknown command \"%s%s%s\"", *noun ? *noun : "", *noun ? " " : "",
+                     argument);
     return CLI_EXIT_USAGE;
 }
 
@@ -276,7 +275,7 @@ static int command_check(const struct cli_command *command, const char *noun)
 {
     if (!command->verb)
         return usage_fault(command,
-                           noun ? "\"%s\" needs a second word" : "a command is missing%s",
+                           noun ? "\"%s\" needs a subcommand" : "a command is missing%s",
                            noun ? noun : "");
     const unsigned allowed = command->verb->options;
     const struct {
@@ -304,11 +303,11 @@ static int command_check(const struct cli_command *command, const char *noun)
     };
     for (size_t i = 0; i < sizeof(limited) / sizeof(limited[0]); i++)
         if (limited[i].is_given && !(allowed & limited[i].option))
-            return usage_fault(command, "the command takes no %s", limited[i].name);
+            return usage_fault(command, "this command does not accept %s", limited[i].name);
     if (command->arg_count < command->verb->args_min)
         return usage_fault(command, "an argument is missing");
     if (command->arg_count > command->verb->args_max)
-        return usage_fault(command, "too many arguments, from \"%s\"",
+        return usage_fault(command, "too many arguments, starting at \"%s\"",
                            command->args[command->verb->args_max]);
     return -1;
 }
@@ -389,8 +388,8 @@ int cli_command_find_node(struct cli_command *command)
         return -1;
     }
     cli_output_error("name one with --socket, --node or PRESENCECTL_NODE",
-                     count ? "several nodes run on this machine"
-                           : "no node runs on this machine");
+                     count ? "several nodes are running on this host"
+                           : "no node is running on this host");
     return count ? CLI_EXIT_USAGE : CLI_EXIT_UNREACHABLE;
 }
 
@@ -451,11 +450,11 @@ int cli_command_confirm(const struct cli_command *command, const char *what, con
     if (command->is_yes)
         return 0;
     if (!isatty(STDIN_FILENO)) {
-        cli_output_error("add --yes", "%s %s needs a confirmation", what, name);
+        cli_output_error("add --yes", "%s %s needs confirmation", what, name);
         return CLI_EXIT_USAGE;
     }
     char typed[1024] = "";
-    (void)fprintf(stderr, "%s %s: type the name to go on: ", what, name);
+    (void)fprintf(stderr, "%s %s: type the name to confirm: ", what, name);
     if (!read_line(stdin, typed, sizeof(typed)) || strcmp(typed, name) != 0) {
         cli_output_error(NULL, "not confirmed, nothing was done");
         return CLI_EXIT_REFUSED;
@@ -513,7 +512,7 @@ int cli_command_password(const struct cli_command *command, const char *user, ch
     if (command->is_password_stdin) {
         if (read_line(stdin, ret_text, CLI_PASSWORD_SIZE) && ret_text[0])
             return 0;
-        cli_output_error(NULL, "standard input holds no password");
+        cli_output_error(NULL, "no password on standard input");
         return CLI_EXIT_USAGE;
     }
     FILE *terminal = fopen("/dev/tty", "r+e");
@@ -523,8 +522,8 @@ int cli_command_password(const struct cli_command *command, const char *user, ch
     }
     char prompt[300], again[CLI_PASSWORD_SIZE] = "";
     (void)snprintf(prompt, sizeof(prompt), "Password for %.200s: ", user);
-    const bool is_read =
-        read_hidden(terminal, prompt, ret_text) && read_hidden(terminal, "Once more: ", again);
+    const bool is_read = read_hidden(terminal, prompt, ret_text) &&
+                         read_hidden(terminal, "Repeat the password: ", again);
     const bool is_same = is_read && strcmp(ret_text, again) == 0;
     explicit_bzero(again, sizeof(again));
     (void)fclose(terminal);

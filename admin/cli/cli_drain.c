@@ -39,8 +39,8 @@ static void drain_show(struct drain_progress *p, const Presenced__Admin__V1__Nod
     }
     if (!p->is_shown || node->clients != p->clients)
         (void)fprintf(stderr,
-                      p->is_terminal ? "\r\033[K%s: %llu clients to go"
-                                     : "%s: %llu clients to go\n",
+                      p->is_terminal ? "\r\033[K%s: %llu clients remaining"
+                                     : "%s: %llu clients remaining\n",
                       node->name, (unsigned long long)node->clients);
     p->clients = node->clients;
     p->is_shown = true;
@@ -69,14 +69,14 @@ static int drain_wait(struct cli_command *command)
         if (is_over && !is_stuck) {
             if (!cli_command_print(command, status))
                 (void)printf(
-                    "%s has no clients any more, until: presencectl node fallback %s\n", name,
-                    name);
+                    "%s is drained; to return it to service: presencectl node fallback %s\n",
+                    name, name);
             return CLI_EXIT_OK;
         }
         if (is_over) {
             cli_output_error("presencectl session list",
-                             is_away ? "%s: the clients that are left come back to it"
-                                     : "%s: the order has not taken effect",
+                             is_away ? "%s: the remaining clients keep reconnecting to it"
+                                     : "%s: the drain has not taken effect",
                              name);
             return CLI_EXIT_DEGRADED;
         }

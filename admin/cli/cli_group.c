@@ -20,7 +20,7 @@ struct group_options {
 };
 static const struct settings_key group_keys[] = {
     SETTINGS_DURATION(struct group_options, fallback_ms, "fallback", "5m", "1s", "7d",
-                      "How long a node must be well until its users return."),
+                      "How long a node must be healthy before automatic fallback."),
 };
 static const struct settings_table group_table = {.keys = group_keys, .key_count = 1};
 
@@ -32,7 +32,7 @@ static int group_read_mode(const char *text, Presenced__Admin__V1__GroupMode *re
             *ret_mode = (Presenced__Admin__V1__GroupMode)i;
     if (!text || *ret_mode != 0)
         return 0;
-    cli_output_error("balanced, active-standby or none", "\"%s\" is no mode", text);
+    cli_output_error("balanced, active-standby or none", "\"%s\" is not a valid mode", text);
     return CLI_EXIT_USAGE;
 }
 
@@ -42,7 +42,7 @@ static int group_read_ha(const char *text,
     if (!text)
         return 0;
     if (strcmp(text, "on") != 0 && strcmp(text, "off") != 0) {
-        cli_output_error("on or off", "--ha: \"%s\" is neither", text);
+        cli_output_error("on or off", "--ha: \"%s\" is not a valid value", text);
         return CLI_EXIT_USAGE;
     }
     *ret_switch = strcmp(text, "on") == 0 ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
@@ -78,7 +78,7 @@ static void group_print(const Presenced__Admin__V1__Group *const *groups, size_t
         char room[CLI_OUTPUT_CELL];
         const char *fallback =
             group->fallback_seconds < 0
-                ? "by hand"
+                ? "manual"
                 : cli_output_duration(room, (uint64_t)group->fallback_seconds);
         for (size_t k = 0; k < group->n_nodes; k++) {
             const bool is_first = k == 0;
@@ -165,7 +165,7 @@ int cli_group_remove(struct cli_command *command)
         cli_command_call(command, SERVICE "Remove", &request.base,
                          &presenced__admin__v1__remove_group_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        (void)printf("group %s removed; its nodes stay\n", name);
+        (void)printf("group %s removed; its nodes remain in the cluster\n", name);
     return exit_code;
 }
 
@@ -191,19 +191,19 @@ int cli_node_order(struct cli_command *command,
 int cli_node_failover(struct cli_command *command)
 {
     return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER,
-                          "its users go to the other node of its group, until node fallback");
+                          "its users move to the other node of its group until node fallback");
 }
 
 int cli_node_fallback(struct cli_command *command)
 {
     return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK,
-                          "its users return as soon as it is well");
+                          "its users return as soon as it is healthy");
 }
 
 int cli_node_recover(struct cli_command *command)
 {
     return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER,
-                          "its group tries again");
+                          "its group retries the failed transition");
 }
 
 int cli_node_events(struct cli_command *command)

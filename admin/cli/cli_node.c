@@ -29,7 +29,7 @@ struct token_options {
 };
 static const struct settings_key token_keys[] = {
     SETTINGS_DURATION(struct token_options, valid_ms, "valid", "1h", "1s", "30d",
-                      "How long a token is good."),
+                      "How long a token is valid."),
 };
 static const struct settings_table token_table = {.keys = token_keys, .key_count = 1};
 
@@ -58,7 +58,7 @@ int cli_node_token(struct cli_command *command)
     (void)printf("%s\n", answer->token);
     (void)fflush(stdout);
     (void)fprintf(stderr,
-                  "It lets one node in until %s. On the new node:\n"
+                  "The token admits one node and expires at %s. On the new node:\n"
                   "  presencectl node join %s --token TOKEN\n",
                   cli_output_time(until, answer->expires_us),
                   answer->n_addresses ? answer->addresses[0] : "ADDRESS");
@@ -84,13 +84,13 @@ static int join_find(const char *where, struct join_place *ret_place)
     char *end = NULL;
     const unsigned long port = strtoul(place.port, &end, 10);
     if (port == 0 || port > UINT16_MAX || *end) {
-        cli_output_error("it is 7500 unless node.yaml says otherwise", "\"%s\" is no port",
-                         place.port);
+        cli_output_error("the default is 7500; see listeners.link.port in node.yaml",
+                         "\"%s\" is not a valid port", place.port);
         return CLI_EXIT_USAGE;
     }
     const int rc = getaddrinfo(place.host, NULL, &hints, &found);
     if (rc != 0) {
-        cli_output_error("give the IP address of any node of the cluster", "cannot find %s: %s",
+        cli_output_error("give the address of any node of the cluster", "cannot resolve %s: %s",
                          place.host, gai_strerror(rc));
         return CLI_EXIT_USAGE;
     }
@@ -154,12 +154,12 @@ static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
                           const Presenced__Admin__V1__NodeStatus *self, char line[400])
 {
     if (self->trails_by > 0)
-        (void)snprintf(line, 400, "catching up: %llu changes to go",
+        (void)snprintf(line, 400, "catching up: %llu log entries remaining",
                        (unsigned long long)self->trails_by);
     else if (self->reason[0])
         (void)snprintf(line, 400, "%.300s", self->reason);
     else
-        (void)snprintf(line, 400, "%s: it has the data, and waits for its vote",
+        (void)snprintf(line, 400, "%s: caught up, waiting to become a voter",
                        status->node_name);
 }
 
@@ -188,7 +188,8 @@ static int join_wait(struct cli_command *command)
         if (monoclock_ms() - progress.moved_ms > STUCK_MS) {
             if (progress.is_terminal)
                 (void)fputc('\n', stderr);
-            cli_output_error("presencectl cluster status", "it has joined, but is not ready");
+            cli_output_error("presencectl cluster status",
+                             "the node has joined but is not ready");
             return CLI_EXIT_DEGRADED;
         }
         char line[400] = "waiting for the cluster";
@@ -206,7 +207,7 @@ int cli_node_join(struct cli_command *command)
     struct join_place place;
     const char *token = join_token(command, room);
     if (!token || !token[0]) {
-        cli_output_error("make one on a node of the cluster: presencectl node token",
+        cli_output_error("create one on a node of the cluster: presencectl node token",
                          "the token is missing");
         return CLI_EXIT_USAGE;
     }
@@ -227,7 +228,7 @@ int cli_node_join(struct cli_command *command)
     if (!answer)
         return exit_code;
     if (command->format == CLI_TABLE || command->format == CLI_WIDE)
-        (void)fprintf(stderr, "%s was let into the cluster of %s\n", answer->node_name,
+        (void)fprintf(stderr, "%s was admitted to the cluster %s\n", answer->node_name,
                       answer->domain);
     return join_wait(command);
 }
@@ -286,6 +287,6 @@ int cli_node_remove(struct cli_command *command)
                          &presenced__admin__v1__remove_node_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
-    (void)printf("node %s removed; its data_dir is of no more use\n", name);
+    (void)printf("node %s removed; its data_dir cannot be reused\n", name);
     return CLI_EXIT_OK;
 }

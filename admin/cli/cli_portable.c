@@ -161,7 +161,8 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     e.file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!e.file) {
-        cli_output_error("name a file that is not there yet", "%s: %s", path, strerror(errno));
+        cli_output_error("name a file that does not exist yet", "%s: %s", path,
+                         strerror(errno));
         return CLI_EXIT_USAGE;
     }
     portable_domain(&e, &domain);
@@ -328,7 +329,7 @@ static void portable_include(struct portable_import *in, const struct xml_node *
     strbuf_add(&file, href);
     if (href.size == 0 || href.ptr[0] == '/' || strstr(file.data + folder_size, "../") ||
         depth == PORTABLE_FILES_MAX) {
-        cli_output_error(NULL, "%s: it includes \"%.*s\", which is not taken", path,
+        cli_output_error(NULL, "%s: the include of \"%.*s\" is not allowed", path,
                          SPAN_ARG(href));
         in->exit_code = CLI_EXIT_REFUSED;
         return;
@@ -357,7 +358,7 @@ static bool portable_event(struct portable_import *in, const struct xml_reader_e
                            int depth)
 {
     if (e->kind == XML_READER_FAILED) {
-        cli_output_error(NULL, "%s: this is no such file: %s", path, e->why);
+        cli_output_error(NULL, "%s: not a valid XEP-0227 file: %s", path, e->why);
         in->exit_code = CLI_EXIT_REFUSED;
         return false;
     }
@@ -413,6 +414,7 @@ int cli_portable_import(struct cli_command *command)
     (void)portable_take_file(&in, command->args[0], SPAN(""), 1);
     strbuf_done(&in.user);
     strbuf_wipe(&in.batch);
-    (void)printf("%zu users: %zu things taken, %zu refused\n", in.users, in.taken, in.refused);
+    (void)printf("%zu users: %zu items imported, %zu refused\n", in.users, in.taken,
+                 in.refused);
     return in.exit_code;
 }

@@ -46,7 +46,7 @@ int cli_session_list(struct cli_command *command)
     }
     cli_output_print(table);
     if (answer->has_more)
-        cli_output_error("name a user", "the list goes on");
+        cli_output_error("name a user", "the list is truncated");
     return CLI_EXIT_OK;
 }
 

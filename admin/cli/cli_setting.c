@@ -64,8 +64,8 @@ static int setting_set_secret(struct cli_command *command)
     char secret[CLI_PASSWORD_SIZE] = "";
     int exit_code = CLI_EXIT_OK;
     if (command->arg_count == 2) {
-        cli_output_error("leave the secret out, or use --password-stdin",
-                         "a secret is not for the command line");
+        cli_output_error("omit the secret to be prompted, or use --password-stdin",
+                         "a secret must not be given on the command line");
         return CLI_EXIT_USAGE;
     }
     if (!command->is_standard)
@@ -88,7 +88,7 @@ int cli_setting_set(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     if (command->arg_count == 2 && command->args[1][0] == '\0') {
-        cli_output_error("use --default to go back to the default", "the value is empty");
+        cli_output_error("use --default to restore the default", "the value is empty");
         return CLI_EXIT_USAGE;
     }
     Presenced__Admin__V1__SetSettingRequest request =
@@ -105,8 +105,7 @@ int cli_setting_log(struct cli_command *command)
     const char *level = command->args[0];
     const char *equals = strchr(level, '=');
     if (equals && (equals == level || equals - level >= (ptrdiff_t)sizeof(module))) {
-        cli_output_error("presencectl log set LEVEL, or MODULE=LEVEL",
-                         "there is no such module");
+        cli_output_error("presencectl log set LEVEL, or MODULE=LEVEL", "unknown module");
         return CLI_EXIT_USAGE;
     }
     if (equals) {

@@ -53,7 +53,7 @@ static int transport_open_socket(struct cli_transport *t, const char *path, stru
     strbuf_printf(why, "cannot reach the node at %s: %s", path, strerror(errno));
     strbuf_add_text(hint,
                     errno == EACCES
-                        ? "become root or a member of the group presenced"
+                        ? "run as root or as a member of the group presenced"
                         : "is presenced running? name another node with --node or --socket");
     return -1;
 }
@@ -96,7 +96,7 @@ static int transport_open_tcp(struct cli_transport *t, uint32_t timeout_ms, stru
     struct addrinfo *addresses = NULL;
     const int found = getaddrinfo(t->place.host, t->place.port, &hints, &addresses);
     if (found != 0) {
-        strbuf_printf(why, "cannot find %s: %s", t->place.host, gai_strerror(found));
+        strbuf_printf(why, "cannot resolve %s: %s", t->place.host, gai_strerror(found));
         return -1;
     }
     int error = EHOSTUNREACH;
@@ -117,7 +117,7 @@ static int transport_open_tcp(struct cli_transport *t, uint32_t timeout_ms, stru
         return 0;
     strbuf_printf(why, "cannot reach the node at %s: %s", t->authority, strerror(error));
     strbuf_add_text(hint,
-                    "is presenced running there, and its admin listener on this address?");
+                    "is presenced running there, with its admin listener on this address?");
     return -1;
 }
 
@@ -174,7 +174,7 @@ static int transport_start_tls(struct cli_transport *t, const struct cli_endpoin
     unsigned size = 0;
     SSL_get0_alpn_selected(t->ssl, &chosen, &size);
     if (size != 2 || memcmp(chosen, "h2", 2) != 0) {
-        strbuf_printf(why, "%s speaks no HTTP/2", t->authority);
+        strbuf_printf(why, "%s does not support HTTP/2", t->authority);
         strbuf_add_text(hint, "is this the admin port (9443)?");
         return -1;
     }
