@@ -28,7 +28,7 @@ void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *requ
     if ((is_now && !ask->text[0]) || ask->kind > 2 ||
         strlen(ask->subject) + strlen(ask->text) > ANNOUNCEMENT_TEXT_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "an announcement has a text of at most %d bytes",
+                      "an announcement needs a text of at most %d bytes",
                       (int)ANNOUNCEMENT_TEXT_MAX);
         return;
     }

@@ -51,15 +51,15 @@ const char *admin_api_user_in(struct arena *arena, const char *domain, const cha
     strbuf_done(&whole);
 
     if (rc < 0 || span_is_none(address.local) || !address_is_bare(&address)) {
-        *ret_wrong = "this is no user: give NAME or NAME@DOMAIN";
+        *ret_wrong = "invalid user: give NAME or NAME@DOMAIN";
         return NULL;
     }
     if (!span_is(address.domain, domain)) {
-        *ret_wrong = "the user is of another domain than the cluster";
+        *ret_wrong = "the user's domain is not served by this cluster";
         return NULL;
     }
     if (!address_is_assigned(address.local)) {
-        *ret_wrong = "the name holds characters that no account may have";
+        *ret_wrong = "the user name contains invalid characters";
         return NULL;
     }
     return arena_copy(arena, address_bare(&address)).ptr;
@@ -69,7 +69,7 @@ bool admin_api_has_people(struct rpc_call *call)
 {
     if (admin_api_of(call)->node->role == NODE_CONFIG_FULL)
         return true;
-    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "ask another node",
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
                   "this node is a witness: it has no users");
     return false;
 }

@@ -33,11 +33,11 @@ static void backup_answered(struct depot_question *q, void *owner)
     struct backup_ask *ask = (struct backup_ask *)q;
     (void)owner;
     if (q->rc == ERR_NOT_FOUND && q->id)
-        rpc_call_fail(ask->call, RPC_STATUS_NOT_FOUND, "begin again, or ask another node",
-                      "the copy is gone: another node needed a newer one, or nobody read it");
+        rpc_call_fail(ask->call, RPC_STATUS_NOT_FOUND, "start again, or use another node",
+                      "the checkpoint is gone: it expired or was replaced by a newer one");
     else if (q->rc < 0)
-        rpc_call_fail(ask->call, rpc_status_of_err(q->rc), "try again, or ask another node",
-                      "this node cannot give a copy of what it has: %s", err_name(q->rc));
+        rpc_call_fail(ask->call, rpc_status_of_err(q->rc), "try again, or use another node",
+                      "this node cannot create a checkpoint: %s", err_name(q->rc));
     else
         ask->answered(ask);
     backup_ask_done(q);
@@ -79,7 +79,7 @@ static void backup_describe(struct backup_ask *ask)
     CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
     Presenced__Admin__V1__Backup answer = PRESENCED__ADMIN__V1__BACKUP__INIT;
     if (!domain || checkpoint_parse(manifest, &c) < 0) {
-        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the copy cannot be described");
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
     }
     /* Read after the copy was made, so that it is never too low. */
@@ -125,7 +125,7 @@ void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     if (!admin_api_is_initialised(api)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
-                      "this node belongs to no cluster yet");
+                      "this node is not in a cluster yet");
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_describe);
@@ -150,7 +150,7 @@ void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ReadBackupRequest *asked = (const void *)request;
     if (asked->id == 0) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the id of a copy is needed");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_give_piece);

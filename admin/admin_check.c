@@ -101,7 +101,7 @@ static void check_config(struct admin_check *c)
     struct node_config *fresh = NULL;
     CLEANUP(strbuf_done) struct strbuf faults = {0};
     if (node_config_read(node->file, &fresh, &faults) < 0) {
-        admin_check_found(c, "config.file", FAIL, "mend the file before the next start", "%.*s",
+        admin_check_found(c, "config.file", FAIL, "fix the file before the next start", "%.*s",
                           (int)strcspn(faults.data ? faults.data : "", "\n"),
                           faults.data ? faults.data : "");
     } else {
@@ -110,20 +110,21 @@ static void check_config(struct admin_check *c)
         node_config_print(node, &then);
         node_config_print(fresh, &now);
         if (span_equal(strbuf_span(&then), strbuf_span(&now)))
-            admin_check_found(c, "config.file", PASS, NULL, "%s is what is in force",
-                              node->file);
+            admin_check_found(c, "config.file", PASS, NULL,
+                              "%s matches the running configuration", node->file);
         else
-            admin_check_found(c, "config.file", WARN, "restart the node when it suits you",
-                              "%s has changed since the start", node->file);
+            admin_check_found(c, "config.file", WARN, "restart the node to apply it",
+                              "%s has changed since the node started", node->file);
     }
     node_config_free(fresh);
 
     struct stat info;
     if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
         admin_check_found(c, "config.key_mode", WARN, "chmod o-rwx the key file",
-                          "%s can be read by everybody", node->tls.key);
+                          "%s is world-readable", node->tls.key);
     else
-        admin_check_found(c, "config.key_mode", PASS, NULL, "the private key is not public");
+        admin_check_found(c, "config.key_mode", PASS, NULL,
+                          "the private key is not world-readable");
 }
 
 /* ---- ports ---------------------------------------------------------------------------- */
@@ -188,7 +189,7 @@ static void check_port(struct admin_check *c, const char *id, const char *what,
                           listener->address, port);
     else
         admin_check_found(c, id, FAIL,
-                          "look for it in the log; ss -ltnp shows who holds the port",
+                          "check the log; ss -ltnp shows which process holds the port",
                           "%s does not answer on %s port %u: %s", what, listener->address, port,
                           strerror(rc));
 }
@@ -201,7 +202,7 @@ static void check_ports(struct admin_check *c)
                    (uint16_t)node->listeners.xmpp.port);
         check_port(c, "ports.xmpps", "XMPP over TLS", &node->listeners.xmpps,
                    (uint16_t)node->listeners.xmpps.port);
-        check_port(c, "ports.web", "XMPP for browsers", &node->listeners.web,
+        check_port(c, "ports.web", "XMPP over WebSocket and BOSH", &node->listeners.web,
                    (uint16_t)node->listeners.web.port);
     }
     check_port(c, "ports.admin", "administration", &node->listeners.admin, c->api->admin_port);
@@ -222,7 +223,8 @@ static void check_clock(struct admin_check *c)
                       : jump_ms > CLOCK_WARN_MS ? WARN
                                                 : PASS,
                       "run a time service such as chrony",
-                      "the clock has jumped by %lld ms since the start", (long long)jump_ms);
+                      "the clock has jumped by %lld ms since the node started",
+                      (long long)jump_ms);
 
     const struct cluster_node *worst = &c->all.nodes[0];
     for (size_t i = 1; i < c->all.count; i++)
@@ -235,7 +237,7 @@ static void check_clock(struct admin_check *c)
                           : apart_ms > CLOCK_WARN_MS ? WARN
                                                      : PASS,
                           "run a time service such as chrony on every node",
-                          "the nodes' clocks are %lld ms apart at most (%s)", apart_ms,
+                          "the node clocks differ by at most %lld ms (%s)", apart_ms,
                           worst->name);
 }
 
@@ -267,17 +269,18 @@ static void check_disk(struct admin_check *c)
                       is_low    ? FAIL
                       : is_near ? WARN
                                 : PASS,
-                      "free space below data_dir", "%llu MiB free, changes stop below %llu MiB",
+                      "free up disk space for data_dir",
+                      "%llu MiB free, writes stop below %llu MiB",
                       (unsigned long long)status.disk_free >> 20,
                       (unsigned long long)status.free_space_min >> 20);
 
     const int64_t took_ms = synced_write_ms(directory);
     if (took_ms < 0)
-        admin_check_found(c, "disk.write", FAIL, "see the owner and mode of data_dir",
+        admin_check_found(c, "disk.write", FAIL, "check the owner and mode of data_dir",
                           "%s cannot be written: %s", directory, strerror((int)-took_ms));
     else
         admin_check_found(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
-                          "each change waits so long: use a faster disk",
+                          "every write waits this long: use a faster disk",
                           "a synced write takes %lld ms", (long long)took_ms);
 
     struct statfs fs;
@@ -307,14 +310,14 @@ static void check_quorum(struct admin_check *c)
     if (!c->domain || voters == 0)
         return;
     const size_t needed = voters / 2 + 1;
-    admin_check_found(c, "raft.quorum",
-                      up < needed                  ? FAIL
-                      : up == needed && voters > 2 ? WARN
-                                                   : PASS,
-                      up < needed
-                          ? "start the others again: presencectl cluster status"
-                          : "one failure more stops all changes: start the others again",
-                      "%zu of %zu voters are up, %zu are needed", up, voters, needed);
+    admin_check_found(
+        c, "raft.quorum",
+        up < needed                  ? FAIL
+        : up == needed && voters > 2 ? WARN
+                                     : PASS,
+        up < needed ? "restart the nodes that are down: presencectl cluster status"
+                    : "one more failure loses the quorum: restart the nodes that are down",
+        "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
     if (c->all.count == 2)
         admin_check_found(c, "raft.failover", WARN,
                           "add a third node, or a witness: presencectl node token",
@@ -326,10 +329,11 @@ static void check_raft(struct admin_check *c)
     struct replica_status status;
     replica_status(c->api->replica, &status);
     if (status.is_failed)
-        admin_check_found(c, "raft.store", FAIL, "look at the log, mend the disk, start again",
+        admin_check_found(c, "raft.store", FAIL,
+                          "check the log, repair the disk, restart the node",
                           "the store has failed");
     admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL,
-                      "wait a moment; then look at the log", "%s",
+                      "wait a moment, then check the log", "%s",
                       status.is_ready ? "there is a leader" : "no leader: changes are refused");
     admin_check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
                       "presencectl cluster init --domain DOMAIN", "%s%s",
@@ -357,18 +361,19 @@ static void check_others(struct admin_check *c)
     if (c->all.count < 2)
         return;
     if (well == c->all.count)
-        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are well", well);
+        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are healthy", well);
     if (version == c->api->version)
         admin_check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
     else
-        admin_check_found(c, "node.versions", WARN, "end the upgrade: one version on all nodes",
-                          "%s runs here, %s elsewhere", c->api->version, version);
+        admin_check_found(c, "node.versions", WARN,
+                          "finish the upgrade: run one version on all nodes",
+                          "this node runs %s, another runs %s", c->api->version, version);
 }
 
 static void check_node(struct admin_check *c)
 {
     check_others(c);
-    static const char *const fix = "look at the log; restart the node if it stays so";
+    static const char *const fix = "check the log; restart the node if this persists";
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
     const struct admin_hooks *hooks = c->api->hooks;
     const size_t count =
@@ -457,7 +462,7 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
         }
         if (!is_known) {
             rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data,
-                          "there is no check \"%.40s\"", ask->families[i]);
+                          "unknown check \"%.40s\"", ask->families[i]);
             return;
         }
     }
@@ -491,6 +496,6 @@ void admin_check_release(struct admin_check *c)
     if (rc < 0) {
         free(c);
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
-                      "the pool is busy: %s", err_name(rc));
+                      "the thread pool is busy: %s", err_name(rc));
     }
 }

@@ -35,7 +35,8 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         const char *domain = admin_api_domain(call);
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
-                      "this is already the cluster of %s", domain ? domain : "another domain");
+                      "the cluster is already initialised for %s",
+                      domain ? domain : "another domain");
         return;
     }
     log_info("admin: cluster initialised", LOG_STR("domain", init->domain.bytes));
@@ -58,7 +59,7 @@ static bool cluster_is_joined(struct rpc_call *call)
     if (!all.is_joined)
         return false;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
-                  "this node has joined a cluster and waits for its data");
+                  "this node has joined a cluster and is waiting for its data");
     return true;
 }
 
@@ -115,8 +116,8 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
     const char *wanted = api->node->domain;
     if (wanted[0] && !span_is(domain, wanted)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                      "name that domain, or change node.yaml",
-                      "node.yaml says that this node belongs to %s", wanted);
+                      "use that domain, or change node.yaml", "node.yaml sets the domain %s",
+                      wanted);
         return false;
     }
     return admin_api_is_initialised(api) || !cluster_is_joined(call);
@@ -129,7 +130,7 @@ void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *req
     struct span domain;
     if (address_domain(span_text(ask->domain), &init->domain, &domain) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "give a domain such as example.com",
-                      "this is not a domain");
+                      "invalid domain");
         return;
     }
     if (!admin_cluster_may_begin(call, domain))
@@ -138,5 +139,5 @@ void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *req
     call->user = init;
     /* Until now there was no log, so that the node could as well have joined a cluster. */
     replica_found(admin_api_of(call)->replica);
-    admin_wait_start(call, cluster_propose, "the store takes no changes");
+    admin_wait_start(call, cluster_propose, "the store does not accept changes");
 }

@@ -33,7 +33,7 @@ void admin_component_get(struct rpc_call *call, const char *name)
     Store__SettingRow *row = NULL;
     if (read_setting(replica_view(admin_api_of(call)->replica), name, &row) < 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list",
-                      "there is no such component");
+                      "unknown component");
         return;
     }
     OPENSSL_cleanse(row->value, strlen(row->value));
@@ -85,7 +85,7 @@ static const char *component_fault(struct rpc_call *call, struct span domain)
     struct span prepared;
     const char *ours = admin_api_domain(call);
     if (address_domain(domain, &part, &prepared) < 0 || !span_equal(prepared, domain))
-        return "that is no domain, in lower case";
+        return "the component name must be a lower-case domain";
     if (ours && (component_is_ours(domain, span_text(ours)) ||
                  directory_domain_is_served(replica_view(admin_api_of(call)->replica), domain)))
         return "the cluster serves this domain itself";
@@ -109,7 +109,7 @@ void admin_component_set(struct rpc_call *call,
     const char *fault = component_fault(call, span_from(name, sizeof(REALM_SETTING) - 1));
     const size_t size = strlen(request->value);
     if (!fault && size > 0 && size < ADMIN_COMPONENT_SECRET_MIN)
-        fault = "the secret needs 8 characters or more";
+        fault = "the secret must have at least 8 characters";
     if (fault) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "presencectl setting set component.gateway.example", "%s", fault);

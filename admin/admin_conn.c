@@ -59,7 +59,8 @@ static void conn_answer_metrics(struct admin_conn *conn, struct http_exchange *x
 {
     const bool is_open = conn->is_local || conn->home->is_loopback;
     if (!is_open && conn->caller.role < RPC_ROLE_VIEWER) {
-        httpmsg_answer(x, 401, "text/plain", SPAN("a viewer's certificate is needed\n"));
+        httpmsg_answer(x, 401, "text/plain",
+                       SPAN("a client certificate with the viewer role is required\n"));
         return;
     }
     const struct span accept = httpmsg_find(&x->request, "accept");
@@ -230,7 +231,7 @@ gid_t admin_conn_share(const char *socket_path)
         return (gid_t)-1;
     /* Without the right to do so only root and our own user get in, as the mode says. */
     if (chown(socket_path, (uid_t)-1, group->gr_gid) < 0)
-        log_debug("admin: the socket stays with our own group");
+        log_debug("admin: cannot change the group of the socket");
     return group->gr_gid;
 }
 
@@ -256,7 +257,7 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
     struct admin_conn *conn = mem_zeroed(1, sizeof(*conn));
     const int rc = bytestream_open(home->loop, fd, &conn_events, conn, &conn->endpoint.stream);
     if (rc < 0) {
-        log_debug("admin: connection not opened", LOG_RC(rc));
+        log_debug("admin: cannot open a connection", LOG_RC(rc));
         listener_release(listener);
         free(conn);
         return NULL;

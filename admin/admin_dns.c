@@ -168,7 +168,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     if (!list.domain) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "presencectl cluster init --domain DOMAIN",
-                      "this node belongs to no cluster yet");
+                      "this node is not in a cluster yet");
         return;
     }
     const int rc = signpost_read(replica_view(admin_api_of(call)->replica), 0, &s);

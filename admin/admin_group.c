@@ -104,13 +104,13 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
     CLEANUP(group_row_free) Store__GroupRow *row = NULL;
     if (result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl group set",
-                      "there is a group %s", name);
+                      "group %s already exists", name);
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         const bool is_taken = strcmp(result->reason, "node-taken") == 0;
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       is_taken ? "presencectl group list" : "presencectl node list",
                       is_taken ? "a node is in another group"
-                               : "a node does not serve people: it is a witness, or gone");
+                               : "a node is a witness or was removed");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE ||
                read_group(group_view(call), name, &row) != 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
@@ -128,7 +128,7 @@ static bool group_find_nodes(struct rpc_call *call,
                              Store__GroupPut *put)
 {
     if (ask->n_nodes > APPLY_GROUP_NODES_MAX) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "make a group for each pair",
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "create one group for each pair",
                       "a group has one or two nodes");
         return false;
     }
@@ -145,7 +145,7 @@ static bool group_find_nodes(struct rpc_call *call,
     }
     if (ask->n_nodes == 2 && put->node_ids[0] == put->node_ids[1]) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two nodes, or one",
-                      "a node cannot stand in for itself");
+                      "the two nodes of a group must differ");
         return false;
     }
     return true;
@@ -169,13 +169,14 @@ static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__Gro
     if (!ask->name[0] || strlen(ask->name) > APPLY_GROUP_NAME_MAX ||
         strspn(ask->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-") !=
             strlen(ask->name)) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "such as pair1",
-                      "a group's name is made of up to 128 letters, digits, - and _");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "for example pair1",
+                      "a group name has up to 128 letters, digits, - and _");
         return;
     }
     if (ask->fallback_seconds > GROUP_FALLBACK_MAX_S || (unsigned)ask->mode > 3) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "--fallback never: by hand",
-                      "users return within a week, or by hand");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "use --fallback never for manual fallback",
+                      "the mode is invalid, or the fallback delay exceeds one week");
         return;
     }
     group_fill(ask, put);

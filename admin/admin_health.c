@@ -50,8 +50,8 @@ static void readiness_add_standing(struct readiness *r, struct cluster *cluster)
     }
     if (known)
         published_unref(&known->value);
-    readiness_add(r, "membership", !is_down, "the other nodes hold this one to be down");
-    readiness_add(r, "lag", !is_late, "it is more than 5 s behind the others");
+    readiness_add(r, "membership", !is_down, "the other nodes consider this node down");
+    readiness_add(r, "lag", !is_late, "this node is more than 5 s behind the others");
 }
 
 bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *out)
@@ -59,7 +59,7 @@ bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *
     struct readiness r = {.only = only, .out = out, .is_ready = true};
     struct replica_status status;
     replica_status(api->replica, &status);
-    readiness_add(&r, "store", !status.is_failed, "a write was refused by the disk");
+    readiness_add(&r, "store", !status.is_failed, "a disk write failed");
     readiness_add(&r, "raft", status.is_ready, "no leader");
     readiness_add(&r, "cluster", admin_api_is_initialised(api),
                   "cluster init has not been run");
@@ -94,7 +94,7 @@ void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Grpc__Health__V1__HealthCheckRequest *ask = (const void *)request;
     if (!is_service_known(call, ask->service)) {
-        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "there is no such service");
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "unknown service");
         return;
     }
     Grpc__Health__V1__HealthCheckResponse answer =

@@ -60,7 +60,7 @@ static void import_applied(struct rpc_call *call, const Store__Result *result)
             i < result->n_rows ? result->rows[i] : STORE__RESULT__OUTCOME__MALFORMED;
         if (outcome == STORE__RESULT__OUTCOME__EXISTS)
             import_refuse(call, import->lines[row], import->users[row],
-                          RPC_STATUS_ALREADY_EXISTS, "there is such a user already");
+                          RPC_STATUS_ALREADY_EXISTS, "the user already exists");
         else if (outcome != STORE__RESULT__OUTCOME__DONE)
             import_refuse(call, import->lines[row], import->users[row], RPC_STATUS_INTERNAL,
                           "the store refused it");
@@ -77,7 +77,7 @@ static void import_derived(int rc, void *arg)
         OPENSSL_cleanse((void *)(uintptr_t)import->passwords[i].password.ptr,
                         import->passwords[i].password.size);
     if (rc == ERR_CLOSED) {
-        rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "nobody waits for it");
+        rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the caller has disconnected");
         return;
     }
     if (rc < 0) {
@@ -131,7 +131,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
         }
         if (hashmap_set(&seen, span_text(user), import)) {
             import_refuse(call, row->line, user, RPC_STATUS_ALREADY_EXISTS,
-                          "the user stands twice in the list");
+                          "the user appears twice in the list");
             continue;
         }
         import->users[import->count] = user;
@@ -147,7 +147,7 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__ImportUsersRequest *ask = (const void *)request;
     struct admin_api *api = admin_api_of(call);
     if (ask->n_rows > ADMIN_IMPORT_ROWS_MAX) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the list in pieces",
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the list in batches",
                       "more than %d rows in one call", (int)ADMIN_IMPORT_ROWS_MAX);
         return;
     }

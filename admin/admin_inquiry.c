@@ -96,7 +96,7 @@ static void inquiry_turned_away(struct message *message)
 {
     struct admin_inquiry *q = (struct admin_inquiry *)(void *)message;
     q->status = RPC_STATUS_UNAVAILABLE;
-    strbuf_add_text(&q->text, "the node stops");
+    strbuf_add_text(&q->text, "the node is stopping");
     inquiry_return(q);
 }
 

@@ -145,18 +145,20 @@ struct admin_metrics *admin_metrics_new(struct admin_api *api, struct tlsctx *tl
         const char *name, *help;
         metric_read_fn read;
     } gauges[] = {
-        {"up_seconds", "Since the node started.", metrics_up},
+        {"up_seconds", "Time since the node started.", metrics_up},
         {"fd_open", "Open file descriptors.", metrics_files},
-        {"raft_term", "Current term.", metrics_term},
-        {"raft_is_leader", "1 on the leader.", metrics_is_leader},
+        {"raft_term", "Current Raft term.", metrics_term},
+        {"raft_is_leader", "1 if this node is the Raft leader.", metrics_is_leader},
         {"raft_commit_index", "Index of the last committed entry.", metrics_commit},
         {"raft_applied_index", "Index of the last applied entry.", metrics_applied},
-        {"raft_proposals_in_flight", "Changes accepted and not answered.", metrics_in_flight},
+        {"raft_proposals_in_flight", "Proposals accepted and not yet answered.",
+         metrics_in_flight},
         {"store_bytes", "Size of the state database.", metrics_store_size},
-        {"store_disk_free_bytes", "Free space below data_dir.", metrics_disk_free},
-        {"process_start_time_seconds", "Start of the process.", metrics_started},
+        {"store_disk_free_bytes", "Free space on the file system of data_dir.",
+         metrics_disk_free},
+        {"process_start_time_seconds", "Start time of the process.", metrics_started},
         {"process_open_fds", "Open file descriptors.", metrics_files},
-        {"process_max_fds", "Open file descriptors allowed.", metrics_files_max},
+        {"process_max_fds", "Limit on open file descriptors.", metrics_files_max},
         {"process_resident_memory_bytes", "Resident memory.", metrics_resident},
     };
     struct admin_metrics *m = mem_zeroed(1, sizeof(*m));
@@ -164,13 +166,13 @@ struct admin_metrics *admin_metrics_new(struct admin_api *api, struct tlsctx *tl
     m->tls = tls;
     for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++)
         metrics_add(m, metric_gauge_fn(gauges[i].name, gauges[i].help, gauges[i].read, m));
-    metrics_add(m, metric_counter_fn("process_cpu_seconds_total", "Processor time used.",
-                                     metrics_cpu, m));
+    metrics_add(
+        m, metric_counter_fn("process_cpu_seconds_total", "CPU time used.", metrics_cpu, m));
     metrics_add(m, metric_gauge_fn("build_info", "Always 1; the version is a label.",
                                    metrics_one, m, "version", api->version));
     if (tls)
         metrics_add(m, metric_gauge_fn("tls_certificate_not_after_seconds",
-                                       "When the certificate expires.", metrics_not_after, m,
+                                       "Expiry time of the certificate.", metrics_not_after, m,
                                        "usage", "admin"));
     return m;
 }

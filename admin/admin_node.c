@@ -38,8 +38,8 @@ static bool node_has_links(struct rpc_call *call)
     if (admin_api_of(call)->cluster)
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                  "set listeners.link.enabled in node.yaml and start it again",
-                  "this node does not listen for other nodes");
+                  "set listeners.link.enabled in node.yaml and restart the node",
+                  "this node's link listener is disabled");
     return false;
 }
 
@@ -66,8 +66,9 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     struct token_maker *maker = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         jointoken_done(&maker->token);
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "use one of them, or wait",
-                      "too many tokens are good for a node each");
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
+                      "use an existing token, or wait until one expires",
+                      "too many unused join tokens");
         return;
     }
     CLEANUP(strbuf_wipe) struct strbuf word = {0};
@@ -129,8 +130,9 @@ void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *requ
     if (!node_has_links(call) || !node_is_in_cluster(call))
         return;
     if (ask->valid_seconds > TOKEN_VALID_MAX_S) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "make one when the node is there",
-                      "a token is good for 30 days at most");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "create the token when the new node is ready",
+                      "a token is valid for at most 30 days");
         return;
     }
     struct token_maker *maker = arena_zeroed(&call->arena, sizeof(*maker));
@@ -194,8 +196,8 @@ static bool join_is_possible(struct rpc_call *call)
     if (domain)
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION,
-            "if it shall leave that one for good: stop it, empty its data_dir, start it",
-            "this node belongs to the cluster of %s already", domain);
+            "to leave that cluster permanently: stop the node, empty its data_dir, start it",
+            "this node is already in the cluster %s", domain);
     return !domain && node_has_links(call);
 }
 
@@ -210,11 +212,11 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
     struct cluster_join *join = &joining->join;
     if (jointoken_parse(span_text(ask->token), &join->token, &why) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
-                      "copy all of what `presencectl node token` has printed", "%s", why.data);
+                      "copy the whole token that `presencectl node token` printed", "%s",
+                      why.data);
     } else if (!join_add_addresses(ask, join) || ask->port > UINT16_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
-                      "give the IP address of any node of the cluster",
-                      "this is no address of a node");
+                      "give the address of any node of the cluster", "invalid node address");
     } else {
         join->port = ask->port ? (uint16_t)ask->port : LINK_PORT;
         join->home = api->loop;
@@ -332,13 +334,14 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "add another one first",
-                      "%s is the last node that has the data", name);
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "add another full node first",
+                      "%s is the last full node", name);
         return;
     }
     log_info("admin: node removed", LOG_STR("node", name));
     removal->patience_ms = loop_now_ms(admin_api_of(call)->loop) + ADMIN_WAIT_MS / 2;
-    admin_wait_start(call, removal_is_over, "it is still counted");
+    admin_wait_start(call, removal_is_over,
+                     "the node is removed but still in the Raft configuration");
 }
 
 void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
@@ -351,7 +354,7 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     if (all.count > 1 && !clusterhealth_can_spare(all.nodes, all.count, ask->name)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "start the nodes that are down, or remove them first",
-                      "without %.64s the others could agree on nothing: too many are down",
+                      "removing %.64s would lose the quorum: too many nodes are down",
                       ask->name);
         return;
     }

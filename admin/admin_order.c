@@ -84,26 +84,27 @@ static struct order_fault order_check(const struct admin_status_nodes *all,
         const bool is_failover =
             order == PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER;
         if (node->is_witness)
-            return (struct order_fault){"it is a witness: it has no users", NULL};
+            return (struct order_fault){"the node is a witness: it has no users", NULL};
         if (!is_serving)
-            return (struct order_fault){"its users are away already",
+            return (struct order_fault){"the node is already failed over or drained",
                                         "presencectl cluster status"};
         if (!order_has_other(all, node, is_failover ? group : NULL))
             return (struct order_fault){
-                is_failover ? "no other node of its group could take its users"
-                            : "no other node could take its users",
+                is_failover ? "no other node of its group can take its users"
+                            : "no other node can take its users",
                 is_failover ? "presencectl group list; or: presencectl node drain"
                             : "presencectl cluster status"};
         return none;
     }
     case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK:
-        return is_serving ? (struct order_fault){"its users are not away", NULL} : none;
+        return is_serving ? (struct order_fault){"the node is not failed over or drained", NULL}
+                          : none;
     case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER:
         return is_serving && node->state != FAILOVER_INITIALIZING
-                   ? (struct order_fault){"it has not failed", NULL}
+                   ? (struct order_fault){"the node is not in a failed state", NULL}
                    : none;
     default:
-        return (struct order_fault){"there is no such order", NULL};
+        return (struct order_fault){"unknown node operation", NULL};
     }
 }
 
@@ -148,8 +149,8 @@ void admin_order_node(struct rpc_call *call, const ProtobufCMessage *request)
     body.by = caller;
     command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
     command.node_order = &body;
-    log_info("admin: order to a node", LOG_STR("node", node->name), LOG_STR("by", caller),
-             LOG_INT("order", ask->order));
+    log_info("admin: node operation requested", LOG_STR("node", node->name),
+             LOG_STR("by", caller), LOG_INT("order", ask->order));
     admin_propose(call, &command, order_taken);
 }
 

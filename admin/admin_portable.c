@@ -84,7 +84,7 @@ static void portable_applied(struct rpc_call *call, const Store__Result *result)
         restore->taken++;
     } else if (command->body_case == STORE__COMMAND__BODY_USER_PUT &&
                result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
-        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "there is a user %s already",
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
                       restore->piece.user);
         return;
     } else {
@@ -147,8 +147,8 @@ void admin_portable_restore(struct rpc_call *call, const ProtobufCMessage *reque
     piece->xml = span_of(ask->xml.data, ask->xml.len);
     const int rc = hooks->read_piece ? hooks->read_piece(piece) : ERR_CLOSED;
     if (rc < 0) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the data of %s cannot be understood", user);
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the data of %s is malformed",
+                      user);
         return;
     }
     if (ask->is_new)

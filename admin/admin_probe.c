@@ -17,7 +17,7 @@ static bool probe_is_on(struct rpc_call *call)
     if (admin_api_of(call)->node->probe.is_enabled)
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
-                  "probe: {enabled: true} in the node file", "probes are switched off");
+                  "set probe: {enabled: true} in the node file", "probes are disabled");
     return false;
 }
 
@@ -28,8 +28,8 @@ static void probe_changed(struct rpc_call *call, const Store__Result *result)
     Presenced__Admin__V1__ProbeState state = PRESENCED__ADMIN__V1__PROBE_STATE__INIT;
     state.is_refused = result->outcome == STORE__RESULT__OUTCOME__REFUSED;
     if (state.is_refused && strcmp(result->reason, "other-value") != 0) {
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "remove some",
-                      "the store takes no more of it: %s", result->reason);
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "remove some probes",
+                      "probe limit reached: %s", result->reason);
         return;
     }
     state.value = result->value;
@@ -50,8 +50,8 @@ static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
     if (!ask->key[0] || strlen(ask->key) > APPLY_PROBE_KEY_MAX || ask->value.len > value_max ||
         ask->expected.len > APPLY_PROBE_VALUE_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "a key has 1 to %d bytes, a value here at most %zu", APPLY_PROBE_KEY_MAX,
-                      value_max);
+                      "a key has 1 to %d bytes, and this value at most %zu",
+                      APPLY_PROBE_KEY_MAX, value_max);
         return;
     }
     body.kind = kind;

@@ -26,19 +26,20 @@ static void errand_fail(struct rpc_call *call, int rc)
 {
     switch (rc) {
     case ERR_UNKNOWN:
-        rpc_call_fail(call, RPC_STATUS_UNKNOWN, "look whether it was done before you repeat it",
-                      "the outcome is not known");
+        rpc_call_fail(call, RPC_STATUS_UNKNOWN,
+                      "check whether the change was applied before you retry",
+                      "the outcome of the change is unknown");
         return;
     case ERR_NO_SPACE:
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free space below data_dir",
-                      "the disk of this node is nearly full; changes are refused");
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
+                      "this node's disk is nearly full; changes are refused");
         return;
     case ERR_FULL:
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
-                      "too many changes are on their way");
+                      "too many changes are pending");
         return;
     case ERR_DENIED:
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "ask another node",
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
                       "this node is a witness: it has no users");
         return;
     case ERR_NOT_LEADER:
@@ -72,11 +73,12 @@ bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result 
     (void)read_node_table(replica_view(admin_api_of(call)->replica), errand_name_old_node,
                           &old);
     if (old.size > 0)
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then repeat",
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
                       "this needs the new version on every node; not upgraded yet: %s",
                       old.data);
     else
-        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the store takes no such command");
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
+                      "the store does not support this command");
     return false;
 }
 

@@ -62,7 +62,7 @@ static bool restore_is_there(struct rpc_call *call)
         restore_answer(call, end->cluster_id, 0, true);
     } else {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
-                      "another cluster was made here meanwhile");
+                      "another cluster was created on this node in the meantime");
     }
     store__cluster_row__free_unpacked(row, NULL);
     return true;
@@ -88,14 +88,15 @@ static void restore_piece_done(struct taker_piece *p)
 static void restore_fail(struct rpc_call *call, int rc)
 {
     if (rc == ERR_NO_SPACE)
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free space below data_dir",
-                      "the disk of this node has no room for what is in the backup");
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
+                      "not enough disk space on this node for the backup");
     else if (rc == ERR_PROTOCOL || rc == ERR_CORRUPT)
-        rpc_call_fail(call, RPC_STATUS_DATA_LOSS, "begin again; nothing has changed",
-                      "what has arrived is not what was backed up");
+        rpc_call_fail(call, RPC_STATUS_DATA_LOSS,
+                      "start the restore again; nothing has changed",
+                      "the received data does not match the backup's manifest");
     else
-        rpc_call_fail(call, rpc_status_of_err(rc), "look into the log of the node",
-                      "this node cannot take the backup: %s", err_name(rc));
+        rpc_call_fail(call, rpc_status_of_err(rc), "check the node's log",
+                      "this node cannot restore the backup: %s", err_name(rc));
 }
 
 static void restore_taken(struct taker_piece *p, void *owner)
@@ -141,12 +142,12 @@ static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1_
     if (domain) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
                       "restore into a node with an empty data_dir",
-                      "this is already the cluster of %s", domain);
+                      "the cluster is already initialised for %s", domain);
         return false;
     }
     if (backup->format == 0 || backup->format > RESTORE_FORMAT) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "update presenced",
-                      "the backup was made by a later version, %s", backup->version);
+                      "the backup was created by a newer version, %s", backup->version);
         return false;
     }
     return admin_cluster_may_begin(call, span_text(backup->domain));
@@ -171,7 +172,7 @@ void admin_restore_go_on(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__RestorePiece *asked = (const void *)request;
     if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
         admin_api_is_initialised(admin_api_of(call))) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "begin with BeginRestore");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "call BeginRestore first");
         return;
     }
     struct restore_piece *piece = restore_piece_new(call, asked->data);

@@ -47,7 +47,7 @@ static char *room_address(struct rpc_call *call, const char *text)
         domain ? admin_api_user_in(&call->arena, service.data, text, &wrong) : NULL;
     if (!room)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl room list",
-                      "this is no room: give NAME or NAME@%s", service.data);
+                      "invalid room: give NAME or NAME@%s", service.data);
     return (char *)(uintptr_t)room;
 }
 
@@ -188,7 +188,7 @@ static bool room_is_done(struct rpc_call *call, const Store__Result *result)
         return true;
     if (result->outcome == STORE__RESULT__OUTCOME__EXISTS)
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl room show",
-                      "there is a room %s", (const char *)call->user);
+                      "room %s already exists", (const char *)call->user);
     else if (strcmp(result->reason, "no-such-room") == 0)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl room list",
                       "there is no room %s", (const char *)call->user);
@@ -254,7 +254,7 @@ void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request
         affiliation++;
     if (affiliation == ROOM_AFFILIATIONS) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "owner, admin, member, none, outcast",
-                      "\"%.32s\" is no affiliation", ask->affiliation);
+                      "\"%.32s\" is not a valid affiliation", ask->affiliation);
         return;
     }
     change.room = room_address(call, ask->room);

@@ -77,7 +77,7 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
-                      "a user is no contact of its own");
+                      "a user cannot be their own contact");
         return;
     }
     struct admin_settings settings;

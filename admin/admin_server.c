@@ -83,8 +83,8 @@ static void server_go_on(struct rpc_call *call, int rc)
         rpc_call_go_on(call);
     else
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
-                      "without --consistent the node tells what it has",
-                      "this node cannot find out whether it has the latest: %s", err_name(rc));
+                      "without --consistent the node answers from its local state",
+                      "this node cannot confirm that its state is current: %s", err_name(rc));
 }
 
 static void server_call_read(struct readindex_read *read, void *owner)
@@ -130,9 +130,8 @@ static struct metric *server_total(struct admin_server *s, const struct rpc_meth
 {
     const size_t at = (size_t)(method - s->host.table->methods) * RPC_STATUS_COUNT + status;
     if (!s->totals[at])
-        s->totals[at] =
-            metric_counter("admin_requests_total", "Calls of the admin API.", "method",
-                           method->path + 1, "code", rpc_status_name((int)status));
+        s->totals[at] = metric_counter("admin_requests_total", "Admin API calls.", "method",
+                                       method->path + 1, "code", rpc_status_name((int)status));
     return s->totals[at];
 }
 
@@ -262,7 +261,7 @@ int admin_server_open(const struct admin_server_config *config,
     if (rc < 0)
         return rc;
     s->totals = mem_zeroed(s->table.count * RPC_STATUS_COUNT, sizeof(struct metric *));
-    s->seconds = metric_histogram("admin_request_seconds", "Time a call of the API takes.");
+    s->seconds = metric_histogram("admin_request_seconds", "Duration of admin API calls.");
     s->metrics = admin_metrics_new(&s->api, s->tls);
     admin_setting_apply_log(&s->api);
     admin_module_open_all(&s->api);

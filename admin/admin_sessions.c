@@ -56,7 +56,7 @@ static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
     if (ask->rc == 0)
         return call;
     rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
-                  "the node's workers could not be asked: %s", err_name(ask->rc));
+                  "cannot query the node's workers: %s", err_name(ask->rc));
     admin_hooks_ask_done(ask);
     free(ask);
     return NULL;

@@ -92,7 +92,7 @@ static const struct settings_key *setting_find(struct rpc_call *call, const char
     CLEANUP(strbuf_done) struct strbuf why = {0};
     (void)settings_check(&admin_settings_table, span_text(name), SPAN(""), &why);
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list", "%s",
-                  why.data ? why.data : "there is no such setting");
+                  why.data ? why.data : "unknown setting");
     return NULL;
 }
 
@@ -165,9 +165,9 @@ static const struct setting_list {
     const char *what;
 } setting_lists[] = {
     {"auth.trusted_networks", setting_is_network, "network; write 10.0.0.0/8 or 192.0.2.1"},
-    {"upload.url", setting_is_https, "such URL; write it with https:// in front"},
+    {"upload.url", setting_is_https, "URL; it must start with https://"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},
-    {"calls.services", setting_is_service, "such service; write turn:turn.example:3478"},
+    {"calls.services", setting_is_service, "service; write turn:turn.example:3478"},
 };
 
 static bool setting_is_meant(const struct settings_key *key, const char *value,
@@ -181,8 +181,8 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
         for (struct span next = network_next(&list); next.size; next = network_next(&list)) {
             if (kind->is_good(next))
                 continue;
-            strbuf_printf(why, "\"%.*s\" is no %s", (int)(next.size < 40 ? next.size : 40),
-                          next.ptr, kind->what);
+            strbuf_printf(why, "\"%.*s\" is not a valid %s",
+                          (int)(next.size < 40 ? next.size : 40), next.ptr, kind->what);
             return false;
         }
     }
@@ -223,12 +223,13 @@ void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *requ
     enum log_level level;
     if (log_level_parse(span_text(ask->level), &level) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "use error, warn, info or debug",
-                      "\"%.40s\" is no log level", ask->level);
+                      "\"%.40s\" is not a valid log level", ask->level);
         return;
     }
     const int rc = log_set_level(ask->module[0] ? ask->module : NULL, level);
     if (rc < 0) {
-        rpc_call_fail(call, rpc_status_of_err(rc), "presencectl log set LEVEL sets the rest",
+        rpc_call_fail(call, rpc_status_of_err(rc),
+                      "presencectl log set LEVEL sets the level of all other modules",
                       "the level of this module cannot be set");
         return;
     }

@@ -61,24 +61,25 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     report_trouble(report, "", "");
     if (status.is_failed)
         report_trouble(report, "the store has failed",
-                       "look at the log, mend the disk, start the node again");
+                       "check the log, repair the disk, restart the node");
     else if (read_cluster(replica_view(replica), &row) != 1)
-        report_trouble(report, "it waits for the cluster's data",
-                       "wait a moment; if none come, ask another node: presencectl node list");
+        report_trouble(
+            report, "waiting for the cluster's data",
+            "wait a moment; if no data arrives, check on another node: presencectl node list");
     else if (report_is_removed(replica, status.node_id))
-        report_trouble(report, "it was removed from the cluster",
-                       "stop it; with an empty data_dir it can join again");
+        report_trouble(report, "removed from the cluster",
+                       "stop the node; it can join again with an empty data_dir");
     else if (status.leader_id == 0)
-        report_trouble(report, "no leader: changes wait",
-                       "wait a moment; presencectl check names what is missing");
+        report_trouble(report, "no leader: changes are refused",
+                       "wait a moment; presencectl check shows what is missing");
     else if (!status.is_ready)
-        report_trouble(report, "it is starting", "wait a moment");
+        report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)
         report_trouble(report, "the disk is nearly full: changes are refused",
-                       "free space below data_dir");
+                       "free up disk space for data_dir");
     else if (report->still_ms >= LIVENESS_STILL_MS)
-        report_trouble(report, "a thread stands still",
-                       "look at its log; if it stays so, start the node again");
+        report_trouble(report, "a thread is stalled",
+                       "check the node's log; restart the node if this persists");
     else
         report_checks(hooks, report);
 }

@@ -54,10 +54,11 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
                       "there is no user %s; nothing was changed", result->reason);
     } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user show USER",
-                      "one of them is in as many teams as may be; nothing was changed");
+                      "a user is already in the maximum number of teams; nothing was changed");
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "a team has a name of 1 to 64 bytes, and 1,000 users join at once");
+        rpc_call_fail(
+            call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+            "a team name has 1 to 64 bytes, and one call changes at most 1,000 users");
     } else if (read_team(team_view(call), name, &row) != 1) {
         team_fail_unknown(call, name); /* removed meanwhile */
     } else {

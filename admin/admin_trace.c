@@ -74,7 +74,7 @@ static bool trace_mark(uint64_t seq, uint64_t message, void *arg)
     const struct trace_session *s = arg;
     if (message != s->t->message_index)
         return true;
-    trace_fact(s->t, seq <= s->row->client_h ? "the client has it"
+    trace_fact(s->t, seq <= s->row->client_h ? "delivered to the client"
                                              : "sent to the client, not acknowledged")
         ->resource = trace_text(s->t, s->row->resource);
     return true;
@@ -100,8 +100,8 @@ static bool trace_inbox(uint64_t index, const Store__InboxRow *row, void *arg)
         return false;
     wait->is_found = true;
     trace_fact(wait->t, row->kind == STORE__INBOX_ROW__KIND__BOUNCE
-                            ? "refused; its sender is yet to hear of it"
-                            : "waits in the inbox");
+                            ? "refused; the bounce is not yet delivered to the sender"
+                            : "waiting in the inbox");
     return false;
 }
 
@@ -112,13 +112,13 @@ static void trace_message(struct trace_call *t, uint64_t index, const Store__Mes
     struct trace_wait wait = {.t = t};
     t->message = m;
     t->message_index = index;
-    trace_fact(t, m->is_past                                ? "came with an import"
+    trace_fact(t, m->is_past                                ? "imported from another server"
                   : m->class_ == STORE__MESSAGE_CLASS__KEEP ? "stored: inbox and archive"
-                                                            : "stored: inbox alone");
+                                                            : "stored: inbox only");
     if (read_archive_has(t->view, sides[0], index) == 1)
-        trace_fact(t, "in the archive of its sender");
+        trace_fact(t, "in the sender's archive");
     if (read_archive_has(t->view, sides[1], index) == 1)
-        trace_fact(t, "in the archive of its recipient");
+        trace_fact(t, "in the recipient's archive");
     for (size_t i = 0; i < 2 && !wait.is_found; i++)
         (void)read_inbox(t->view, sides[i], index - 1, trace_inbox, &wait);
     (void)read_sessions_of(t->view, sides[1], trace_client, t);
@@ -191,7 +191,7 @@ static void trace_one(struct trace_call *t, const char *subject)
     t->index = strtoull(subject, NULL, 10);
     if (read_message(t->view, t->index, &row) != 1) {
         rpc_call_fail(t->call, RPC_STATUS_NOT_FOUND, "presencectl trace USER",
-                      "no message is stored by the id %.30s", subject);
+                      "no stored message has the id %.30s", subject);
         free(t);
         return;
     }

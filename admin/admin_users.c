@@ -149,7 +149,7 @@ static const char *user_to_change(struct rpc_call *call, const char *text)
     if (found < 0)
         rpc_call_fail(call, rpc_status_of_err(found), NULL, "the store cannot be read");
     else
-        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "ask somebody of that role",
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "ask an administrator with that role",
                       "%s has the role %s, which is above yours", name, row->role);
     return NULL;
 }
@@ -163,7 +163,7 @@ struct user_change {
 const char *admin_users_password_fault(int rc)
 {
     return rc == ERR_TOO_BIG ? "the password is too long"
-                             : "the password is empty or holds characters that may not be used";
+                             : "the password is empty or contains invalid characters";
 }
 
 Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
@@ -197,7 +197,7 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
     switch (result->outcome) {
     case STORE__RESULT__OUTCOME__EXISTS:
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
-                      "presencectl user passwd sets a password", "there is a user %s already",
+                      "presencectl user passwd sets a password", "user %s already exists",
                       change->name);
         return;
     case STORE__RESULT__OUTCOME__NOT_FOUND:
@@ -331,7 +331,7 @@ void admin_users_set_role(struct rpc_call *call, const ProtobufCMessage *request
     if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use viewer, auditor, helpdesk, operator, admin or none",
-                      "\"%.40s\" is no role", ask->role);
+                      "\"%.40s\" is not a valid role", ask->role);
         return;
     }
     const char *name = admin_api_user(call, ask->user);

@@ -10,7 +10,7 @@ static void wait_gone(struct rpc_call *call)
 {
     struct admin_wait *wait = call->user;
     wheel_cancel(loop_wheel(admin_api_of(call)->loop), &wait->timer);
-    rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "nobody waits any more");
+    rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the caller has disconnected");
 }
 
 static void wait_look(struct wheel_timer *timer, void *arg)

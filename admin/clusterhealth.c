@@ -38,17 +38,16 @@ static void judge_silent(const struct cluster_node *node, struct clusterhealth_n
     char room[32];
     ret->state = CLUSTERHEALTH_DOWN;
     if (node->silent_ms == UINT64_MAX)
-        word_set(ret->why.text, "not heard yet");
+        word_set(ret->why.text, "no heartbeat yet");
     else
-        word_set(ret->why.text, "silent for %s",
+        word_set(ret->why.text, "no heartbeat for %s",
                  duration_format(room, node->silent_ms < 1000 ? 1000 : node->silent_ms));
     if (node->why[0] && !node->is_up) {
         const size_t size = strlen(ret->why.text);
         (void)snprintf(ret->why.text + size, CLUSTERHEALTH_TEXT_SIZE - size, ": %s", node->why);
     }
-    word_set(ret->why.hint,
-             "start %s again; if it is gone for good: presencectl node remove %s", node->name,
-             node->name);
+    word_set(ret->why.hint, "restart %s; if it is permanently lost: presencectl node remove %s",
+             node->name, node->name);
 }
 
 /* The log says that it is down, and it is heard: it hangs, or has just come back. */
@@ -57,7 +56,7 @@ static void judge_declared(const struct cluster_node *node, struct clusterhealth
     const struct cluster_report *report = &node->report;
     ret->state = CLUSTERHEALTH_DOWN;
     word_set(ret->why.text, "%s",
-             report->trouble[0] ? report->trouble : "the cluster does not count on it yet");
+             report->trouble[0] ? report->trouble : "still marked as down");
     word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
 }
 
@@ -72,7 +71,7 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
 
     if (node->is_removed && !node->is_self) {
         ret->state = CLUSTERHEALTH_DEGRADED;
-        word_set(ret->why.text, "removed, but the log still counts it");
+        word_set(ret->why.text, "removed, but still in the Raft configuration");
         word_set(ret->why.hint, "wait a moment");
         return;
     }
@@ -87,20 +86,21 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
     }
     ret->state = CLUSTERHEALTH_DEGRADED;
     if (!node->is_up && !node->is_self) {
-        word_set(ret->why.text, "no link to it%s%s", node->why[0] ? ": " : "", node->why);
-        word_set(ret->why.hint, "look whether %s runs", node->name);
+        word_set(ret->why.text, "no link%s%s", node->why[0] ? ": " : "", node->why);
+        word_set(ret->why.hint, "check whether %s is running", node->name);
     } else if (is_unheard && !node->is_self) {
-        word_set(ret->why.text, "not heard yet");
+        word_set(ret->why.text, "no heartbeat yet");
         word_set(ret->why.hint, "wait a moment");
     } else if (report->trouble[0]) {
         word_set(ret->why.text, "%s", report->trouble);
         word_set(ret->why.hint, "%s", report->hint);
     } else if (!node->is_member) {
-        word_set(ret->why.text, "joining: the cluster has not taken it in yet");
+        word_set(ret->why.text, "joining: not yet in the Raft configuration");
         word_set(ret->why.hint, "wait a moment");
     } else if (ret->trails_by > CLUSTERHEALTH_BEHIND_MAX) {
-        word_set(ret->why.text, "%" PRIu64 " changes behind", ret->trails_by);
-        word_set(ret->why.hint, "wait: it is catching up; if it never does, its disk is slow");
+        word_set(ret->why.text, "%" PRIu64 " log entries behind", ret->trails_by);
+        word_set(ret->why.hint,
+                 "wait for it to catch up; if it never does, its disk is too slow");
     } else if (apart_ms > CLUSTERHEALTH_CLOCK_MS) {
         word_set(ret->why.text, "its clock is %.1f s %s", (double)apart_ms / 1000,
                  is_late ? "late" : "ahead");
@@ -133,17 +133,17 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
     size_t size = 0;
     h->is_degraded = true;
     if (h->voters_up * 2 > h->voter_count || h->voter_count == 0) {
-        word_set(h->worst.text, "no leader: changes wait");
-        word_set(h->worst.hint, "wait a moment; presencectl check names what is missing");
+        word_set(h->worst.text, "no leader: changes are refused");
+        word_set(h->worst.hint, "wait a moment; presencectl check shows what is missing");
         return;
     }
     for (size_t i = 0; i < count && size < sizeof(names); i++)
         if (nodes[i].is_voter && !node_answers(&nodes[i]))
             size += (size_t)snprintf(names + size, sizeof(names) - size, "%s%s",
                                      size ? " " : "", nodes[i].name);
-    word_set(h->worst.text, "no majority: %zu of %zu voters %s up, changes are refused",
+    word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
-    word_set(h->worst.hint, "start again: %s", names);
+    word_set(h->worst.hint, "restart: %s", names);
 }
 
 static void judge_worst(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
@@ -178,7 +178,7 @@ static void judge_build(const struct cluster_node *nodes, size_t count, struct c
     for (size_t i = 0; i < count && h->note_count < CLUSTERHEALTH_NOTES_MAX; i++)
         if (nodes[i].is_witness) {
             struct clusterhealth_word *note = &h->notes[h->note_count++];
-            word_set(note->text, "%s is a witness: it votes, and serves no clients",
+            word_set(note->text, "%s is a witness: it votes but serves no clients",
                      nodes[i].name);
             return;
         }

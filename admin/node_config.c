@@ -20,23 +20,25 @@ static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
 /* Where one listens whose address is not set: config_complete(). */
-#define LISTENER_FIRST "the first of addresses"
+#define LISTENER_FIRST "the first entry of addresses"
 #define LISTENER_HERE  "127.0.0.1"
 
 #define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
     SETTINGS_BOOL(struct node_config, listeners.which.is_enabled,                              \
-                  "listeners." #which ".enabled", enabled, "Whether to listen for " what "."), \
+                  "listeners." #which ".enabled", enabled,                                     \
+                  "Enable the listener for " what "."),                                        \
         SETTINGS_TEXT(struct node_config, listeners.which.address,                             \
                       "listeners." #which ".address", "",                                      \
-                      "IP address of " what "; default " home "."),                            \
+                      "Listen address for " what "; default " home "."),                       \
         SETTINGS_U32(struct node_config, listeners.which.port, "listeners." #which ".port",    \
-                     port_, "0", "65535", "Port of " what "; 0 lets the kernel choose.")
+                     port_, "0", "65535",                                                      \
+                     "Listen port for " what "; 0 lets the kernel choose.")
 
 static const struct settings_key node_keys[] = {
     SETTINGS_TEXT(struct node_config, name, "name", "",
                   "Name of this node, unique in the cluster; required."),
     SETTINGS_CHOICE(struct node_config, kind, "kind", "central", kinds,
-                    "Kind of the cluster that this node belongs to. A telephony node opens no "
+                    "Kind of cluster that this node belongs to. A telephony node opens no "
                     "xmpp, xmpps, web or component listener."),
     SETTINGS_CHOICE(struct node_config, role, "role", "full", roles,
                     "Whether this node serves clients or only votes."),
@@ -46,8 +48,9 @@ static const struct settings_key node_keys[] = {
                   "Directory of the store; default /var/lib/presenced/NAME."),
     SETTINGS_TEXT(struct node_config, run_dir, "run_dir", "",
                   "Directory of admin.sock; default /run/presenced/NAME."),
-    SETTINGS_TEXT(struct node_config, tls.cert, "tls.cert", "",
-                  "PEM file of the certificate that clients see, with its chain; required."),
+    SETTINGS_TEXT(
+        struct node_config, tls.cert, "tls.cert", "",
+        "PEM file of the certificate presented to clients, with its chain; required."),
     SETTINGS_TEXT(struct node_config, tls.key, "tls.key", "",
                   "PEM file of the certificate's private key; required."),
     SETTINGS_TEXT(struct node_config, tls.sni_dir, "tls.sni_dir", "",
@@ -60,8 +63,7 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(xmpps, "true", "5223", "XMPP with direct TLS", LISTENER_FIRST),
     LISTENER_KEYS(web, "true", "5443", "HTTPS: WebSocket, BOSH, uploaded files",
                   LISTENER_FIRST),
-    LISTENER_KEYS(component, "true", "5275", "external components, in the clear",
-                  LISTENER_HERE),
+    LISTENER_KEYS(component, "true", "5275", "external components (no TLS)", LISTENER_HERE),
     LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
     LISTENER_KEYS(link, "true", "7500", "links between nodes", LISTENER_FIRST),
     LISTENER_KEYS(services, "true", "8443", "HTTPS: AXL, UDS, OAuth, EPASSoap", LISTENER_FIRST),
@@ -69,26 +71,25 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
                   LISTENER_FIRST),
     SETTINGS_CHOICE(struct node_config, log.level, "log.level", "info", levels,
-                    "The least that is logged."),
+                    "Minimum log level."),
     SETTINGS_CHOICE(struct node_config, log.format, "log.format", "auto", formats,
                     "auto: logfmt on a terminal, else JSON."),
     SETTINGS_U32(struct node_config, limits.workers, "limits.workers", "0", "0", "256",
-                 "Worker threads; 0: one a core."),
+                 "Worker threads; 0: one per core."),
     SETTINGS_U32(struct node_config, limits.connections_max, "limits.connections_max", "100000",
-                 "1", "10000000", "Client connections at a time."),
+                 "1", "10000000", "Maximum concurrent client connections."),
     SETTINGS_U32(struct node_config, limits.connections_per_address_max,
                  "limits.connections_per_address_max", "1000", "0", "10000000",
-                 "Client connections of one address at a time; 0: no limit."),
+                 "Maximum concurrent client connections per IP address; 0: no limit."),
     SETTINGS_U32(struct node_config, limits.header_seconds, "limits.header_seconds", "60", "5",
-                 "600", "Seconds from the connection to the end of sign-in."),
+                 "600", "Seconds that a new connection has to complete its login."),
     SETTINGS_U32(
         struct node_config, limits.log_entries, "limits.log_entries", "100000", "1000",
         "100000000",
-        "Changes kept for nodes that were away; one that missed more gets a copy of all."),
-    SETTINGS_BOOL(
-        struct node_config, probe.is_enabled, "probe.enabled", "false",
-        "Whether everybody who reaches the admin listener may write test rows into the "
-        "store: for measurements."),
+        "Raft log entries kept for lagging nodes; a node further behind receives a snapshot."),
+    SETTINGS_BOOL(struct node_config, probe.is_enabled, "probe.enabled", "false",
+                  "Whether anyone who can reach the admin listener may write test rows to the "
+                  "store; for benchmarks and tests."),
 };
 static const struct settings_table node_table = {
     .keys = node_keys,
@@ -121,7 +122,7 @@ static const char *config_add_address(void *arg, struct span text)
     if (!is_ip_address(copy))
         return "is not an IP address";
     if (config->address_count == NODE_CONFIG_ADDRESSES_MAX)
-        return "is one address too many (at most 16)";
+        return "exceeds the limit of 16 addresses";
     memcpy(config->addresses[config->address_count++], copy, sizeof(copy));
     return NULL;
 }
@@ -134,7 +135,7 @@ static const char *config_judge(void *arg, const char *key, const char *value)
     struct address_part part;
     struct span domain;
     if (strcmp(key, "name") == 0 && !is_node_name(value))
-        return "is no node name: use a-z, 0-9 and '-', at most 63 of them";
+        return "is not a valid node name: use up to 63 of a-z, 0-9 and '-'";
     if (strcmp(key, "domain") == 0 && address_domain(span_text(value), &part, &domain) < 0)
         return "is not a domain";
     if (size > 8 && strcmp(key + size - 8, ".address") == 0 && !is_ip_address(value))
@@ -368,8 +369,8 @@ void node_config_socket(const struct node_config *config, struct strbuf *out)
 
 void node_config_manual(struct strbuf *out)
 {
-    strbuf_add_text(out, "*addresses* (list)\n\tIP addresses of this node; the first is where "
-                         "clients reach it; required.\n\n");
+    strbuf_add_text(out, "*addresses* (list)\n\tIP addresses of this node; clients connect to "
+                         "the first; required.\n\n");
     for (size_t i = 0; i < node_table.key_count; i++) {
         const struct settings_key *key = &node_keys[i];
         strbuf_printf(out, "*%s* (%s)\n\t%s", key->name, settings_type_name(key->type),

@@ -89,7 +89,7 @@ static bool reader_next(struct yaml_reader *r, yaml_event_t *ret_event)
         return true;
     r->is_broken = true;
     fault_at(r, r->parser.problem_mark, 1, NULL, "%s",
-             r->parser.problem ? r->parser.problem : "this is no YAML");
+             r->parser.problem ? r->parser.problem : "invalid YAML");
     return false;
 }
 
@@ -162,7 +162,7 @@ static void tell_unknown(struct yaml_reader *r, const char *prefix, const yaml_e
 static bool note_seen(struct yaml_reader *r, bool *is_seen, const yaml_event_t *key)
 {
     if (*is_seen)
-        fault_at(r, key->start_mark, event_width(key), NULL, "key \"%.*s\" stands twice",
+        fault_at(r, key->start_mark, event_width(key), NULL, "duplicate key \"%.*s\"",
                  SPAN_ARG(scalar_text(key)));
     const bool is_new = !*is_seen;
     *is_seen = true;
@@ -199,9 +199,9 @@ static void read_scalar(struct yaml_reader *r, const struct settings_key *key,
         (void)snprintf(hint, sizeof(hint), "default is %s", key->standard);
 
     if (is_number_with_leading_zero(key, text)) {
-        fault_at(r, e->start_mark, event_width(e), "write it without the zero",
-                 "%s: %.*s begins with a zero: an octal number to others", key->name,
-                 SPAN_ARG(text));
+        fault_at(r, e->start_mark, event_width(e), "remove the leading zero",
+                 "%s: %.*s has a leading zero, which other YAML parsers read as octal",
+                 key->name, SPAN_ARG(text));
         return;
     }
     if (text.size == 0) {
@@ -242,7 +242,7 @@ static void read_list(struct yaml_reader *r)
                          r->schema->list_key, SPAN_ARG(scalar_text(&e)), wrong);
             count++;
         } else if (type != YAML_SEQUENCE_END_EVENT) {
-            fault_at(r, e.start_mark, event_width(&e), NULL, "%s: a list of plain values",
+            fault_at(r, e.start_mark, event_width(&e), NULL, "%s: expected a list of scalars",
                      r->schema->list_key);
             reader_skip(r, &e);
         }
@@ -251,7 +251,7 @@ static void read_list(struct yaml_reader *r)
             break;
     }
     if (count == 0)
-        fault_at(r, at, 1, NULL, "%s: at least one is needed", r->schema->list_key);
+        fault_at(r, at, 1, NULL, "%s: at least one value is required", r->schema->list_key);
 }
 
 static void read_mapping(struct yaml_reader *r, const char *prefix, int depth);
@@ -278,14 +278,14 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
             read_list(r);
         } else {
             fault_at(r, e->start_mark, event_width(e), "write it as [ … ]",
-                     "%s: a list is needed", path);
+                     "%s: expected a list", path);
             reader_skip(r, e);
         }
     } else if (known) {
         const size_t index = (size_t)(known - r->schema->table->keys);
         if (!note_seen(r, &r->is_seen[index], key) || e->type != YAML_SCALAR_EVENT) {
             if (e->type != YAML_SCALAR_EVENT)
-                fault_at(r, e->start_mark, 1, NULL, "%s: one value is needed", path);
+                fault_at(r, e->start_mark, 1, NULL, "%s: expected a single value", path);
             reader_skip(r, e);
         } else {
             read_scalar(r, known, e);
@@ -295,7 +295,7 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
         reader_skip(r, e);
     } else if (!note_section(r, path, key) || e->type != YAML_MAPPING_START_EVENT) {
         if (e->type != YAML_MAPPING_START_EVENT)
-            fault_at(r, e->start_mark, 1, NULL, "%s: keys and values are needed", path);
+            fault_at(r, e->start_mark, 1, NULL, "%s: expected a mapping", path);
         reader_skip(r, e);
     } else {
         (void)snprintf(below, sizeof(below), "%s.", path);
@@ -318,7 +318,7 @@ static void read_mapping(struct yaml_reader *r, const char *prefix, int depth)
         const bool is_plain =
             key.type == YAML_SCALAR_EVENT && key.data.scalar.length < NODE_YAML_NAME_MAX / 2;
         if (!is_plain) {
-            fault_at(r, key.start_mark, 1, NULL, "a key is a short word");
+            fault_at(r, key.start_mark, 1, NULL, "a key must be a short scalar");
             reader_skip(r, &key);
         }
         yaml_event_t value;
@@ -343,7 +343,7 @@ static void read_document(struct yaml_reader *r)
         is_over = e.type == YAML_STREAM_END_EVENT;
         if (e.type == YAML_DOCUMENT_START_EVENT && has_document) {
             fault_at(r, e.start_mark, event_width(&e), NULL,
-                     "a second document: the file holds one");
+                     "the file must contain only one YAML document");
             is_over = true;
         } else if (e.type == YAML_DOCUMENT_START_EVENT) {
             has_document = true;
@@ -351,7 +351,7 @@ static void read_document(struct yaml_reader *r)
             read_mapping(r, "", 0);
         } else if (e.type == YAML_SCALAR_EVENT || e.type == YAML_SEQUENCE_START_EVENT) {
             fault_at(r, e.start_mark, event_width(&e), NULL,
-                     "the file must hold keys and values, as \"name: n1\"");
+                     "the file must be a mapping, such as \"name: n1\"");
             reader_skip(r, &e);
         }
         yaml_event_delete(&e);
@@ -384,7 +384,7 @@ int node_yaml_read(const struct node_yaml *schema, const char *file, struct span
     if (!r.is_broken)
         tell_missing(&r);
     if (r.fault_count > schema->faults_max)
-        strbuf_printf(ret_faults, "%s: and %zu faults more\n", file,
+        strbuf_printf(ret_faults, "%s: and %zu more errors\n", file,
                       r.fault_count - schema->faults_max);
     return r.fault_count ? ERR_INVALID : 0;
 }

@@ -200,8 +200,9 @@ static void loop_open_handles(struct loop *loop)
     loop_open_handle(loop, (uv_handle_t *)&loop->wheel_due);
     (void)uv_prepare_start(&loop->prepare, loop_before_poll);
     (void)uv_check_start(&loop->check, loop_after_poll);
-    loop->lag = metric_histogram("event_loop_lag_seconds",
-                                 "How late a timer came: how long loops were busy.");
+    loop->lag =
+        metric_histogram("event_loop_lag_seconds",
+                         "Timer delay, a measure of how long the event loops were busy.");
     (void)uv_timer_start(&loop->beat, loop_beat_passed, LOOP_BEAT_MS, LOOP_BEAT_MS);
 }
 

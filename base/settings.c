@@ -224,7 +224,7 @@ static int setting_parse_in_range(const struct settings_key *key, struct span te
     }
     if (number > setting_bound(key, key->max, top)) {
         strbuf_printf(why, "%.*s is more than %s", SPAN_ARG(setting_shown(text)),
-                      key->max ? key->max : "can be stored");
+                      key->max ? key->max : "the largest supported value");
         return ERR_INVALID;
     }
     *ret_number = number;
@@ -362,7 +362,7 @@ int settings_set(const struct settings_table *t, void *values, struct span name,
 {
     const struct settings_key *key = settings_find(t, name);
     if (!key) {
-        strbuf_printf(ret_why, "there is no setting \"%.*s\"", SPAN_ARG(setting_shown(name)));
+        strbuf_printf(ret_why, "unknown setting \"%.*s\"", SPAN_ARG(setting_shown(name)));
         setting_say_meant(ret_why, setting_nearest_key(t, name));
         return ERR_NOT_FOUND;
     }

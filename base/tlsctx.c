@@ -83,7 +83,7 @@ void tlsctx_errors(struct strbuf *out)
     const char *separator = "";
     for (unsigned long code = ERR_get_error(); code; code = ERR_get_error()) {
         const char *reason = ERR_reason_error_string(code);
-        strbuf_printf(out, "%s%s", separator, reason ? reason : "unnamed TLS error");
+        strbuf_printf(out, "%s%s", separator, reason ? reason : "unknown TLS error");
         separator = ", ";
     }
     if (separator[0] == '\0')
@@ -345,7 +345,7 @@ int tlsctx_new(const struct tlsctx_config *config, struct tlsctx **ret_ctx,
     t->shared->key_count = 1;
     if ((!config->pem && (!t->files[0] || !t->files[1])) || !t->session_id_context ||
         strlen(t->session_id_context) > SSL_MAX_SID_CTX_LENGTH) {
-        strbuf_add_text(ret_why, "certificate, key or session id context is not given");
+        strbuf_add_text(ret_why, "the certificate, key or session id context is missing");
         return ERR_TLS;
     }
 

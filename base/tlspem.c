@@ -136,7 +136,8 @@ int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
         return 0;
     if (!key)
         return pem_refuse(key_file, ret_why);
-    strbuf_printf(ret_why, "%s: not the key of the certificate in %s (", key_file, cert_file);
+    strbuf_printf(ret_why, "%s: the key does not match the certificate in %s (", key_file,
+                  cert_file);
     tlsctx_errors(ret_why);
     strbuf_add_byte(ret_why, ')');
     return ERR_TLS;

@@ -27,7 +27,7 @@ struct admission {
     const Link__JoinRequest *request; /* lives as long as the call */
 };
 
-static const char new_token[] = "make a new one: presencectl node token";
+static const char new_token[] = "create a new token: presencectl node token";
 
 /* ---- Words ------------------------------------------------------------------------------ */
 
@@ -37,13 +37,13 @@ static const struct {
 } refusals[] = {
     {"token-unknown", "the cluster does not know this token", new_token},
     {"token-expired", "the token has expired", new_token},
-    {"token-used", "the token has let another node in", new_token},
-    {"name-taken", "the cluster has a living node of this name",
+    {"token-used", "the token was already used by another node", new_token},
+    {"name-taken", "the cluster already has a node with this name",
      "choose another name in node.yaml, or remove the old node: presencectl node remove NAME"},
-    {"node-known", "this node is in the cluster already", "presencectl cluster status"},
+    {"node-known", "this node is already in the cluster", "presencectl cluster status"},
     {"node-removed", "this node was removed from the cluster",
-     "empty its data directory: it comes back as a new node"},
-    {"cluster-full", "the cluster has as many nodes as it can",
+     "empty its data directory to join as a new node"},
+    {"cluster-full", "the cluster has the maximum number of nodes",
      "remove one: presencectl node remove NAME"},
 };
 
@@ -55,8 +55,8 @@ static void admission_refuse(struct rpc_call *call, const char *reason)
                           refusals[i].says);
             return;
         }
-    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "the cluster refuses: %s",
-                  reason);
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                  "the cluster refused the join: %s", reason);
 }
 
 static struct authority_node admission_node(const Link__JoinRequest *request)
@@ -99,7 +99,7 @@ static void admission_welcome(struct rpc_call *call, const Link__JoinRequest *re
     answer.domain = cluster->domain;
     answer.authority = cert.authority.data;
     answer.certificate = cert.certificate.data;
-    log_info("cluster: node joins", LOG_STR("node", request->node_name),
+    log_info("cluster: node is joining", LOG_STR("node", request->node_name),
              LOG_STR("address", request->n_addresses ? request->addresses[0] : ""));
     rpc_call_finish(call, &answer.base);
 }
@@ -109,15 +109,15 @@ static void admission_answered(struct proposal *p, void *owner)
     struct admission *a = (struct admission *)p;
     (void)owner;
     if (p->rc < 0)
-        rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "ask again in a moment",
-                      "the cluster takes no changes now: %s", err_name(p->rc));
+        rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the cluster cannot accept changes now: %s", err_name(p->rc));
     else if (p->result->outcome == STORE__RESULT__OUTCOME__DONE)
         admission_welcome(a->call, a->request);
     else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
         admission_refuse(a->call, p->result->reason);
     else
         rpc_call_fail(a->call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the node's name, addresses or port cannot be taken");
+                      "the node's name, addresses or port are invalid");
     proposal_release(p);
     free(a);
 }
@@ -165,16 +165,18 @@ static bool admission_check(struct rpc_call *call, const Link__JoinRequest *requ
     }
     if (request->version_max < LINKHELLO_VERSION_MIN ||
         request->version_min > LINKHELLO_VERSION_MAX) {
-        rpc_call_fail(
-            call, RPC_STATUS_FAILED_PRECONDITION, "install the same version on all nodes",
-            "the node (%s) and the cluster do not speak a common version", request->product);
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "install the same version on all nodes",
+                      "the node (%s) and the cluster have no protocol version in common",
+                      request->product);
         return false;
     }
     if (apart_ms > ADMISSION_CLOCK_MS || apart_ms < -ADMISSION_CLOCK_MS) {
-        rpc_call_fail(
-            call, RPC_STATUS_FAILED_PRECONDITION, "set the clocks by NTP, then join again",
-            "the node's clock is %" PRId64 " s %s the cluster's",
-            (apart_ms < 0 ? -apart_ms : apart_ms) / 1000, apart_ms < 0 ? "behind" : "ahead of");
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "synchronise the clocks with NTP, then join again",
+                      "the node's clock is %" PRId64 " s %s the cluster's",
+                      (apart_ms < 0 ? -apart_ms : apart_ms) / 1000,
+                      apart_ms < 0 ? "behind" : "ahead of");
         return false;
     }
     if (authority_check_node(&node, &why) < 0 ||

@@ -189,7 +189,7 @@ static int authority_read_request(struct span pem, EVP_PKEY **ret_key, struct st
         return authority_refuse(why, "the certificate request is too long");
     CLEANUP(pem_release_request) X509_REQ *request = pem_read_request(pem);
     if (!request)
-        return authority_refuse(why, "this is no certificate request in PEM");
+        return authority_refuse(why, "not a PEM certificate request");
     CLEANUP(pem_release_key) EVP_PKEY *key = X509_REQ_get_pubkey(request);
     if (!key || !authority_is_our_curve(key))
         return authority_refuse(why, "the key of a certificate request must be EC P-256");
@@ -197,7 +197,7 @@ static int authority_read_request(struct span pem, EVP_PKEY **ret_key, struct st
         return authority_refuse(why, "the certificate request is not signed by its own key");
     if (X509_NAME_entry_count(X509_REQ_get_subject_name(request)) > 0 ||
         X509_REQ_get_attr_count(request) > 0)
-        return authority_refuse(why, "a certificate request may hold a key and nothing else");
+        return authority_refuse(why, "a certificate request may contain only a key");
     *ret_key = STEAL(key);
     return 0;
 }
@@ -268,11 +268,11 @@ static void authority_name_node(X509 *x, const struct authority_node *node)
 int authority_check_node(const struct authority_node *node, struct strbuf *why)
 {
     if (node->id == 0 || !authority_is_node_name(node->name))
-        return authority_refuse(why, "a node's name is made of a-z, 0-9 and '-', at most 63");
+        return authority_refuse(why, "a node name has up to 63 of a-z, 0-9 and '-'");
     for (size_t i = 0; i < node->address_count; i++) {
         ASN1_OCTET_STRING *address = a2i_IPADDRESS(node->addresses[i]);
         if (!address) {
-            strbuf_printf(why, "'%s' is no IP address", node->addresses[i]);
+            strbuf_printf(why, "'%s' is not an IP address", node->addresses[i]);
             return ERR_INVALID;
         }
         ASN1_OCTET_STRING_free(address);
@@ -325,7 +325,7 @@ int authority_sign_admin(const struct authority *a, enum rpc_role role, const ch
         return authority_refuse(why, "an administrator has one of the roles viewer, auditor, "
                                      "helpdesk, operator, admin");
     if (!authority_is_person(name))
-        return authority_refuse(why, "an administrator's name is a text of 1 to 63 bytes");
+        return authority_refuse(why, "an administrator's name must have 1 to 63 bytes");
     const int rc = authority_begin(a, request, now_s, &x, why);
     if (rc < 0)
         return rc;

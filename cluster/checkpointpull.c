@@ -53,7 +53,8 @@ static bool pull_choose_next(struct checkpointpull *p)
 static void pull_again(struct checkpointpull *p, const char *why, bool is_hopeless)
 {
     p->id = 0;
-    log_debug("cluster: state not received", LOG_U64("node", p->source), LOG_STR("why", why));
+    log_debug("cluster: snapshot transfer failed", LOG_U64("node", p->source),
+              LOG_STR("why", why));
     if (is_hopeless || ++p->tries >= CHECKPOINTPULL_TRIES) {
         p->tries = 0;
         if (!pull_choose_next(p)) {
@@ -103,18 +104,18 @@ static void piece_taken(struct taker_piece *piece, void *owner)
     p->received = t.received;
     p->size = t.size;
     if (t.rc == 0 && t.is_over) {
-        log_info("cluster: state received", LOG_U64("bytes", t.size));
+        log_info("cluster: snapshot received", LOG_U64("bytes", t.size));
         p->unusable_count = 0;
         pull_end(p);
     } else if (t.is_over) {
-        log_warn("cluster: the state received cannot be used", LOG_RC(t.rc));
+        log_warn("cluster: the received snapshot is unusable", LOG_RC(t.rc));
         /* It is likely to fail again, and each try copies everything: wait up to a minute. */
         p->not_before_ms =
             loop_now_ms(p->loop) + ((uint64_t)CHECKPOINTPULL_PAUSE_MS << p->unusable_count);
         p->unusable_count += p->unusable_count < PULL_DOUBLINGS_MAX;
         pull_again(p, err_name(t.rc), true);
     } else if (t.rc < 0) {
-        pull_again(p, "damaged on its way", false);
+        pull_again(p, "damaged in transit", false);
     } else {
         pull_pace(p, size);
     }
@@ -214,7 +215,7 @@ void checkpointpull_want(struct checkpointpull *p, uint64_t index, uint64_t from
         p->index = index; /* for the next time it is opened */
     if (p->is_active || loop_now_ms(p->loop) < p->not_before_ms)
         return;
-    log_info("cluster: the log of the others begins behind ours, getting their state",
+    log_info("cluster: required Raft entries were compacted, fetching a snapshot",
              LOG_U64("index", index));
     p->is_active = true;
     p->index = index;
@@ -234,9 +235,8 @@ void checkpointpull_report(const struct checkpointpull *p, struct cluster_report
 {
     if (!p->is_active || report->trouble[0] != '\0')
         return;
-    (void)snprintf(report->trouble, sizeof(report->trouble),
-                   "gets the state of another node: %d %%",
+    (void)snprintf(report->trouble, sizeof(report->trouble), "receiving a snapshot: %d %%",
                    p->size ? (int)(p->received * 100 / p->size) : 0);
     (void)snprintf(report->hint, sizeof(report->hint),
-                   "wait: it serves its users when it is done");
+                   "wait: the node serves its users when the transfer is complete");
 }

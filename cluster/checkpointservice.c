@@ -38,7 +38,7 @@ static void ask_answered(struct depot_question *q, void *owner)
     const ProtobufCBinaryData bytes = {.len = q->bytes.size, .data = (uint8_t *)q->bytes.data};
     (void)owner;
     if (q->rc < 0) {
-        rpc_call_fail(call, status_of(q->rc), NULL, "the state cannot be had here: %s",
+        rpc_call_fail(call, status_of(q->rc), NULL, "no snapshot is available on this node: %s",
                       err_name(q->rc));
     } else if (q->id) {
         Link__Chunk chunk = LINK__CHUNK__INIT;
@@ -79,7 +79,7 @@ void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *reque
 {
     const Link__ChunkRequest *asked = (const Link__ChunkRequest *)request;
     if (asked->id == 0) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint's id is needed");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
     ask_depot(call, &(struct depot_question){

@@ -131,9 +131,8 @@ void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
 void cluster_outrun(void *arg)
 {
     (void)arg;
-    log_warn(
-        "cluster: a node copies our state too slowly, the log behind it had to go: the copy "
-        "will begin anew");
+    log_warn("cluster: the log was compacted during a slow snapshot transfer, the transfer "
+             "will restart");
 }
 
 /* ---- How this node is ------------------------------------------------------------------- */
@@ -262,7 +261,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
 {
     struct cluster *c = arg;
     const Store__NodeRow *row = nodeview_find(&c->view, peer);
-    const char *name = row ? row->name : "a node";
+    const char *name = row ? row->name : "unknown";
     const bool is_news = nodeview_link(&c->view, peer, is_up, why);
     if (rc == ERR_FOREIGN)
         replica_forsake(c->replica);
@@ -365,14 +364,15 @@ static void join_came(struct message *self, void *owner)
     replica_status(c->replica, &status);
     if (status.last_index > 0 || identity_is_known(&c->identity)) {
         join->rc = ERR_EXISTS;
-        strbuf_add_text(&join->why, "this node belongs to a cluster already");
-        strbuf_add_text(&join->hint,
-                        "to move it, remove it there, stop it and empty its data_dir");
+        strbuf_add_text(&join->why, "this node is already in a cluster");
+        strbuf_add_text(
+            &join->hint,
+            "to move it, remove it from that cluster, stop it and empty its data_dir");
         join_answer(join);
     } else if (c->joining || c->is_closing) {
         join->rc = ERR_FULL;
-        strbuf_add_text(&join->why, c->joining ? "this node is joining a cluster right now"
-                                               : "this node stops");
+        strbuf_add_text(&join->why, c->joining ? "this node is already joining a cluster"
+                                               : "this node is stopping");
         join_answer(join);
     } else {
         joining_start(&c->self, join, cluster_joined, c, &c->joining);

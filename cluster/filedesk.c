@@ -192,7 +192,7 @@ static void deskjob_free(struct deskjob *job)
 
 static void deskjob_fail(struct deskjob *job)
 {
-    rpc_call_fail(job->call, rpc_status_of_err(job->rc), NULL, "the file cannot be had: %s",
+    rpc_call_fail(job->call, rpc_status_of_err(job->rc), NULL, "the file is not available: %s",
                   err_name(job->rc));
     deskjob_free(job);
 }

@@ -59,7 +59,7 @@ int identity_open(struct identity *i, const struct joining_self *self, struct re
     if (rc != 1 || identity_use(i, links, &trouble) == 0)
         return rc < 0 ? rc : 0;
     /* A power cut between two of its files leaves this. */
-    log_warn("cluster: the certificate on disk is of no use, this node needs another one",
+    log_warn("cluster: the node certificate on disk is unusable, a new one is needed",
              LOG_STR("why", strbuf_span(&trouble).ptr));
     nodecert_done(&i->cert);
     return 0;
@@ -132,10 +132,10 @@ static void identity_renew(struct identity *i, int rc, struct nodecert *fresh,
         rc = identity_take(i, fresh, links, why);
     i->failed_s = rc < 0 ? identity_now_s() : 0;
     if (rc < 0)
-        log_error("cluster: this node cannot get a certificate",
+        log_error("cluster: cannot obtain a node certificate",
                   LOG_STR("why", strbuf_span(why).ptr), LOG_RC(rc));
     else
-        log_info("cluster: new credentials for this node");
+        log_info("cluster: new node certificate installed");
 }
 
 /* Any node that has the store can: it holds the CA's key. */

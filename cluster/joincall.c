@@ -20,7 +20,7 @@ static void joincall_answered(const struct nodecall_answer *answer, void *arg)
     struct joincall *j = arg;
     j->done(answer, j->arg);
     if (!j->question) /* else the client has ended by itself, before it could be asked */
-        nodeclient_close(j->client, UV_ECANCELED, "it has answered");
+        nodeclient_close(j->client, UV_ECANCELED, "the call is complete");
 }
 
 static void joincall_opened(const struct peername *name, void *arg)
@@ -78,5 +78,5 @@ int joincall_start(const struct joincall_config *config, nodecall_done_fn done, 
 
 void joincall_cancel(struct joincall *j)
 {
-    nodeclient_close(j->client, UV_ECANCELED, "this node stops");
+    nodeclient_close(j->client, UV_ECANCELED, "this node is stopping");
 }

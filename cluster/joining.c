@@ -47,11 +47,11 @@ static void joining_answered(const struct nodecall_answer *answer, void *arg)
     CLEANUP(arena_done) struct arena arena = {0};
     ProtobufCMessage *message = NULL;
     if (answer->status == RPC_STATUS_UNAVAILABLE && span_is_none(answer->hint)) {
-        strbuf_printf(&j->join->why, "no way in at %s port %u: %.*s", j->join->addresses[0],
-                      (unsigned)j->join->port, (int)answer->message.size, answer->message.ptr);
-        strbuf_add_text(&j->join->hint,
-                        "name a node of the cluster that made the token, and the port of its "
-                        "links if it is not 7500");
+        strbuf_printf(&j->join->why, "cannot join through %s port %u: %.*s",
+                      j->join->addresses[0], (unsigned)j->join->port, (int)answer->message.size,
+                      answer->message.ptr);
+        strbuf_add_text(&j->join->hint, "name a node of the cluster that issued the token, and "
+                                        "its link port if that is not 7500");
         joining_end(j, ERR_CLOSED);
         return;
     }
@@ -65,7 +65,7 @@ static void joining_answered(const struct nodecall_answer *answer, void *arg)
     int rc =
         rpc_message_unpack(&link__join_response__descriptor, answer->body, &arena, &message);
     if (rc < 0)
-        strbuf_add_text(&j->join->why, "the cluster's answer makes no sense");
+        strbuf_add_text(&j->join->why, "the cluster's response is malformed");
     else
         rc = joining_keep(j, (const Link__JoinResponse *)message);
     joining_end(j, rc);

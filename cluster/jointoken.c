@@ -109,9 +109,9 @@ static int jointoken_check_head(struct span text, struct strbuf *why)
         return jointoken_refuse(why, "the token is empty");
     if (text.size < JOINTOKEN_HEAD_SIZE || jointoken_lower(text.ptr[0]) != 'p' ||
         jointoken_lower(text.ptr[1]) != 'j')
-        return jointoken_refuse(why, "this is no join token: one begins with pj1");
+        return jointoken_refuse(why, "not a join token: a token starts with pj1");
     if (text.ptr[2] != '1')
-        return jointoken_refuse(why, "the token is of another version of presenced");
+        return jointoken_refuse(why, "the token is from another version of presenced");
     return 0;
 }
 
@@ -125,7 +125,7 @@ static int jointoken_decode(struct span digits, uint8_t ret_bytes[JOINTOKEN_BYTE
     for (size_t i = 0; i < digits.size; i++) {
         const int digit = jointoken_digit(digits.ptr[i]);
         if (digit < 0) {
-            strbuf_printf(why, "character %zu of the token is none that a token has",
+            strbuf_printf(why, "character %zu of the token is invalid",
                           JOINTOKEN_HEAD_SIZE + i + 1);
             return ERR_INVALID;
         }

@@ -81,7 +81,7 @@ static void leases_say(struct replica *replica, const struct liveness_verdict *v
         command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
         command.node_down = &down;
     } else { /* word for word what it said when it started */
-        log_info("cluster: a node is up again, it was only cut off",
+        log_info("cluster: a node is up again, it was only unreachable",
                  LOG_STR("node", row->name));
         up.node_id = verdict->id;
         up.node_name = row->name;
@@ -105,7 +105,7 @@ static void leases_yield(struct leases *l, const struct nodeview *view,
         (l->yielded_ms > 0 && now_ms - l->yielded_ms < LEASES_YIELD_MS))
         return;
     l->yielded_ms = now_ms;
-    log_warn("cluster: this node leads and is not well, another one is to lead");
+    log_warn("cluster: this node is the leader and unhealthy, transferring leadership");
     replica_change(replica, CONSENSUS_TRANSFER, 0, MEMBERSHIP_VOTER);
 }
 

@@ -181,7 +181,8 @@ static void link_carry_ended(const struct rpc_client_outcome *outcome, void *arg
     struct link *l = arg;
     char why[WHY_SIZE];
     l->carry = NULL;
-    (void)snprintf(why, sizeof(why), "it takes no messages: %.*s", SPAN_ARG(outcome->message));
+    (void)snprintf(why, sizeof(why), "the node refused the message stream: %.*s",
+                   SPAN_ARG(outcome->message));
     nodeclient_close(l->client, ERR_CLOSED, why);
 }
 
@@ -197,7 +198,7 @@ static bool link_begin_carry(struct link *l)
 static void link_go_up(struct link *l)
 {
     if (!link_begin_carry(l)) {
-        nodeclient_close(l->client, ERR_CLOSED, "it takes no more calls");
+        nodeclient_close(l->client, ERR_CLOSED, "the node accepts no more calls");
         return;
     }
     l->up_since_ms = loop_now_ms(l->home->loop);
@@ -215,9 +216,9 @@ static void link_greeted(const struct nodecall_answer *answer, void *arg)
     /* When the connection has ended, closed() is about to come with a better reason. */
     if (answer->status == RPC_STATUS_UNAUTHENTICATED)
         (void)snprintf(why, sizeof(why),
-                       "it does not trust our certificate: compare the clocks");
+                       "the node does not trust our certificate: compare the clocks");
     else
-        (void)snprintf(why, sizeof(why), "it does not take us in: %.*s",
+        (void)snprintf(why, sizeof(why), "the node refused the link: %.*s",
                        SPAN_ARG(answer->message));
     const bool is_refused = answer->status == RPC_STATUS_FAILED_PRECONDITION ||
                             answer->status == RPC_STATUS_PERMISSION_DENIED ||
@@ -235,8 +236,8 @@ static void link_opened(const struct peername *name, void *arg)
     char why[WHY_SIZE];
     if (!name || name->node_id != l->peer_id ||
         memcmp(name->cluster_id, own->cluster_id, sizeof(own->cluster_id)) != 0) {
-        (void)snprintf(why, sizeof(why), "another node answers there: %s",
-                       name ? name->name : "one without a name");
+        (void)snprintf(why, sizeof(why), "another node answers at that address: %s",
+                       name ? name->name : "an unnamed node");
         nodeclient_close(l->client, ERR_DENIED, why);
         return;
     }
@@ -331,7 +332,7 @@ void link_close(struct link *l)
     l->carry = NULL;
     wheel_cancel(loop_wheel(l->home->loop), &l->pause);
     if (l->client)
-        nodeclient_close(l->client, UV_ECANCELED, "we closed it");
+        nodeclient_close(l->client, UV_ECANCELED, "closed by this node");
     link_free_closed(l);
 }
 

@@ -31,16 +31,16 @@ int linkhello_check(const struct linkhello_self *self, const struct peername *na
     const struct span ours = span_of(self->name.cluster_id, PEERNAME_CLUSTER_SIZE);
     if (!span_equal(ours, span_of(hello->cluster_id.data, hello->cluster_id.len)) ||
         !span_equal(ours, span_of(name->cluster_id, PEERNAME_CLUSTER_SIZE))) {
-        strbuf_printf(ret_why, "%s belongs to another cluster than %s", name->name,
+        strbuf_printf(ret_why, "%s is not in the same cluster as %s", name->name,
                       self->name.name);
         return ERR_FOREIGN;
     }
     if (hello->node_id != name->node_id) {
-        strbuf_printf(ret_why, "%s does not say the id that its certificate says", name->name);
+        strbuf_printf(ret_why, "the id of %s does not match its certificate", name->name);
         return ERR_DENIED;
     }
     if (hello->node_id == self->name.node_id) {
-        strbuf_printf(ret_why, "%s has the id of %s itself", name->name, self->name.name);
+        strbuf_printf(ret_why, "%s has the same id as %s", name->name, self->name.name);
         return ERR_DENIED;
     }
     if (!linkhello_kinds_match(self->kind, hello->kind)) {
@@ -52,8 +52,8 @@ int linkhello_check(const struct linkhello_self *self, const struct peername *na
     if (hello->version_min > LINKHELLO_VERSION_MAX ||
         hello->version_max < LINKHELLO_VERSION_MIN || hello->version_min > hello->version_max) {
         strbuf_printf(ret_why,
-                      "%s (%s) speaks versions %u to %u of the link protocol, %s (%s) %d to "
-                      "%d: update the older one",
+                      "%s (%s) supports versions %u to %u of the link protocol, %s (%s) %d to "
+                      "%d: upgrade the older one",
                       name->name, hello->product, hello->version_min, hello->version_max,
                       self->name.name, self->product, LINKHELLO_VERSION_MIN,
                       LINKHELLO_VERSION_MAX);

@@ -167,7 +167,7 @@ static int links_identify(struct tlsctx *tls, struct peername *ret_name, struct 
     const int rc = peername_read(SSL_get_certificate(ssl), ret_name);
     SSL_free(ssl);
     if (rc < 0)
-        strbuf_add_text(ret_why, "the certificate is not a node's");
+        strbuf_add_text(ret_why, "not a node certificate");
     return rc;
 }
 

@@ -94,8 +94,7 @@ static const struct {
     const char *why;
 } refusals[] = {
     [LINKSERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, "was removed from the cluster"},
-    [LINKSERVER_LOST] = {RPC_STATUS_ABORTED,
-                         "was given up for lost, and the cluster has gone on without it"},
+    [LINKSERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
 };
 
 /* Whether the node may come in; if not, its call has ended. */
@@ -116,7 +115,7 @@ static bool caller_admits(struct linkserver_conn *c, struct rpc_call *call,
     else if (other && other->epoch > hello->epoch &&
              other->missed_count < LINKSERVER_DOUBTFUL_PINGS)
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
-                      "%s is here already, in a later life", c->name.name);
+                      "%s is already connected with a newer epoch", c->name.name);
     else
         *ret_version = version;
     return version > 0 && *ret_version > 0;
@@ -153,7 +152,8 @@ static void method_carry(struct rpc_call *call, const ProtobufCMessage *request)
     struct linkserver_conn *c = call->caller.line;
     (void)request;
     if (c->is_carrying) { /* each may hold a large message that is not whole yet */
-        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "one Carry is enough");
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
+                      "only one Carry call is allowed per connection");
         return;
     }
     c->is_carrying = true;
@@ -178,7 +178,7 @@ static void method_carry_received(struct rpc_call *call, struct span parcel)
            (rc = parcel_next(&in, &channel, &message)) == 1)
         config->events->received(call->caller.node_id, channel, message, config->arg);
     if (rc < 0)
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "this is no parcel");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "malformed Parcel");
 }
 
 static const struct rpc_method own_methods[] = {
@@ -313,7 +313,7 @@ static void caller_closed(int rc, void *arg)
 {
     struct linkserver_conn *c = arg;
     struct linkserver *s = c->server;
-    log_debug("link: a caller has gone", LOG_STR("caller", c->caller.name), LOG_RC(rc));
+    log_debug("link: inbound connection closed", LOG_STR("caller", c->caller.name), LOG_RC(rc));
     wheel_cancel(loop_wheel(s->config.loop), &c->watch);
     http_conn_free(c->http);
     *c->where = c->next;
@@ -347,7 +347,7 @@ static void linkserver_accepted(int fd, const struct sockaddr_storage *peer, voi
     struct linkserver_conn *c = mem_zeroed(1, sizeof(*c));
     int rc = bytestream_open(s->config.loop, fd, &caller_events, c, &c->endpoint.stream);
     if (rc < 0) {
-        log_debug("link: connection not opened", LOG_RC(rc));
+        log_debug("link: cannot open a connection", LOG_RC(rc));
         free(c);
         listener_release(s->listener);
         return;

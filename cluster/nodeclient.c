@@ -84,7 +84,7 @@ static void nodeclient_pulsed(struct wheel_timer *timer, void *arg)
 {
     struct nodeclient *n = arg;
     if (n->unanswered * n->config.ping_ms >= n->config.silent_ms) {
-        nodeclient_close(n, ERR_TIMEOUT, "it has gone silent");
+        nodeclient_close(n, ERR_TIMEOUT, "the connection timed out");
         return;
     }
     n->unanswered++;
@@ -162,8 +162,8 @@ static void nodeclient_dialed(int result, void *arg)
                              &n->endpoint.stream);
     }
     if (rc < 0) {
-        const char *why = rc == UV_ECONNREFUSED ? "nobody listens there"
-                          : rc == ERR_TIMEOUT   ? "it does not answer"
+        const char *why = rc == UV_ECONNREFUSED ? "connection refused"
+                          : rc == ERR_TIMEOUT   ? "no response"
                                                 : err_name(rc);
         nodeclient_finish(n, rc, why);
         return;

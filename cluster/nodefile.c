@@ -56,7 +56,7 @@ int nodefile_write(const char *data_dir, const char *name, struct span bytes,
     strbuf_printf(&beside, "%s.new", path.data);
     strbuf_printf(&dir, "%s/cluster", data_dir);
     if (mkdir(dir.data, 0700) < 0 && errno != EEXIST)
-        return nodefile_failed("make", dir.data, why);
+        return nodefile_failed("create", dir.data, why);
     CLEANUP(nodefile_close)
     const int fd = open(beside.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     CLEANUP(nodefile_close)

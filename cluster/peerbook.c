@@ -57,7 +57,7 @@ void peerbook_open(struct peerbook *b, const char *data_dir, uint64_t last_index
     CLEANUP(strbuf_done) struct strbuf why = {0};
     *b = (struct peerbook){.data_dir = data_dir, .until = last_index};
     if (nodefile_read(data_dir, "peers", &b->text, &why) < 0)
-        log_warn("cluster: no word of where the other nodes are", LOG_STR("why", why.data));
+        log_warn("cluster: cannot read the cached node addresses", LOG_STR("why", why.data));
     b->count = peerbook_parse(strbuf_span(&b->text), &b->arena, b->peers);
 }
 
@@ -77,8 +77,7 @@ static void peerbook_write(struct peerbook *b, const struct links_peer *peers, s
     strbuf_clear(&b->text);
     strbuf_add(&b->text, strbuf_span(&text));
     if (nodefile_write(b->data_dir, "peers", strbuf_span(&text), &why) < 0)
-        log_warn("cluster: where the other nodes are was not written down",
-                 LOG_STR("why", why.data));
+        log_warn("cluster: cannot save the node addresses", LOG_STR("why", why.data));
 }
 
 size_t peerbook_look(struct peerbook *b, uint64_t applied_index,

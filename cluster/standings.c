@@ -76,7 +76,7 @@ static void standings_add(struct standings_news *news, const Store__NodeRow *row
     if (!is_change && !is_fulfilled && node->epoch == row->condition_epoch)
         return;
     if (is_change)
-        log_info("cluster: a node's state changes", LOG_STR("node", row->name),
+        log_info("cluster: node state changed", LOG_STR("node", row->name),
                  LOG_STR("state", failover_state_text(node->state)),
                  LOG_STR("reason", failover_reason_text(node->reason)));
     Store__NodeState *state = &news->states[news->count];
@@ -166,7 +166,7 @@ void standings_show(struct standings *s, const struct cluster_nodes *nodes)
             metric_set(shown->metric, 0);
         shown->state = (int)node->state;
         shown->metric =
-            metric_gauge("cluster_node_state", "1: the node is in this state.", "node",
+            metric_gauge("cluster_node_state", "1 if the node is in this state.", "node",
                          node->name, "state", failover_state_text(node->state));
         metric_set(shown->metric, 1);
     }

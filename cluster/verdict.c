@@ -40,7 +40,7 @@ void verdict_look(uint64_t *judged_index, const struct nodeview *view,
         index <= *judged_index)
         return;
     *judged_index = index;
-    log_error("cluster: the state of a node is not that of the others, it is to stop");
+    log_error("cluster: a node's state has diverged, it will be stopped");
     verdict.index = index;
     verdict.hash = hash;
     command.body_case = STORE__COMMAND__BODY_STATE_VERDICT;

@@ -92,17 +92,17 @@ static void voters_do(struct replica *replica, const struct voterplan_step *step
         enum membership_role role;
         const char *says;
     } doings[] = {
-        [VOTERPLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "gets the log"},
-        [VOTERPLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_STANDBY,
-                                "is brought up to date"},
+        [VOTERPLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "becomes a standby"},
+        [VOTERPLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_STANDBY, "is catching up"},
         [VOTERPLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "votes"},
-        [VOTERPLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "votes no more"},
-        [VOTERPLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_STANDBY, "leaves the group"},
-        [VOTERPLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "is to lead"},
+        [VOTERPLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "stops voting"},
+        [VOTERPLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_STANDBY,
+                              "leaves the Raft group"},
+        [VOTERPLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "takes over as leader"},
     };
     if (step->action == VOTERPLAN_NOTHING)
         return;
-    log_info("cluster: a node's part in the log changes", LOG_STR("node", name),
+    log_info("cluster: changing a node's Raft role", LOG_STR("node", name),
              LOG_STR("now", doings[step->action].says));
     replica_change(replica, doings[step->action].type, step->node, doings[step->action].role);
 }

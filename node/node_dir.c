@@ -21,7 +21,7 @@ int node_dir_make(const char *path, mode_t mode, struct strbuf *why)
         strbuf_clear(&part);
         strbuf_add(&part, slash ? span_of(path, (size_t)(slash - path)) : span_text(path));
         if (mkdir(strbuf_span(&part).ptr, mode) < 0 && errno != EEXIST)
-            return node_dir_failed("cannot make", part.data, why);
+            return node_dir_failed("cannot create", part.data, why);
     }
     return 0;
 }

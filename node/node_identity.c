@@ -34,7 +34,7 @@ static int identity_read(const char *path, uint64_t *ret_node_id, struct strbuf 
                           strspn(text, "0123456789abcdef") == IDENTITY_TEXT_SIZE - 1;
     const uint64_t id = is_whole ? strtoull(text, NULL, 16) : 0;
     if (id == 0) {
-        strbuf_printf(why, "%s does not hold a node number", path);
+        strbuf_printf(why, "%s does not contain a node id", path);
         return ERR_CORRUPT;
     }
     *ret_node_id = id;

@@ -39,24 +39,24 @@ static void recovery_print(const struct node_config *config,
     const time_t seconds = (time_t)(report->stamp_us / 1000000);
     if (gmtime_r(&seconds, &parts))
         (void)strftime(time, sizeof(time), "%Y-%m-%d %H:%M:%S UTC", &parts);
-    (void)fprintf(stderr, "%s would go on alone as the cluster of %s.\n\nGiven up for good:",
-                  config->name, report->domain);
+    (void)fprintf(
+        stderr, "%s would continue as the only node of the cluster %s.\n\nRemoved permanently:",
+        config->name, report->domain);
     for (size_t i = 0; i < report->lost_count; i++)
         (void)fprintf(stderr, " %s", report->lost[i]);
     (void)fprintf(
         stderr,
-        "%s\nThe last that %s has:  entry %" PRIu64 " of term %" PRIu64 ", %s\n\n"
-        "WHAT MAY BE LOST: messages and changes that the others had acknowledged and this "
-        "node\n"
-        "had not received. If another node is left, too, run this there first, without\n"
-        "confirming, and go on with the one that has the higher term, then the higher "
+        "%s\n"
+        "Last log entry on %s:  entry %" PRIu64 " of term %" PRIu64 ", %s\n\n"
+        "WHAT MAY BE LOST: messages and changes that the other nodes acknowledged\n"
+        "and this node did not receive. If another node survives too, run this there first\n"
+        "without confirming, and recover the one with the higher term, then the higher "
         "entry.\n\n"
-        "WHAT MUST NOT HAPPEN: that nodes which are given up are started again. They would be "
-        "a\n"
-        "second cluster of the same name until they reach this one; then they end for good.\n"
-        "Empty their data_dir, and let them join anew.\n\n",
-        report->lost_count ? "" : " nobody", config->name, report->last_index,
-        report->last_term, time);
+        "WHAT MUST NOT HAPPEN: do not start the removed nodes again. They would form a second\n"
+        "cluster of the same name until they reach this node, and then stop permanently.\n"
+        "Empty their data_dir and join them as new nodes.\n\n",
+        report->lost_count ? "" : " none", config->name, report->last_index, report->last_term,
+        time);
 }
 
 /* Whether the domain was given, or typed; else says what is missing. */
@@ -64,7 +64,7 @@ static bool recovery_is_confirmed(const char *domain, const char *given)
 {
     char typed[DOMAIN_SIZE] = "";
     if (!given && isatty(STDIN_FILENO) == 1) {
-        (void)fputs("Type the domain of the cluster to go on: ", stderr);
+        (void)fputs("Type the domain of the cluster to confirm: ", stderr);
         if (fgets(typed, sizeof(typed), stdin))
             typed[strcspn(typed, "\r\n")] = '\0';
         given = typed;
@@ -100,7 +100,7 @@ int node_recovery_run(const struct node_config *config, const char *domain)
     rc = recovery_commit(recovery, monoclock_wall_us(), &why);
     if (rc < 0)
         return recovery_failed(config, rc, &why);
-    (void)printf("%s is the cluster of %s now. Start it, then let new nodes join:\n"
+    (void)printf("%s is now the only node of the cluster %s. Start it, then join new nodes:\n"
                  "    presencectl node token\n",
                  config->name, report.domain);
     return PRESENCE_NODE_EXIT_STOPPED;

@@ -68,7 +68,7 @@ static bool watch_loops_turn(struct node_watch *watch)
         l->still_turns = beat == l->beat ? l->still_turns + 1 : 0;
         l->beat = beat;
         if (l->still_turns == WATCH_STUCK_TURNS)
-            log_error("node: a thread stands still", LOG_STR("thread", loop_name(l->loop)));
+            log_error("node: a thread is stalled", LOG_STR("thread", loop_name(l->loop)));
         if (l->still_turns > stillest)
             stillest = l->still_turns;
     }

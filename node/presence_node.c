@@ -165,7 +165,7 @@ static void node_replica_changed(void *arg)
 static void node_replica_failed(int rc, const char *why, void *arg)
 {
     (void)arg;
-    log_error("store: failed, the node stops at once", LOG_STR("why", why), LOG_RC(rc));
+    log_error("store: failed, stopping the node immediately", LOG_STR("why", why), LOG_RC(rc));
     _exit(rc == ERR_CORRUPT || rc == ERR_FOREIGN ? PRESENCE_NODE_EXIT_STORE_DAMAGED
                                                  : PRESENCE_NODE_EXIT_STORE_FAILED);
 }
@@ -235,10 +235,10 @@ static void node_reload_certificates(void *arg)
         rc = ERR_TLS;
     const int admin = admin_server_reload(node->admin, &why);
     if (rc < 0 || admin < 0)
-        log_error("tls: certificate refused, the former stays in force",
+        log_error("tls: certificate refused, keeping the previous one",
                   LOG_STR("why", strbuf_span(&why).ptr));
     else
-        log_info("tls: certificate in force",
+        log_info("tls: certificate loaded",
                  LOG_U64("not_after_seconds", tlsctx_not_after(node->tls[0])));
 }
 
@@ -248,7 +248,7 @@ static void node_reload(struct presence_node *node)
     CLEANUP(strbuf_done) struct strbuf faults = {0};
 
     if (node_config_read(node->config->file, &config, &faults) < 0)
-        log_error("node: configuration refused, the former stays in force",
+        log_error("node: configuration refused, keeping the previous one",
                   LOG_STR("why", strbuf_span(&faults).ptr));
     else
         node_report_configure_log(config, node->replica);
@@ -358,7 +358,7 @@ static void node_stop_overdue(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
     (void)arg;
-    log_error("node: the orderly stop took too long, the process ends");
+    log_error("node: graceful shutdown timed out, exiting");
     _exit(PRESENCE_NODE_EXIT_CANNOT_START);
 }
 
@@ -373,7 +373,7 @@ static void node_farewell_overdue(struct wheel_timer *timer, void *arg)
         wheel_set(loop_wheel(node->main), timer, loop_now_ms(node->main) + NODE_LEADERLESS_MS);
         return;
     }
-    log_warn("node: no leader, sessions end without the store's knowledge");
+    log_warn("node: no leader, closing sessions without recording their end");
     replica_close(node->replica);
 }
 

@@ -22,11 +22,10 @@ enum main_verb { MAIN_RUN, MAIN_CHECK, MAIN_PRINT, MAIN_RECOVER };
 static const char usage[] =
     "usage: presenced --config FILE          run the node\n"
     "       presenced --check-config FILE    check a configuration and exit\n"
-    "       presenced --print-config FILE    print what would be in force and exit\n"
+    "       presenced --print-config FILE    print the effective configuration and exit\n"
     "       presenced --recover-lost-majority FILE [--confirm DOMAIN]\n"
-    "                                        go on without the others, who are lost for good\n"
-    "       presenced --version | --help\n"
-    "\n"
+    "                                        continue alone after the quorum is lost\n"
+    "       presenced --version | --help\n\n"
     "exit status: 0 stopped, 1 cannot start (port, permission), 2 configuration,\n"
     "3 store damaged or of another node (do not restart), 4 store write failed (restart)\n";
 
@@ -56,7 +55,7 @@ static int arm_faults(void)
     if (rc < 0)
         (void)fprintf(stderr, "PRESENCED_FAULTS: %s\n", why.data);
     else
-        log_warn("node: runs with planted faults", LOG_STR("faults", text));
+        log_warn("node: fault injection is enabled", LOG_STR("faults", text));
     return rc;
 }
 

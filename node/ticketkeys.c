@@ -126,7 +126,7 @@ static void ticketkeys_look(struct wheel_timer *timer, void *arg)
 
     const int rc = read_ticket_key(replica_view(t->config.replica), &row);
     if (rc < 0)
-        log_error("tls: the keys of tickets cannot be read", LOG_RC(rc));
+        log_error("tls: session ticket keys cannot be read", LOG_RC(rc));
     if (row && row->index != t->index)
         ticketkeys_take(t, row);
     if (rc >= 0 && !t->is_proposed && ticketkeys_is_due(t, row))

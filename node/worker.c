@@ -173,7 +173,7 @@ static void worker_trust(struct worker *w, const char *networks)
     const int rc =
         guessing_trust_list(credentials_throttle(w->config.credentials), span_text(networks));
     if (rc < 0 && w->config.index == 0)
-        log_warn("sign_in: a trusted network is not taken", LOG_STR("networks", networks),
+        log_warn("sign_in: ignoring a trusted network", LOG_STR("networks", networks),
                  LOG_RC(rc));
 }
 

@@ -269,7 +269,7 @@ static int check_base(const struct statebase *base, const Store__Checkpoint *c,
     const struct statedb_applied *a = &base->applied;
     if (a->index == c->index && a->term == c->term && a->hash == c->hash)
         return 0;
-    strbuf_add_text(why, "the state received is not the one its manifest describes");
+    strbuf_add_text(why, "the received snapshot does not match its manifest");
     return ERR_CORRUPT;
 }
 
@@ -280,12 +280,12 @@ int arrival_finish(struct arrival *in, struct statebase **ret_base, struct strbu
     struct stat st;
     stateplace_aside(&place, in->data_dir, in->checkpoint->index);
     if (stat(place.data, &st) == 0) {
-        strbuf_printf(why, "%s is there already", place.data); /* and in use */
+        strbuf_printf(why, "%s already exists", place.data); /* and in use */
         return ERR_EXISTS;
     }
     if (dirtree_sync(in->state.data) < 0 || rename(in->state.data, place.data) != 0 ||
         dirtree_sync(in->data_dir) < 0) {
-        strbuf_printf(why, "%s cannot be put in its place: %s", in->state.data,
+        strbuf_printf(why, "%s cannot be moved into place: %s", in->state.data,
                       strerror(errno));
         return ERR_STORAGE;
     }

@@ -231,13 +231,13 @@ static int raftdb_check_condemned(const struct raftdb *db, struct strbuf *why)
         return rc;
     (void)logrecord_parse_place(strbuf_span(&value), strbuf_span(&key), &index); /* or 0 */
     if (index == RAFTDB_LOST)
-        strbuf_add_text(why, "the cluster has given this node up for lost and gone on without "
-                             "it: empty its data_dir and let it join again");
+        strbuf_add_text(why, "this node was removed by a lost-majority recovery: empty its "
+                             "data_dir and join it again");
     else
         strbuf_printf(why,
                       "at entry %" PRIu64
-                      " the state of this node was not that of the others: remove "
-                      "it from the cluster, empty its data_dir and let it join again",
+                      " the state of this node diverged from the others: remove it from the "
+                      "cluster, empty its data_dir and join it again",
                       index);
     return ERR_CORRUPT;
 }
@@ -272,7 +272,7 @@ static int raftdb_check_entry(const struct raftdb *db, struct log_walk *walk, st
 {
     const uint64_t index = logrecord_parse_key(key, db->group);
     if (index == 0 || (walk->next && index != walk->next)) {
-        strbuf_printf(why, "the log has a hole: entry %" PRIu64 " is missing", walk->next);
+        strbuf_printf(why, "the log has a gap: entry %" PRIu64 " is missing", walk->next);
         return ERR_CORRUPT;
     }
     if (logrecord_parse(value, key, ret_record) < 0) {
@@ -373,7 +373,7 @@ static int raftdb_check_identity(struct raftdb *db, const struct raftdb_config *
     if (rc == 0 && config->may_create) {
         rc = raftdb_claim(db);
         if (rc < 0)
-            strbuf_printf(why, "%s: the disk refused the first write", config->path);
+            strbuf_printf(why, "%s: the first disk write failed", config->path);
         return rc;
     }
     if (rc == 0) {
@@ -383,7 +383,7 @@ static int raftdb_check_identity(struct raftdb *db, const struct raftdb_config *
     if (rc > 0)
         rc = logrecord_parse_identity(strbuf_span(&value), strbuf_span(&key), &identity);
     if (rc < 0) {
-        strbuf_printf(why, "%s: the record of whose log this is, is damaged", config->path);
+        strbuf_printf(why, "%s: the log's owner record is damaged", config->path);
         return rc;
     }
     if (identity.node_id != config->node_id ||

@@ -104,10 +104,10 @@ static int recovery_read_state(struct recovery *r, struct strbuf *why)
     }
     if (found == 1 && is_full)
         return 0;
-    strbuf_add_text(
-        why, found == 0   ? "this node belongs to no cluster"
-             : known == 1 ? "a witness, or a node that was removed, has no state to go on with"
-                          : "this node has not got the cluster's state yet");
+    strbuf_add_text(why, found == 0 ? "this node is not in a cluster"
+                         : known == 1
+                             ? "a witness or a removed node has no state to recover from"
+                             : "this node has not received the cluster's state yet");
     return ERR_INVALID;
 }
 
@@ -125,7 +125,7 @@ static int recovery_read_log(struct recovery *r, struct strbuf *why)
     const struct membership_member *self = membership_find(&members, r->node_id);
     if (members.count > 1 || !self || self->role != MEMBERSHIP_VOTER)
         return 0;
-    strbuf_add_text(why, "this node is the only voter already: start it");
+    strbuf_add_text(why, "this node is already the only voter: start it");
     return ERR_INVALID;
 }
 
@@ -224,6 +224,6 @@ int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
     if (rc == 0)
         rc = raftdb_batch_commit(r->raftdb);
     if (rc < 0)
-        strbuf_add_text(why, "the disk refused to write: nothing has changed");
+        strbuf_add_text(why, "a disk write failed: nothing has changed");
     return rc;
 }

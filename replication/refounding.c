@@ -143,7 +143,7 @@ static int refounding_check_domain(const struct refounding *r, const Store__Clus
     const int rc = read_cluster(statedb_view(r->db), &row);
     const bool is_same = rc == 1 && strcmp(row->domain, init->domain) == 0;
     if (!is_same)
-        strbuf_printf(why, "the state is not that of %s", init->domain);
+        strbuf_printf(why, "the state does not belong to %s", init->domain);
     store__cluster_row__free_unpacked(row, NULL);
     return rc < 0 ? rc : is_same ? 0 : ERR_PROTOCOL;
 }
@@ -183,7 +183,7 @@ static int refounding_change(struct refounding *r, struct span founding,
     Store__Command *command = NULL;
     int rc = command_parse(founding, &arena, &r->header, &command);
     if (rc < 0 || command->body_case != STORE__COMMAND__BODY_CLUSTER_INIT) {
-        strbuf_add_text(why, "the new cluster is not described");
+        strbuf_add_text(why, "the parameters of the new cluster are invalid");
         return ERR_PROTOCOL;
     }
     if (r->header.stamp_us < about->stamp_us) /* stamps never go back */
@@ -199,7 +199,7 @@ static int refounding_change(struct refounding *r, struct span founding,
     if (rc == 0)
         refounding_describe(r, command->cluster_init->node_id, about);
     else
-        strbuf_add_text(why, "the state cannot become that of a new cluster");
+        strbuf_add_text(why, "the state cannot be converted for a new cluster");
     return rc;
 }
 
@@ -211,7 +211,7 @@ static int refounding_settle(const char *data_dir, const char *from, uint64_t in
     stateplace_aside(&place, data_dir, index);
     if (rename(from, place.data) == 0 && dirtree_sync(data_dir) == 0)
         return statebase_open(place.data, false, ret_base, why);
-    strbuf_printf(why, "%s cannot be put in its place", from);
+    strbuf_printf(why, "%s cannot be moved into place", from);
     return ERR_STORAGE;
 }
 

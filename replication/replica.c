@@ -67,7 +67,8 @@ static int check_role(const struct replica *r, struct strbuf *why)
     store__node_row__free_unpacked(row, NULL);
     if (is_witness == r->config.is_witness)
         return 0;
-    strbuf_printf(why, "%s is that of a %s: to change its role remove the node, and join anew",
+    strbuf_printf(why,
+                  "%s belongs to a %s: to change its role, remove the node and join it again",
                   r->data_dir, is_witness ? "witness" : "full node");
     return ERR_FOREIGN;
 }

@@ -102,7 +102,7 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
         const struct logrecord_vote vote = {.term = u->term, .voted_for = u->voted_for};
         const int rc = raftdb_write_vote(r->raftdb, &vote);
         if (rc < 0) {
-            replicator_fail(r, rc, "the log database refused to store term and vote");
+            replicator_fail(r, rc, "cannot write term and vote to the log database");
             return;
         }
     }
@@ -126,7 +126,7 @@ int replicator_step(struct replicator *r, const struct consensus_event *event)
     struct consensus_update update;
     const int rc = consensus_step(r->consensus, event, &update);
     if (rc == ERR_CORRUPT) {
-        replicator_fail(r, rc, "the consensus core is broken");
+        replicator_fail(r, rc, "the consensus core has failed");
         return rc;
     }
     replicator_carry_out(r, &update);
@@ -156,9 +156,9 @@ static bool can_apply(const struct replicator *r)
 static const char *apply_fault(int rc)
 {
     if (rc == ERR_FOREIGN)
-        return "the log has an entry that needs a later version of this program";
+        return "the log has an entry that needs a newer version of presenced";
     return rc == ERR_CORRUPT ? "the state is damaged"
-                             : "the state database refused to read or write";
+                             : "cannot read or write the state database";
 }
 
 /* Another start would find the same wrong rows, and no one would know: it is written down. */
@@ -170,8 +170,8 @@ static void apply_failed(struct replicator *r, int rc)
     }
     (void)raftdb_condemn(r->raftdb, r->run.condemned_index);
     replicator_fail(r, rc,
-                    "the state of this node is not that of the others: remove it from the "
-                    "cluster, empty its data_dir and let it join again");
+                    "the state of this node diverged from the others: remove it from the "
+                    "cluster, empty its data_dir and join it again");
 }
 
 static void apply_ready(struct replicator *r)
@@ -258,7 +258,7 @@ void replicator_tick(struct replicator *r)
 void replicator_written(struct replicator *r, int rc, uint64_t generation, uint64_t index)
 {
     if (rc < 0)
-        replicator_fail(r, rc, "the log database refused to write");
+        replicator_fail(r, rc, "cannot write to the log database");
     const struct consensus_event event = {.type = CONSENSUS_DURABLE,
                                           .now_ms = r->world.now_ms(r->world.arg),
                                           .generation = generation,
@@ -273,7 +273,7 @@ void replicator_written(struct replicator *r, int rc, uint64_t generation, uint6
 void replicator_flushed(struct replicator *r, int rc)
 {
     if (rc < 0)
-        replicator_fail(r, rc, "the state database refused to write");
+        replicator_fail(r, rc, "cannot write to the state database");
     replicator_upkeep_compact(r);
     settle(r);
 }
@@ -440,8 +440,8 @@ void replicator_forsake(struct replicator *r)
         return;
     (void)raftdb_condemn(r->raftdb, RAFTDB_LOST);
     replicator_fail(r, ERR_FOREIGN,
-                    "the cluster has given this node up for lost and gone on without it: "
-                    "empty its data_dir and let it join again");
+                    "this node was removed by a lost-majority recovery: empty its data_dir and "
+                    "join it again");
 }
 
 void replicator_refound(struct replicator *r, Store__Checkpoint *about, struct statebase *base)

@@ -33,13 +33,13 @@ static int boot_start(struct replicator *r, struct strbuf *why)
     rc = consensus_new(&core, &image.boot, r->world.now_ms(r->world.arg), &r->consensus,
                        &update);
     if (rc < 0) {
-        strbuf_add_text(why, "the log breaks a rule of consensus: it is damaged");
+        strbuf_add_text(why, "the log violates a Raft invariant: it is damaged");
         return rc;
     }
     r->run.core = r->consensus;
     replicator_carry_out(r, &update);
     if (r->is_failed) {
-        strbuf_add_text(why, "the log database refused to store term and vote");
+        strbuf_add_text(why, "cannot write term and vote to the log database");
         return ERR_STORAGE;
     }
     replicator_ask_turn(r);
@@ -64,7 +64,7 @@ int replicator_boot_found(struct replicator *r, struct strbuf *why)
     membership_format(&self, &bytes);
     const int rc = raftdb_found(r->raftdb, consensus_term(r->consensus), strbuf_span(&bytes));
     if (rc < 0) {
-        strbuf_add_text(why, "the disk refused the first log entry");
+        strbuf_add_text(why, "cannot write the first log entry");
         return rc;
     }
     return boot_again(r, why);
@@ -86,7 +86,7 @@ int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
     struct statebase *const former = rc < 0 ? base : statedb_exchange(r->statedb, base);
     r->world.retire(former, r->world.arg);
     if (rc < 0) {
-        strbuf_add_text(why, "the disk refused the new cluster's log");
+        strbuf_add_text(why, "cannot write the new cluster's log");
         return rc;
     }
     return boot_again(r, why);

@@ -108,7 +108,7 @@ static void install_answer_own(struct replicator *r)
         r->world.answer(p, r->world.arg);
     }
     if (rc < 0)
-        replicator_fail(r, rc, "the state database refused to read");
+        replicator_fail(r, rc, "cannot read the state database");
     strbuf_done(&key);
     strbuf_done(&value);
 }
@@ -130,7 +130,7 @@ static void install_exchange(struct replicator *r)
     const int rc = replicator_step(r, &event);
     install_end(r, former);
     if (rc < 0) {
-        replicator_fail(r, ERR_CORRUPT, "the consensus core refused the state it wanted");
+        replicator_fail(r, ERR_CORRUPT, "the consensus core refused the snapshot it requested");
         return;
     }
     install_answer_own(r);

@@ -120,9 +120,9 @@ static bool submit_is_of_today(struct replicator *r)
     uint32_t level = 0;
     const int rc = read_node_level(statedb_view(r->statedb), &level);
     if (rc < 0)
-        replicator_fail(r, rc, "the state database refused to read the nodes");
+        replicator_fail(r, rc, "cannot read the nodes from the state database");
     else if (level > COMMAND_LEVEL)
-        replicator_fail(r, ERR_FOREIGN, "all nodes have run a later version of this program");
+        replicator_fail(r, ERR_FOREIGN, "all nodes have run a newer version of presenced");
     return !r->is_failed;
 }
 
@@ -137,7 +137,7 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
         return;
     const int rc = read_node(statedb_view(r->statedb), r->config->node_id, &row);
     if (rc < 0) {
-        replicator_fail(r, rc, "the state database refused to read this node's row");
+        replicator_fail(r, rc, "cannot read this node's row from the state database");
         return;
     }
     r->up_asked_ms = now_ms;

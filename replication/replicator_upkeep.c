@@ -63,7 +63,7 @@ void replicator_upkeep_compact(struct replicator *r)
     if (rc == 0)
         rc = raftdb_compact(r->raftdb, &snapshot);
     if (rc < 0) {
-        replicator_fail(r, rc, "the disk refused a snapshot");
+        replicator_fail(r, rc, "cannot write a snapshot");
         return;
     }
     if (replicator_step(r, &event) < 0) {

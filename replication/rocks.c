@@ -178,7 +178,7 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
         for (size_t k = 0; k < config->family_count; k++)
             is_known |= strcmp(names[i], config->families[k]) == 0;
         if (!is_known) {
-            strbuf_printf(why, "%s: column family %s is of a later version of this program",
+            strbuf_printf(why, "%s: column family %s is from a newer version of presenced",
                           config->path, names[i]);
             rc = ERR_FOREIGN;
             break;

@@ -48,7 +48,7 @@ static int put_in_place(const char *data_dir, uint64_t index, struct strbuf *why
         return 0; /* it is there: only the log was not told */
     if (dirtree_remove(to.data) < 0 || rename(from.data, to.data) != 0 ||
         dirtree_sync(data_dir) < 0) {
-        strbuf_printf(why, "%s cannot take the place of %s", from.data, to.data);
+        strbuf_printf(why, "%s cannot replace %s", from.data, to.data);
         return ERR_STORAGE;
     }
     return 0;
@@ -59,13 +59,13 @@ int stateplace_settle(const char *data_dir, struct raftdb *raftdb, struct strbuf
     uint64_t index = 0;
     int rc = raftdb_get_aside(raftdb, &index);
     if (rc < 0)
-        strbuf_add_text(why, "the log's record of where the state lies is damaged");
+        strbuf_add_text(why, "the log's record of the state directory is damaged");
     if (rc == 0 && index > 0)
         rc = put_in_place(data_dir, index, why);
     if (rc == 0 && index > 0) {
         rc = raftdb_clear_aside(raftdb);
         if (rc < 0)
-            strbuf_add_text(why, "the log database refused to write where the state lies");
+            strbuf_add_text(why, "cannot record the state directory in the log database");
     }
     if (rc == 0)
         sweep(data_dir);

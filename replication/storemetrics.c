@@ -14,7 +14,7 @@ void storemetrics_init(struct storemetrics *m)
         m->proposals[i] = metric_counter("raft_proposals_total", "Proposals by outcome.",
                                          "result", results[i]);
     m->commit_seconds = metric_histogram("raft_commit_seconds",
-                                         "From a proposal's arrival until it is applied.");
+                                         "Time from a proposal's arrival until it is applied.");
     m->fsync_seconds = metric_histogram("raft_fsync_seconds", "Synced writes of the log.");
 }
 

@@ -121,7 +121,7 @@ int walcheck_directory(const char *path, struct strbuf *why)
         strbuf_printf(&file, "%s/%06" PRIu64 ".log", path, number);
         const int rc = walcheck_file(file.data, &is_damaged);
         if (rc == ERR_CORRUPT)
-            strbuf_printf(why, "%s: the disk has damaged writes that were synced", path);
+            strbuf_printf(why, "%s: synced writes are damaged on disk", path);
         else if (rc < 0)
             strbuf_printf(why, "%s cannot be read: %s", file.data, err_name(rc));
         if (rc < 0)

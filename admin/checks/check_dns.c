@@ -71,7 +71,7 @@ void check_dns_run(struct admin_check *c)
         const char *domain = domains.names[i];
         if (!servers[0] && domain_is_private(domain)) {
             admin_check_found(c, "dns.clients", ADMIN_CHECK_PASS, NULL,
-                              "%s is no name of the public DNS", domain);
+                              "%s is not a public DNS name", domain);
             continue;
         }
         if (uds.count > 0)

@@ -105,7 +105,7 @@ static bool change_is_allowed(struct object_edit *edit,
     store__user_row__free_unpacked(account, NULL);
     return role <= edit->role ||
            object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED,
-                             "ask somebody of that role",
+                             "ask an administrator with that role",
                              "%.200s has the role %s, which is above yours", user->address,
                              rpc_table_role_name(role));
 }

@@ -223,7 +223,7 @@ void absence_open(struct absence *a, struct session *s, const struct takeover_se
         rc = absence_read(a, span_text(at->room->name), after);
     }
     if (rc < 0)
-        log_error("im: what was said in rooms cannot be read", LOG_SPAN("user", s->live.bare));
+        log_error("im: room messages cannot be read", LOG_SPAN("user", s->live.bare));
     if (s->attendances)
         absence_add_overtaken(a);
     if (a->count)

@@ -200,7 +200,8 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     r->claimed = binding_confirmed;
     binding_add(s);
     outlet_tell(s, 0, NULL);
-    log_info("im: signed in without the store", LOG_SPAN("address", session_info_address(s)));
+    log_info("im: session bound in degraded mode, without the store",
+             LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);
 }
 

@@ -56,7 +56,7 @@ void drain_follow(struct drain *d, bool is_sent_away)
     if (is_sent_away == (d->since_ms != 0))
         return;
     if (d->worker->index == 0)
-        log_info("im: users are sent to other nodes", LOG_BOOL("away", is_sent_away));
+        log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_sent_away));
     d->since_ms = is_sent_away ? im_worker_now_ms(d->worker) : 0;
     if (is_sent_away)
         drain_later(d);

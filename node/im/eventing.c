@@ -265,7 +265,7 @@ static bool eventing_last_node(struct span node, const Store__ItemNodeRow *row, 
     CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
     last->node = name;
     if (read_item_each(view, last->owner, node, eventing_last_item, last) < 0)
-        log_error("im: items cannot be read", LOG_SPAN("user", last->owner));
+        log_error("im: PEP items cannot be read", LOG_SPAN("user", last->owner));
     return true;
 }
 
@@ -279,7 +279,7 @@ static void eventing_tell_last_of(struct session *s, struct span owner, struct s
     CLEANUP(mem_release) char *name = mem_text(owner.ptr, owner.size);
     last.owner = span_text(name);
     if (read_item_nodes(im_view(s->worker->im), owner, eventing_last_node, &last) < 0)
-        log_error("im: nodes cannot be read", LOG_SPAN("user", owner));
+        log_error("im: PEP nodes cannot be read", LOG_SPAN("user", owner));
 }
 
 static void eventing_last_contact(struct span contact, struct user_contact c, void *arg)

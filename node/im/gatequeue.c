@@ -101,7 +101,7 @@ void gatequeue_begin(struct gatequeue *q)
 {
     if (read_inbox(im_view(q->worker->im), span_text(q->domain), q->handed_to, gatequeue_row,
                    q) < 0)
-        log_error("im: what waits for a component cannot be read",
+        log_error("im: stanzas queued for a component cannot be read",
                   LOG_STR("domain", q->domain));
     gatequeue_tell(q);
 }

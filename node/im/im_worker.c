@@ -18,9 +18,9 @@ struct metric *im_worker_gauge(enum im_worker_gauge which)
     case IM_WORKER_USERS:
         return metric_gauge("users_online", "Users with at least one session.");
     case IM_WORKER_SESSIONS:
-        return metric_gauge("sessions_bound", "Sessions, those without a stream included.");
+        return metric_gauge("sessions_bound", "Sessions, including disconnected ones.");
     case IM_WORKER_DETACHED:
-        return metric_gauge("sessions_detached", "Sessions that wait to be resumed.");
+        return metric_gauge("sessions_detached", "Disconnected sessions awaiting resumption.");
     }
     return NULL;
 }

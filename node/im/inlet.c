@@ -303,7 +303,7 @@ static void inlet_change_came(struct message *m, void *owner)
     if (peer && change->is_there) {
         w->peer_count += !was_there;
         if (w->index == 0)
-            log_debug("im: a node hears us", LOG_U64("node", change->node));
+            log_debug("im: live stream to a node is up", LOG_U64("node", change->node));
         if (peer->epoch != change->epoch)
             peer->former_lost_ms = was_there ? im_worker_now_ms(w) : peer->lost_ms;
         peer->epoch = change->epoch;
@@ -314,7 +314,7 @@ static void inlet_change_came(struct message *m, void *owner)
     } else if (was_there) {
         w->peer_count--;
         if (w->index == 0)
-            log_info("im: a node is lost, its sessions wait here",
+            log_info("im: a node is unreachable, its sessions can be resumed here",
                      LOG_U64("node", change->node));
         peer->lost_ms = im_worker_now_ms(w);
         gates_peers_changed(w);

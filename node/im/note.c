@@ -146,7 +146,7 @@ static void note_keep(struct im_worker *from, struct note *n)
 {
     struct note_outbox *box = &from->outboxes[n->worker->index];
     if (box->count >= NOTE_OUTBOX_MAX) {
-        log_warn("im: presence lost, a worker does not keep up",
+        log_warn("im: presence dropped, a worker is overloaded",
                  LOG_U64("waiting", box->count));
         note_free(n);
         return;

@@ -54,7 +54,7 @@ static void outage_look(struct wheel_timer *t, void *arg)
 void outage_begin(struct outage *o)
 {
     if (!o->is_on && o->worker->index == 0)
-        log_warn("im: no node leads: people talk, but nothing is stored");
+        log_warn("im: no leader, degraded mode: messages are relayed but not stored");
     o->is_on = true;
 }
 

@@ -169,7 +169,7 @@ static void resumption_taken_over(struct session_request *r)
     }
     const uint64_t since_ms = takeover_since(r->user, copy);
     struct session *s = takeover_session(r->user, copy, row);
-    log_info("im: session goes on here", LOG_SPAN("address", session_info_address(s)));
+    log_info("im: session resumed on this node", LOG_SPAN("address", session_info_address(s)));
     takeover_catch_up(s, row, &r->sent, since_ms);
     store__session_row__free_unpacked(row, NULL);
     s->resume = r;

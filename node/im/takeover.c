@@ -97,7 +97,7 @@ void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row,
     ret_sent->position = row->position;
     const int rc = read_marks(im_view(w->im), id, takeover_mark, &marks);
     if (rc < 0)
-        log_error("im: marks of a session cannot be read",
+        log_error("im: send marks of a session cannot be read",
                   LOG_SPAN("user", span_text(row->user)), LOG_RC(rc));
 }
 

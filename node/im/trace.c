@@ -100,17 +100,17 @@ struct trace_question {
 };
 
 static const char *const trace_sentences[TRACE_WHATS] = {
-    [TRACE_KEPT] = "sent, to be kept and archived",
-    [TRACE_QUEUED] = "sent, to be kept until it is read",
-    [TRACE_PASSED] = "sent, not to be kept",
-    [TRACE_REFUSED] = "refused, its sender was told",
-    [TRACE_GIVEN] = "given to the client",
+    [TRACE_KEPT] = "sent, to be stored and archived",
+    [TRACE_QUEUED] = "sent, to be stored until delivered",
+    [TRACE_PASSED] = "sent, not to be stored",
+    [TRACE_REFUSED] = "refused, bounced to the sender",
+    [TRACE_GIVEN] = "passed to the client",
     [TRACE_HELD] = "held until the client is active",
     [TRACE_CARBON] = "copied to another client",
-    [TRACE_OTHER_NODE] = "passed on to the client's node",
-    [TRACE_WAITS] = "nobody was there, it waits",
-    [TRACE_UNDELIVERED] = "nobody was there, and it was not to be kept",
-    [TRACE_ACKNOWLEDGED] = "the client has it",
+    [TRACE_OTHER_NODE] = "forwarded to the client's node",
+    [TRACE_WAITS] = "recipient offline, queued",
+    [TRACE_UNDELIVERED] = "recipient offline, not stored",
+    [TRACE_ACKNOWLEDGED] = "delivered to the client",
 };
 
 static void trace_take(struct admin_hooks_trace *ask, const Live__Trace *answer)

@@ -46,7 +46,7 @@ static void unreached_look(const struct unreached *u, uint64_t index, struct spa
     if (read_inbox_has(im_view(u->worker->im), user, index) != 1)
         return;
     metric_add(u->count, 1);
-    log_debug("im: a message has reached nobody", LOG_SPAN("user", user),
+    log_debug("im: no client has acknowledged a message", LOG_SPAN("user", user),
               LOG_U64("message", index));
 }
 
@@ -130,7 +130,7 @@ void unreached_open(struct unreached *u, struct im_worker *w)
 {
     u->worker = w;
     u->count = metric_counter("messages_unreached_total",
-                              "Messages that no client had acknowledged after a while.");
+                              "Messages that no client acknowledged in time.");
     u->timer.expired = unreached_due;
     u->timer.arg = u;
     unreached_due(&u->timer, u);

@@ -111,7 +111,7 @@ static void welcome_history(const struct attendance *at, const Store__RoomHistor
     history.packets = (struct packet **)mem_zeroed(query.max, sizeof(void *));
     if (read_archive(welcome_view(at), span_text(at->room->name), &query, welcome_message,
                      &history, &is_complete) < 0)
-        log_error("im: what was said cannot be read", LOG_STR("room", at->room->name));
+        log_error("im: room history cannot be read", LOG_STR("room", at->room->name));
     while (history.count) {
         struct packet *p = history.packets[--history.count];
         output_packet(at->session, p, PACKET_WRAP_NONE, true, true);

@@ -32,15 +32,15 @@ static const struct admin_field_row {
     enum admin_field field;
     bool is_required;
 } admin_fields[] = {
-    {"accountjid", "jid-single", "The user", FIELD_USER, true},
-    {"accountjids", "jid-multi", "The users", FIELD_USERS, true},
+    {"accountjid", "jid-single", "User address", FIELD_USER, true},
+    {"accountjids", "jid-multi", "User addresses", FIELD_USERS, true},
     {"password", "text-private", "The password", FIELD_PASSWORD, true},
-    {"password-verify", "text-private", "The same again", FIELD_AGAIN, true},
+    {"password-verify", "text-private", "Repeat the password", FIELD_AGAIN, true},
     {"subject", "text-single", "Subject", FIELD_SUBJECT, false},
-    {"announcement", "text-multi", "What to say", FIELD_TEXT, true},
-    {"motd", "text-multi", "The message of the day", FIELD_DAY, true},
-    {"welcome", "text-multi", "What newcomers are told", FIELD_WELCOME, true},
-    {"max_items", "list-single", "How many at most", FIELD_MAX, false},
+    {"announcement", "text-multi", "Announcement text", FIELD_TEXT, true},
+    {"motd", "text-multi", "Message of the day", FIELD_DAY, true},
+    {"welcome", "text-multi", "Welcome message", FIELD_WELCOME, true},
+    {"max_items", "list-single", "Maximum number of items", FIELD_MAX, false},
 };
 
 struct admin_command {
@@ -98,7 +98,7 @@ static void plan_call(struct admin_command_plan *plan, const char *path, const v
                       const ProtobufCMessageDescriptor *answer)
 {
     if (plan->call_count == ADMIN_COMMAND_CALLS_MAX)
-        plan->fault = "these are too many users for one command";
+        plan->fault = "too many users for one command";
     else
         plan->calls[plan->call_count++] = (struct admin_command_call){path, request, answer};
 }
@@ -111,7 +111,7 @@ static void plan_password(struct admin_command_plan *plan, struct span user)
 
     if (is_new &&
         !span_equal(form_value(plan, "password"), form_value(plan, "password-verify"))) {
-        plan->fault = "the passwords are not the same";
+        plan->fault = "the passwords do not match";
         return;
     }
     create->user = set->user = form_text(plan, user);
@@ -221,7 +221,7 @@ static void plan_announce(struct admin_command_plan *plan, struct span user)
     (void)user;
 
     if (plan->command->fields && text.size == 0) {
-        plan->fault = "say something";
+        plan->fault = "the text is empty";
         return;
     }
     request->kind = (Presenced__Admin__V1__AnnounceRequest__Kind)plan->detail;
@@ -234,26 +234,26 @@ static void plan_announce(struct admin_command_plan *plan, struct span user)
 
 /* ---- The table -------------------------------------------------------------------------- */
 
-#define AT_THE_NODE "this is done at the node: systemctl restart presenced, or stop"
+#define AT_THE_NODE "run systemctl restart or systemctl stop on the node's host"
 
 static const struct admin_command admin_commands[] = {
     {ADMIN_NODE("add-user"), "Add a user", FIELD_USER | FIELD_PASSWORD | FIELD_AGAIN, 0,
      plan_password, NULL, NULL},
     {ADMIN_NODE("delete-user"), "Delete users", FIELD_USERS, 0, plan_remove, NULL, NULL},
     {ADMIN_NODE("disable-user"), "Disable users", FIELD_USERS, true, plan_switch, NULL, NULL},
-    {ADMIN_NODE("reenable-user"), "Enable users again", FIELD_USERS, false, plan_switch, NULL,
+    {ADMIN_NODE("reenable-user"), "Re-enable users", FIELD_USERS, false, plan_switch, NULL,
      NULL},
     {ADMIN_NODE("end-user-session"), "End sessions of users", FIELD_USERS, 0, plan_end_session,
      NULL, NULL},
     {ADMIN_NODE("get-user-password"), "Get a user's password", 0, 0, NULL, NULL,
-     "no password is stored; set another one"},
+     "passwords are not stored; set a new one"},
     {ADMIN_NODE("change-user-password"), "Change a user's password",
      FIELD_USER | FIELD_PASSWORD, 0, plan_password, NULL, NULL},
     {ADMIN_NODE("get-user-roster"), "Show users' contacts", FIELD_USERS, 0, plan_roster,
      admin_result_roster, NULL},
-    {ADMIN_NODE("get-user-lastlogin"), "Show when users were here", FIELD_USERS, 0,
+    {ADMIN_NODE("get-user-lastlogin"), "Show users' last login", FIELD_USERS, 0,
      plan_user_and_sessions, admin_result_last, NULL},
-    {ADMIN_NODE("user-stats"), "Show a user's numbers", FIELD_USER, 0, plan_user_and_sessions,
+    {ADMIN_NODE("user-stats"), "Show user statistics", FIELD_USER, 0, plan_user_and_sessions,
      admin_result_stats, NULL},
     {ADMIN_NODE("get-registered-users-num"), "Number of users", 0, ADMIN_RESULT_REGISTERED,
      plan_count, admin_result_count, NULL},
@@ -275,17 +275,18 @@ static const struct admin_command admin_commands[] = {
      plan_sessions, admin_result_online, NULL},
     {ADMIN_NODE("get-idle-users"), "List of idle users", FIELD_MAX, ADMIN_RESULT_IDLE,
      plan_sessions, admin_result_online, NULL},
-    {ADMIN_NODE("announce"), "Tell all users who are online", FIELD_SUBJECT | FIELD_TEXT, 0,
-     plan_announce, NULL, NULL},
+    {ADMIN_NODE("announce"), "Send an announcement to online users", FIELD_SUBJECT | FIELD_TEXT,
+     0, plan_announce, NULL, NULL},
     {ADMIN_NODE("set-motd"), "Set the message of the day", FIELD_SUBJECT | FIELD_DAY, 1,
      plan_announce, NULL, NULL},
-    {ADMIN_NODE("edit-motd"), "Correct the message of the day", FIELD_SUBJECT | FIELD_DAY, 1,
+    {ADMIN_NODE("edit-motd"), "Edit the message of the day", FIELD_SUBJECT | FIELD_DAY, 1,
      plan_announce, NULL, NULL},
     {ADMIN_NODE("delete-motd"), "Delete the message of the day", 0, 1, plan_announce, NULL,
      NULL},
-    {ADMIN_NODE("set-welcome"), "Set what newcomers are told", FIELD_SUBJECT | FIELD_WELCOME, 2,
+    {ADMIN_NODE("set-welcome"), "Set the welcome message", FIELD_SUBJECT | FIELD_WELCOME, 2,
      plan_announce, NULL, NULL},
-    {ADMIN_NODE("delete-welcome"), "Tell newcomers nothing", 0, 2, plan_announce, NULL, NULL},
+    {ADMIN_NODE("delete-welcome"), "Delete the welcome message", 0, 2, plan_announce, NULL,
+     NULL},
     {ADMIN_NODE("restart"), "Restart the server", 0, 0, NULL, NULL, AT_THE_NODE},
     {ADMIN_NODE("shutdown"), "Stop the server", 0, 0, NULL, NULL, AT_THE_NODE},
 };

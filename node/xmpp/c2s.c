@@ -148,7 +148,7 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
             (c->door == C2S_DOOR_BOSH && !xmpp_stream_is_authenticated(c->xmpp));
         if (is_new && c2s_turn_is_far(c)) {
             action = xmpp_stream_fail(c->xmpp, STREAM_ERROR_RESOURCE_CONSTRAINT,
-                                      "too many sign in just now", out);
+                                      "too many logins in progress", out);
             break;
         }
         unsigned char id[C2S_STREAM_ID_SIZE];
@@ -241,7 +241,7 @@ static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
     if (!c->stream || bytestream_is_closing(c->stream) || (c->web && c2s_web_is_busy(c->web)))
         return;
     if (!c->line)
-        c2s_fail(c, STREAM_ERROR_CONNECTION_TIMEOUT, "sign-in took too long");
+        c2s_fail(c, STREAM_ERROR_CONNECTION_TIMEOUT, "login timed out");
     else
         (void)c2s_warm_cool(c);
 }

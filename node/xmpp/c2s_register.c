@@ -91,7 +91,7 @@ static void register_ask(struct c2s *c, const struct xmpp_stream_request *reques
     r->inquiry.dropped = register_free;
     r->inquiry.caller.role = RPC_ROLE_HELPDESK;
     (void)snprintf(r->inquiry.caller.name, sizeof(r->inquiry.caller.name),
-                   "registration by a client");
+                   "in-band registration");
     create.user = arena_text(&arena, request->username);
     create.password = arena_text(&arena, request->password);
     admin_inquiry_fill(&r->inquiry, "/presenced.admin.v1.UserService/Create", &create.base);
@@ -111,13 +111,13 @@ void c2s_register_start(struct c2s *c)
 
     if (!span_is(xmpp_stream_domain(c->xmpp), c->service->config.domain))
         register_answer(c, STANZA_ERROR_NOT_ALLOWED,
-                        "only the default domain has registration");
+                        "registration is available only in the default domain");
     else if (!limits->has_registration || !register_is_free(limits, request->username))
-        register_answer(c, STANZA_ERROR_NOT_ALLOWED, "this name cannot be taken");
+        register_answer(c, STANZA_ERROR_NOT_ALLOWED, "this name is not available");
     else if (!newcomers_take(c->service->config.newcomers, &c->peer, limits->registrations_max,
                              loop_now_ms(c->service->config.loop)))
         register_answer(c, STANZA_ERROR_RESOURCE_CONSTRAINT,
-                        "too many accounts were made from your address; try later");
+                        "too many accounts were created from your address; try again later");
     else
         register_ask(c, request);
     OPENSSL_cleanse((void *)(uintptr_t)request->password.ptr, request->password.size);

@@ -108,7 +108,9 @@ static void web_upgrade(const struct c2s *c, struct http_exchange *x)
     if (status) {
         const struct httpmsg_field fields[] = {{SPAN("sec-websocket-version"), SPAN("13")}};
         httpmsg_head(x, status, fields, 1);
-        httpmsg_body(x, SPAN("This is for WebSockets of the protocol xmpp (RFC 7395).\n"));
+        httpmsg_body(
+            x,
+            SPAN("This endpoint requires a WebSocket with the xmpp subprotocol (RFC 7395).\n"));
     } else {
         const struct httpmsg_field fields[] = {
             {SPAN("upgrade"), SPAN("websocket")},
@@ -249,13 +251,13 @@ static void web_file(struct c2s *c, struct http_exchange *x)
 {
     const struct span method = x->request.method;
     if (!c->service->config.uploads)
-        upload_reply(x, 404, SPAN("No files are kept here.\n"));
+        upload_reply(x, 404, SPAN("File upload is not available here.\n"));
     else if (span_is(method, "OPTIONS"))
         upload_reply_options(x);
     else if (span_is(method, "GET") || span_is(method, "HEAD"))
         c->web->get = upload_get_begin(c, x);
     else
-        upload_reply(x, 405, SPAN("A file can be put once, and then be got.\n"));
+        upload_reply(x, 405, SPAN("Upload a file once with PUT, then download it with GET.\n"));
 }
 
 /* ---- Requests --------------------------------------------------------------------------- */
@@ -274,7 +276,7 @@ static void web_requested(struct http_exchange *x, void *arg)
     else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
         web_file(arg, x);
     else
-        httpmsg_answer(x, 404, "text/plain", SPAN("Nothing is here.\n"));
+        httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
 
 /* The connection goes; the answer will find nobody. */

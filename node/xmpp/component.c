@@ -187,7 +187,7 @@ static void component_greet(struct component *c, const struct xml_reader_event *
     if (!xml_node_is(opened->node, "stream", XMPP_NS_STREAM) ||
         !span_is(opened->default_ns, XMPP_NS_COMPONENT)) {
         component_end(c, STREAM_ERROR_INVALID_NAMESPACE,
-                      "only jabber:component:accept is spoken here");
+                      "only jabber:component:accept is supported");
         return;
     }
     if (address_domain(xml_node_attr(opened->node, "to"), &part, &domain) < 0) {
@@ -357,7 +357,7 @@ void component_service_refresh(struct component_service *s, const struct c2s_lim
         component_apply_limits(c);
         if (c->domain &&
             (!component_secret(c, proof) || CRYPTO_memcmp(proof, c->proof, sizeof(proof)) != 0))
-            component_end(c, STREAM_ERROR_NOT_AUTHORIZED, "its secret has changed");
+            component_end(c, STREAM_ERROR_NOT_AUTHORIZED, "the component's secret has changed");
     }
 }
 

@@ -87,7 +87,7 @@ static void command_go_on(struct iq_command_run *run)
     const struct admin_command_call *call = &run->plan.calls[run->next];
     admin_inquiry_fill(&run->inquiry, call->path, call->request);
     if (admin_inquiry_ask(&run->inquiry, run->front->admin) < 0)
-        command_finish(run, SPAN("the node has too much to do"));
+        command_finish(run, SPAN("the node is overloaded"));
 }
 
 static void command_answered(struct admin_inquiry *q, void *owner)

@@ -135,7 +135,7 @@ static void in_take_credentials(struct portable_in *in, const struct xml_node *p
         if (v)
             put->verifiers[put->n_verifiers++] = v;
         else
-            in_refuse(in, n, "these credentials are of no use here");
+            in_refuse(in, n, "unsupported credentials");
     }
     if (put->n_verifiers)
         in_add(in, STORE__COMMAND__BODY_USER_PUT)->user_put = put;
@@ -152,7 +152,7 @@ static Store__RosterRow *in_add_contact(struct portable_in *in, const struct xml
     store__roster_put__init(put);
     store__roster_row__init(row);
     if (!contact) {
-        in_refuse(in, n, "this is no address");
+        in_refuse(in, n, "invalid address");
         return row;
     }
     put->user = in_user(in);
@@ -189,14 +189,14 @@ static void in_take_presence(struct portable_in *in, const struct xml_node *n)
     if (span_is(xml_node_attr(n, "type"), "subscribe"))
         in_add_contact(in, n, xml_node_attr(n, "from"))->is_pending_in = true;
     else
-        in_refuse(in, n, "only requests to subscribe are kept");
+        in_refuse(in, n, "only subscription requests are imported");
 }
 
 static void in_block(struct portable_in *in, const struct xml_node *n, struct span address)
 {
     char *blocked = in_address(in, address);
     if (!blocked) {
-        in_refuse(in, n, "this is no address");
+        in_refuse(in, n, "invalid address");
         return;
     }
     Store__BlockSet *set = arena_zeroed(in->arena, sizeof(*set));
@@ -228,7 +228,7 @@ static void in_take_privacy(struct portable_in *in, const struct xml_node *query
             span_is(xml_node_attr(item, "action"), "deny"))
             in_block(in, item, xml_node_attr(item, "value"));
         else
-            in_refuse(in, item, "only blocked addresses are taken from privacy lists");
+            in_refuse(in, item, "only blocked addresses are imported from privacy lists");
     }
 }
 
@@ -286,7 +286,7 @@ static void in_take_configuration(struct portable_in *in, const struct xml_node 
         xml_node_set(in->arena, form, "type", SPAN("submit"));
     if (!form || pubsub_stanza_parse(copy, true, in->arena, &request, &refusal) < 0 ||
         request.kind != PUBSUB_STANZA_CONFIGURE) {
-        in_refuse(in, pubsub, "options of a node that are not known here");
+        in_refuse(in, pubsub, "unsupported node options");
         return;
     }
     struct item_steps steps = {.arena = in->arena};
@@ -337,12 +337,12 @@ static void in_add_message(struct portable_in *in, struct xml_node *n,
     struct stanza stanza;
     enum stanza_error_condition condition;
     if (stanza_parse(n, &stanza, &condition) != 0 || stanza.kind != STANZA_MESSAGE) {
-        in_refuse(in, n, "this is no message");
+        in_refuse(in, n, "not a message");
         return;
     }
     char *from = in_address(in, stanza.from), *to = in_address(in, stanza.to);
     if (!from || (!to && past)) {
-        in_refuse(in, n, "its addresses cannot be read");
+        in_refuse(in, n, "invalid sender or recipient");
         return;
     }
     if (past && !xml_node_child(n, "delay", XMPP_NS_DELAY))
@@ -381,7 +381,7 @@ static void in_take_archive(struct portable_in *in, const struct xml_node *archi
         if (n && delay)
             in_add_message(in, n, delay);
         else
-            in_refuse(in, result, "it holds no message with its time");
+            in_refuse(in, result, "no message with a timestamp");
     }
 }
 
@@ -422,7 +422,7 @@ int portable_in_read(struct portable_in *in, struct span xml)
         while (i < count && !xml_node_is(n, in_elements[i].name, in_elements[i].ns))
             i++;
         if (i == count)
-            in_refuse(in, n, "nobody here knows what it is");
+            in_refuse(in, n, "unknown element");
         else if (in_elements[i].take)
             in_elements[i].take(in, n);
     }

@@ -197,8 +197,8 @@ static void get_opened(uv_work_t *work, int status)
     if (g->rc < 0) {
         const int http = g->is_unsure ? 503 : g->rc == ERR_NOT_FOUND ? 404 : 500;
         upload_reply(get_end(g), http,
-                     http == 503 ? SPAN("Ask again in a moment.\n")
-                                 : SPAN("There is no such file, or no more.\n"));
+                     http == 503 ? SPAN("Try again in a moment.\n")
+                                 : SPAN("The file does not exist or has expired.\n"));
         return;
     }
     get_head(g);
@@ -218,7 +218,7 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
         return NULL;
     }
     if (c2s_web_file_count(c->service, 1) < 0) {
-        upload_reply(x, 503, SPAN("Too many files are on their way.\n"));
+        upload_reply(x, 503, SPAN("Too many transfers are in progress.\n"));
         return NULL;
     }
     struct upload_get *g = mem_zeroed(1, sizeof(*g));

@@ -62,8 +62,8 @@ static void put_answer(struct upload_put *p)
         int rc, status;
         struct span text;
     } answers[] = {{0, 201, {"", 0}},
-                   {ERR_EXISTS, 409, {"This slot has its file.\n", 24}},
-                   {ERR_NO_SPACE, 507, {"There is no room for files just now.\n", 37}},
+                   {ERR_EXISTS, 409, {"This slot has already been used.\n", 24}},
+                   {ERR_NO_SPACE, 507, {"Not enough storage space for the file.\n", 37}},
                    {ERR_STORAGE, 500, {"The file could not be stored.\n", 30}}};
     size_t i = 0;
     while (i < 3 && answers[i].rc != p->rc)
@@ -115,7 +115,7 @@ static void put_shared(struct filedesk_ask *ask, void *owner)
         return;
     }
     if (ask->rc < 0 && ask->rc != ERR_NOT_FOUND)
-        log_warn("upload: no other node took a copy", LOG_RC(ask->rc));
+        log_warn("upload: the file was not copied to another node", LOG_RC(ask->rc));
     put_answer(p);
 }
 
@@ -210,7 +210,7 @@ static void put_pace(struct wheel_timer *timer, void *arg)
     struct upload_put *p = arg;
     const bool is_held = p->is_working && p->waiting.size > 0;
     if (p->received - p->paced < UPLOAD_PUT_PACE_SIZE && !is_held && !p->is_whole) {
-        log_debug("upload: too slow, cut off");
+        log_debug("upload: too slow, connection closed");
         bytestream_abort(p->c->stream);
         return;
     }
@@ -275,13 +275,14 @@ struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x)
     if (span_is_none(slot.type))
         slot.type = SPAN(UPLOAD_PUT_TYPE);
     if (decimal_u64(httpmsg_find(m, "content-length"), &slot.size) < 0)
-        upload_reply(x, 411, SPAN("How long is the file?\n"));
+        upload_reply(x, 411, SPAN("Content-Length is required.\n"));
     else if (upload_slot_parse(m->path, &slot.id) < 0 ||
              !put_is_allowed(c->service->config.uploads, m->query, &slot))
-        upload_reply(x, 403,
-                     SPAN("This is no slot, or no more, or not for this length and type.\n"));
+        upload_reply(
+            x, 403,
+            SPAN("The slot is invalid or expired, or does not match this length and type.\n"));
     else if (c2s_web_file_count(c->service, 1) < 0)
-        upload_reply(x, 503, SPAN("Too many files are on their way.\n"));
+        upload_reply(x, 503, SPAN("Too many transfers are in progress.\n"));
     else
         return put_new(c, x, &slot);
     return NULL;

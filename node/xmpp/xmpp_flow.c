@@ -115,7 +115,8 @@ void xmpp_flow_acked(struct xmpp_front *f, uint32_t h)
     f->flow.is_asked = false;
     flow_cancel(f, &f->flow.ask);
     if (session_acked(f->session, h) < 0) {
-        xmpp_front_fail(f, STREAM_ERROR_UNDEFINED_CONDITION, "h is more than was sent");
+        xmpp_front_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
+                        "h exceeds the number of stanzas sent");
         return;
     }
     if (f->session && !f->flow.is_asked && session_unacked(f->session) > 0)

@@ -304,7 +304,8 @@ static void front_resumed(void *arg, enum session_resumed outcome, struct sessio
         front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
         return;
     case SESSION_RESUME_BAD_COUNT:
-        xmpp_front_fail(f, STREAM_ERROR_UNDEFINED_CONDITION, "h is more than was sent");
+        xmpp_front_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
+                        "h exceeds the number of stanzas sent");
         return;
     case SESSION_RESUME_BUSY:
         front_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);

@@ -153,7 +153,7 @@ static enum sasl_exchange_action exchange_failed(struct sasl_exchange *x,
 static enum sasl_exchange_action exchange_is_over(struct sasl_exchange *x)
 {
     x->condition = SASL_CONDITION_MALFORMED_REQUEST;
-    x->why = "Already signed in";
+    x->why = "Already authenticated";
     x->is_exhausted = true;
     return SASL_EXCHANGE_FAILURE;
 }
@@ -214,8 +214,7 @@ static bool take_identities(struct sasl_exchange *x, struct span name, struct sp
                             enum sasl_exchange_action *ret_failure)
 {
     if (!take_user(x, name)) {
-        *ret_failure = exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED,
-                                       "No account here can have this name");
+        *ret_failure = exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED, "Invalid user name");
         return false;
     }
     if (!is_own_authzid(x, authzid)) {
@@ -225,7 +224,7 @@ static bool take_identities(struct sasl_exchange *x, struct span name, struct sp
     }
     if (!is_own_authzid(x, address_bare_of(strbuf_span(&x->from)))) {
         *ret_failure = exchange_failed(x, SASL_CONDITION_INVALID_AUTHZID,
-                                       "The stream is from somebody else");
+                                       "The stream's from address names another user");
         return false;
     }
     return true;
@@ -287,8 +286,9 @@ static enum sasl_exchange_action begin_external(struct sasl_exchange *x, struct 
                          : span_equal(c->users[i], found))
             continue;
         if (!span_is_none(found) && authzid.size == 0)
-            return exchange_failed(x, SASL_CONDITION_INVALID_AUTHZID,
-                                   "The certificate has several names: say which");
+            return exchange_failed(
+                x, SASL_CONDITION_INVALID_AUTHZID,
+                "The certificate has several names: give an authorization identity");
         found = c->users[i];
     }
     if (span_is_none(found))
@@ -333,7 +333,7 @@ static enum sasl_exchange_action begin_with(struct sasl_exchange *x, struct span
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     if (!span_is(text, "=") && base64_decode(&bytes, text) < 0)
-        return exchange_failed(x, SASL_CONDITION_INCORRECT_ENCODING, "This is not base64");
+        return exchange_failed(x, SASL_CONDITION_INCORRECT_ENCODING, "Invalid base64");
     const struct sasl_mechanism *m = find_mechanism(x->mechanism);
     enum sasl_exchange_action action = SASL_EXCHANGE_FAILURE;
     if (!m)
@@ -367,7 +367,7 @@ static enum sasl_exchange_action exchange_begin(struct sasl_exchange *x,
         x->tries++;
     if (!was_idle)
         return exchange_failed(x, SASL_CONDITION_MALFORMED_REQUEST,
-                               "Another exchange was under way");
+                               "Another exchange was in progress");
     for (size_t i = 0; i < count; i++)
         if (span_is(mechanism, names[i]))
             x->mechanism = names[i];
@@ -405,7 +405,7 @@ static enum sasl_exchange_action finish_scram(struct sasl_exchange *x, struct sp
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     CLEANUP(strbuf_done) struct strbuf answer = {0};
     if (!span_is(text, "=") && base64_decode(&bytes, text) < 0)
-        return exchange_failed(x, SASL_CONDITION_INCORRECT_ENCODING, "This is not base64");
+        return exchange_failed(x, SASL_CONDITION_INCORRECT_ENCODING, "Invalid base64");
     const int rc = scram_finish(&x->scram, strbuf_span(&bytes), &answer);
     if (rc > 0 && x->scram.is_wrong_proof)
         return exchange_guessed(x);
@@ -462,7 +462,7 @@ enum sasl_exchange_action sasl_exchange_respond(struct sasl_exchange *x, struct 
     case SASL_EXCHANGE_AWAITS_ANSWER:
         break;
     }
-    return exchange_failed(x, SASL_CONDITION_MALFORMED_REQUEST, "No response was asked for");
+    return exchange_failed(x, SASL_CONDITION_MALFORMED_REQUEST, "Unexpected response");
 }
 
 enum sasl_exchange_action sasl_exchange_abort(struct sasl_exchange *x)

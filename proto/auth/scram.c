@@ -207,7 +207,7 @@ static int scram_read_final(struct scram *s, struct span text, struct span *ret_
     if (!span_has_prefix(rest, SPAN("p=")))
         return scram_refused(s, "The proof is missing");
     if (!span_equal(span_from(nonce, 2), strbuf_span(&s->nonce))) {
-        s->why = "The nonce is not the one of this exchange";
+        s->why = "The nonce does not match";
         return SASL_CONDITION_NOT_AUTHORIZED;
     }
     *ret_binding = span_from(binding, 2);

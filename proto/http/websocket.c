@@ -97,17 +97,17 @@ static const char *head_fault(const struct websocket *w, const struct websocket_
 {
     const bool is_control = head->opcode >= OPCODE_CONTROL;
     if (!head->has_mask)
-        return "a frame without mask";
+        return "an unmasked frame";
     if (head->has_reserved)
         return "a reserved bit is set";
     if (head->is_long_winded)
-        return "a length in more bytes than it needs";
+        return "a non-minimal length encoding";
     if ((head->opcode > OPCODE_BINARY && !is_control) || head->opcode > OPCODE_PONG)
         return "a reserved opcode";
     if (is_control && (!head->is_last || head->size > WEBSOCKET_CONTROL_MAX))
-        return "a control frame that is too long or in pieces";
+        return "a control frame that is too long or fragmented";
     if (!is_control && (head->opcode == OPCODE_MORE) != w->is_in_message)
-        return "a piece out of turn";
+        return "an unexpected fragment";
     return NULL;
 }
 

@@ -81,12 +81,12 @@ static bool call_is_grpc(struct http_exchange *x)
     const struct span type = httpmsg_find(m, "content-type");
     const struct span kind = span_first(type, span_index(type, ';'));
     if (!span_is(m->method, "POST")) {
-        httpmsg_answer(x, 405, "text/plain", SPAN("gRPC methods are called by POST\n"));
+        httpmsg_answer(x, 405, "text/plain", SPAN("gRPC methods require POST\n"));
         return false;
     }
     if (x->version != 20 ||
         (!span_is(kind, "application/grpc") && !span_is(kind, "application/grpc+proto"))) {
-        httpmsg_answer(x, 415, "text/plain", SPAN("this is gRPC over HTTP/2\n"));
+        httpmsg_answer(x, 415, "text/plain", SPAN("this endpoint requires gRPC over HTTP/2\n"));
         return false;
     }
     return true;
@@ -105,7 +105,7 @@ static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
         return "the message is larger than 1 MiB";
     }
     if (rc != 1)
-        return "the request holds no whole message";
+        return "the request contains no complete message";
     if (frame.is_compressed) {
         *ret_status = RPC_STATUS_UNIMPLEMENTED;
         return "compressed messages are not supported";
@@ -118,16 +118,16 @@ static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
         call->method->in, span_of(frame.body, frame.body_size), &call->arena, ret_request);
     if (unpacked == ERR_TOO_BIG) {
         *ret_status = RPC_STATUS_RESOURCE_EXHAUSTED;
-        return "the message unpacks to too much";
+        return "the decoded message is too large";
     }
     *ret_status = RPC_STATUS_INVALID_ARGUMENT;
-    return unpacked < 0 ? "the message is not what the method takes" : NULL;
+    return unpacked < 0 ? "the message does not match the method's request type" : NULL;
 }
 
 static void call_refuse_role(struct http_exchange *x, enum rpc_role role, enum rpc_role least)
 {
     char message[96], hint[96];
-    (void)snprintf(message, sizeof(message), "your role may not do this, it takes the role %s",
+    (void)snprintf(message, sizeof(message), "permission denied: this requires the role %s",
                    rpc_table_role_name(least));
     (void)snprintf(hint, sizeof(hint), "your certificate's OU is %s: ask for one with OU=%s",
                    rpc_table_role_name(role), rpc_table_role_name(least));
@@ -151,7 +151,7 @@ static const struct rpc_method *call_admit(const struct rpc_host *host,
         else
             call_refuse_role(x, caller->role, method ? method->role : RPC_ROLE_VIEWER);
     } else if (!method) {
-        call_answer(x, RPC_STATUS_UNIMPLEMENTED, "there is no such method", NULL);
+        call_answer(x, RPC_STATUS_UNIMPLEMENTED, "unknown method", NULL);
     } else if (!span_is_none(coding) && !span_is(coding, "identity")) {
         call_answer(x, RPC_STATUS_UNIMPLEMENTED, "compressed messages are not supported", NULL);
     } else {
@@ -203,7 +203,7 @@ void rpc_call_go_on(struct rpc_call *call)
     if (call->exchange)
         call->method->handle(call, call->request);
     else
-        rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "nobody waits any more");
+        rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the caller has disconnected");
 }
 
 bool rpc_call_open(const struct rpc_host *host, const struct rpc_caller *caller,
@@ -236,7 +236,8 @@ static bool call_read_on(struct rpc_call *call, bool is_end)
     else if (rc == ERR_TOO_BIG)
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, NULL, "the message is too large");
     else if (rc < 0 || (is_end && call->reader.held.size > 0))
-        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the request holds no whole message");
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
+                      "the request contains no complete message");
     else if (is_end)
         method->received(call, SPAN_NONE);
     return false;
@@ -300,7 +301,7 @@ void rpc_call_expire(struct rpc_call *call)
     call->status = RPC_STATUS_DEADLINE_EXCEEDED;
     x->user = NULL;
     call->exchange = NULL;
-    call_answer(x, RPC_STATUS_DEADLINE_EXCEEDED, "the deadline passed", NULL);
+    call_answer(x, RPC_STATUS_DEADLINE_EXCEEDED, "deadline exceeded", NULL);
     call_leave(call);
 }
 

@@ -70,7 +70,7 @@ static void client_call_received(struct h2_request *r, struct span bytes, void *
     if (c->is_over)
         client_call_free(c);
     else if (rc != 0)
-        client_call_give_up(c, RPC_STATUS_INTERNAL, "the answer cannot be read");
+        client_call_give_up(c, RPC_STATUS_INTERNAL, "cannot parse the response");
 }
 
 static void client_call_ended(struct h2_request *r, const struct httpmsg *answer, int rc,
@@ -80,7 +80,7 @@ static void client_call_ended(struct h2_request *r, const struct httpmsg *answer
     (void)r;
     if (rc < 0) {
         client_call_end(c, RPC_STATUS_UNAVAILABLE,
-                        rc == ERR_CLOSED ? "the connection ended" : "the call was broken off");
+                        rc == ERR_CLOSED ? "the connection ended" : "the call was aborted");
         return;
     }
     const int http = client_number(httpmsg_find(answer, ":status"));
@@ -163,7 +163,7 @@ size_t rpc_client_queued(const struct rpc_client *c)
 
 void rpc_client_expire(struct rpc_client *c)
 {
-    client_call_give_up(c, RPC_STATUS_DEADLINE_EXCEEDED, "no answer came in time");
+    client_call_give_up(c, RPC_STATUS_DEADLINE_EXCEEDED, "the call timed out");
 }
 
 void rpc_client_cancel(struct rpc_client *c)

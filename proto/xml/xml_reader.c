@@ -284,9 +284,9 @@ static void XMLCALL reader_declared(void *arg, const char *version, const char *
     struct xml_reader *r = arg;
     (void)standalone;
     if (version && strcmp(version, "1.0") != 0)
-        reader_stop(r, XML_READER_BAD_FORMAT, "only XML 1.0 is spoken here");
+        reader_stop(r, XML_READER_BAD_FORMAT, "only XML 1.0 is supported");
     else if (encoding && strcasecmp(encoding, "UTF-8") != 0)
-        reader_stop(r, XML_READER_BAD_ENCODING, "only UTF-8 is spoken here");
+        reader_stop(r, XML_READER_BAD_ENCODING, "only UTF-8 is supported");
 }
 
 static void XMLCALL reader_doctype(void *arg, const char *name, const char *system_id,
@@ -296,7 +296,7 @@ static void XMLCALL reader_doctype(void *arg, const char *name, const char *syst
     (void)system_id;
     (void)public_id;
     (void)has_subset;
-    reader_stop(arg, XML_READER_RESTRICTED, "a document type");
+    reader_stop(arg, XML_READER_RESTRICTED, "a document type declaration");
 }
 
 static void XMLCALL reader_instruction(void *arg, const char *target, const char *data)
@@ -381,7 +381,7 @@ static void first_bytes_check(struct xml_reader *r)
         return;
     const unsigned char first = (unsigned char)r->input.data[0];
     if (first == 0xFE || first == 0xFF || !first || (r->input.size > 1 && !r->input.data[1]))
-        event_fail(r, XML_READER_BAD_ENCODING, "only UTF-8 is spoken here");
+        event_fail(r, XML_READER_BAD_ENCODING, "only UTF-8 is supported");
     else if (!strchr("< \t\r\n", first))
         event_fail(r, XML_READER_NOT_WELL_FORMED, "not XML");
 }

@@ -163,14 +163,14 @@ void muc_message_add_voice(struct arena *arena, struct xml_node *message, struct
     struct xml_node *form = dataform_new(arena, "form", MUC_MESSAGE_REQUEST);
 
     xml_node_add(message, form);
-    xml_node_add_leaf(arena, form, "title", SPAN("Somebody asks to speak"));
+    xml_node_add_leaf(arena, form, "title", SPAN("Voice request"));
     dataform_add_field(arena, form, "muc#role", "list-single",
                        span_text(muc_role_name(MUC_PARTICIPANT)));
     if (!span_is_none(address))
         dataform_add_field(arena, form, "muc#jid", "jid-single", address);
     dataform_add_field(arena, form, "muc#roomnick", "text-single", nick);
     xml_node_set(arena, dataform_add_bool(arena, form, "muc#request_allow", false), "label",
-                 SPAN("Let this person speak?"));
+                 SPAN("Grant voice to this occupant?"));
 }
 
 void muc_message_add_status(struct arena *arena, struct xml_node *message, unsigned status)

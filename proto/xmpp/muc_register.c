@@ -58,11 +58,11 @@ struct xml_node *muc_register_form(struct arena *arena, struct span nick)
     }
     struct xml_node *form = dataform_new(arena, "form", MUC_REGISTER_TYPE);
     xml_node_add_leaf(arena, query, "instructions",
-                      SPAN("Choose the name that you will have in this room."));
+                      SPAN("Choose your nickname for this room."));
     xml_node_add(query, form);
     struct xml_node *field =
         dataform_add_field(arena, form, MUC_REGISTER_VAR, "text-single", SPAN_NONE);
-    xml_node_set(arena, field, "label", SPAN("Name in the room"));
+    xml_node_set(arena, field, "label", SPAN("Room nickname"));
     xml_node_add_new(arena, field, "required", XMPP_NS_DATA);
     return query;
 }

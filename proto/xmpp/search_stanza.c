@@ -10,7 +10,7 @@ static const struct search_field {
     const char *var, *label;
 } search_fields[] = {
     {"user", "User name"}, {"name", "Name"},     {"first", "First name"},
-    {"last", "Last name"}, {"nick", "Nickname"}, {"email", "Mail address"},
+    {"last", "Last name"}, {"nick", "Nickname"}, {"email", "Email address"},
 };
 enum { SEARCH_FIELDS = sizeof(search_fields) / sizeof(search_fields[0]), SEARCH_USER = 0 };
 
@@ -61,7 +61,7 @@ struct xml_node *search_stanza_form(struct arena *arena)
     struct xml_node *form = dataform_new(arena, "form", XMPP_NS_SEARCH);
 
     xml_node_add_leaf(arena, query, "instructions", text);
-    xml_node_add_leaf(arena, form, "title", SPAN("Find people"));
+    xml_node_add_leaf(arena, form, "title", SPAN("User search"));
     xml_node_add_leaf(arena, form, "instructions", text);
     for (size_t i = 0; i < SEARCH_FIELDS; i++) {
         const struct search_field *f = &search_fields[i];

@@ -13,7 +13,7 @@ struct stream_header_fault stream_header_check_namespaces(const struct xml_reade
     if (!span_is(root->name, "stream"))
         return STREAM_HEADER_FAULT(BAD_FORMAT, NULL);
     if (!span_is(opened->default_ns, XMPP_NS_CLIENT))
-        return STREAM_HEADER_FAULT(INVALID_NAMESPACE, "only jabber:client is spoken here");
+        return STREAM_HEADER_FAULT(INVALID_NAMESPACE, "only jabber:client is supported");
     return (struct stream_header_fault){0};
 }
 
@@ -37,7 +37,7 @@ static bool version_is_spoken(struct span version)
 struct stream_header_fault stream_header_check_version(struct span version)
 {
     if (!version_is_spoken(version))
-        return STREAM_HEADER_FAULT(UNSUPPORTED_VERSION, "version 1.0 is spoken here");
+        return STREAM_HEADER_FAULT(UNSUPPORTED_VERSION, "only version 1.0 is supported");
     return (struct stream_header_fault){0};
 }
 

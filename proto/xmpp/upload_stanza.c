@@ -49,7 +49,7 @@ struct xml_node *upload_stanza_retry(struct arena *arena, uint64_t at_us)
 {
     char stamp[XMPP_TIME_SIZE];
     struct xml_node *error = stanza_error_node(arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
-                                               "That is too much for one day.");
+                                               "The daily upload quota is exceeded.");
     xmpp_time_format(at_us, stamp);
     xml_node_set_copy(arena, xml_node_add_new(arena, error, "retry", XMPP_NS_UPLOAD), "stamp",
                       span_text(stamp));

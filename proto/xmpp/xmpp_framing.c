@@ -72,23 +72,25 @@ void xmpp_framing_read(struct xml_reader *reader, struct span message,
                        struct xml_reader_event *ret_event)
 {
     if (message.size == 0 || message.ptr[0] != '<') {
-        framing_fail(ret_event, XML_READER_BAD_FORMAT, "a message begins with its element");
+        framing_fail(ret_event, XML_READER_BAD_FORMAT, "a message must start with an element");
         return;
     }
     if (!framing_skip_declaration(&message, ret_event))
         return;
     xml_reader_feed(reader, message);
     if (xml_reader_next(reader, ret_event) == 0) {
-        framing_fail(ret_event, XML_READER_NOT_WELL_FORMED, "a message is a whole element");
+        framing_fail(ret_event, XML_READER_NOT_WELL_FORMED,
+                     "a message must be a complete element");
         return;
     }
     const size_t behind = xml_reader_unread(reader);
     if (ret_event->kind == XML_READER_CLOSED)
-        framing_fail(ret_event, XML_READER_NOT_WELL_FORMED, "an end tag without its element");
+        framing_fail(ret_event, XML_READER_NOT_WELL_FORMED, "an end tag without a start tag");
     else if (ret_event->kind == XML_READER_ELEMENT &&
              (behind > message.size ||
               !framing_is_space(span_from(message, message.size - behind))))
-        framing_fail(ret_event, XML_READER_BAD_FORMAT, "a message is one element");
+        framing_fail(ret_event, XML_READER_BAD_FORMAT,
+                     "a message must contain only one element");
     else if (ret_event->kind == XML_READER_ELEMENT)
         framing_translate(ret_event);
 }

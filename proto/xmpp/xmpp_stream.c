@@ -165,12 +165,12 @@ static struct stream_header_fault header_domain(struct xmpp_stream *s, struct sp
     struct span domain;
     if (to.size == 0)
         return STREAM_HEADER_FAULT(IMPROPER_ADDRESSING,
-                                   "a stream header names its domain in `to`");
+                                   "the stream header needs a `to` domain");
     if (address_domain(to, &storage, &domain) < 0 ||
         !s->config.hooks->serves(domain, s->config.arg))
         return STREAM_HEADER_FAULT(HOST_UNKNOWN, "this server does not serve that domain");
     if (s->is_authenticated && !span_equal(domain, strbuf_span(&s->domain)))
-        return STREAM_HEADER_FAULT(NOT_AUTHORIZED, "signed in to another domain");
+        return STREAM_HEADER_FAULT(NOT_AUTHORIZED, "authenticated for another domain");
     strbuf_clear(&s->domain);
     strbuf_add(&s->domain, domain);
     return (struct stream_header_fault){0};
@@ -204,7 +204,7 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     if (s->state == STREAM_CLOSED)
         return XMPP_STREAM_CLOSE;
     if (s->state != STREAM_AWAIT_HEADER) /* only messages can bring a second one */
-        return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "out of turn", out);
+        return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "unexpected element", out);
 
     const struct stream_header_fault fault = header_check(s, opened);
     header_format(s, xml_node_attr(opened->node, "from"), stream_id, out);
@@ -276,7 +276,7 @@ static enum xmpp_stream_action register_element(struct xmpp_stream *s, const str
     case REGISTER_STANZA_OTHER:
         break;
     }
-    return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "sign in first", out);
+    return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "authenticate first", out);
 }
 
 static enum xmpp_stream_action sign_in_element(struct xmpp_stream *s, const struct xml_node *n,
@@ -311,7 +311,7 @@ static enum xmpp_stream_action sign_in_element(struct xmpp_stream *s, const stru
     if (s->has_registration && xml_node_is(n, "iq", XMPP_NS_CLIENT))
         return register_element(s, n, out);
     /* RFC 6120, 4.9.3.12: nothing else before sign-in. */
-    return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "sign in first", out);
+    return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "authenticate first", out);
 }
 
 static enum xmpp_stream_action resume_element(struct xmpp_stream *s, const struct xml_node *n,
@@ -380,7 +380,7 @@ enum xmpp_stream_action xmpp_stream_element(struct xmpp_stream *s, struct xml_no
     case STREAM_AWAIT_RESUME:
         break;
     }
-    return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "out of turn", out);
+    return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "unexpected element", out);
 }
 
 const struct xmpp_stream_request *xmpp_stream_request(const struct xmpp_stream *s)
@@ -491,7 +491,7 @@ enum xmpp_stream_action xmpp_stream_refused(struct xmpp_stream *s,
     sasl_stanza_failure(out, s->is_sasl2, condition, text);
     s->state = STREAM_SIGN_IN;
     if (is_exhausted) /* RFC 6120, 6.4.5 */
-        return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "too many tries", out);
+        return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "too many attempts", out);
     return XMPP_STREAM_CONTINUE;
 }
 

@@ -133,7 +133,7 @@ def offline_delivery():
         listener.wait(text)
     places = [next(i for i, line in enumerate(listener.lines) if t in line) for t in texts]
     expect(places == sorted(places), "out of order", listener.lines)
-    cases.wait_for("their end in the inbox", lambda: "waits in the inbox" not in
+    cases.wait_for("their end in the inbox", lambda: "waiting in the inbox" not in
                    server().ctl("trace", "carol").stdout)
     listener.close()
     listener = Listener("carol")

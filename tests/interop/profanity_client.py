@@ -123,7 +123,7 @@ def chat():
 def offline_delivery():
     alice = Profanity("alice").enter()
     alice.type(f"/msg carol@{DOMAIN} are you there")
-    cases.wait_for("the message in the store", lambda: "waits in the inbox" in
+    cases.wait_for("the message in the store", lambda: "waiting in the inbox" in
                    server().ctl("trace", "carol").stdout)
     alice.leave()
     carol = Profanity("carol").enter()

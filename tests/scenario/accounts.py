@@ -281,7 +281,7 @@ def files_of_other_servers():
         "<xi:include href='users/../../sly.xml'/></server-data>")
     told = server().ctl("user", "import", str(folder / "sly.xml"), "--format", "xep0227",
                         may_fail=True)
-    expect(told.returncode == 1 and "not taken" in told.stderr, told.returncode, told.stderr)
+    expect(told.returncode == 1 and "is not allowed" in told.stderr, told.returncode, told.stderr)
 
     wire = Wire(server(), is_direct=True)
     wire.login(f"p{mark}", "pw")

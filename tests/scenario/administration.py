@@ -89,7 +89,7 @@ def roles_are_those_of_the_api():
     """The same table says what a certificate of that role may."""
     victim, = people("victim")
     wire = administrator("helpdesk")
-    refused(run(wire, "delete-user", accountjids=bare(victim)), "it takes the role operator")
+    refused(run(wire, "delete-user", accountjids=bare(victim)), "requires the role operator")
     done(run(wire, "change-user-password", accountjid=bare(victim), password="another"))
     expect(can_sign_in(server(), victim, "another"), "the password is the old one")
     server().ctl("user", "role", wire.jid.split("@")[0], "none")
@@ -121,7 +121,7 @@ def life_of_an_account():
     refused(run(wire, "add-user", accountjid=bare(new), password="p", password_verify="p"),
             "already")
     refused(run(wire, "add-user", accountjid=bare(new), password="p", password_verify="q"),
-            "not the same")
+            "do not match")
     done(run(wire, "disable-user", accountjids=bare(new)))
     expect(not can_sign_in(server(), new, "p"), "a disabled user signs in")
     done(run(wire, "change-user-password", accountjid=bare(new), password="r"))
@@ -178,7 +178,7 @@ def numbers_and_lists():
 @case
 def what_is_done_elsewhere():
     wire = administrator()
-    refused(run(wire, "get-user-password"), "no password is stored")
+    refused(run(wire, "get-user-password"), "passwords are not stored")
     refused(run(wire, "restart"), "systemctl")
     refused(run(wire, "shutdown"), "systemctl")
     expect(condition(request(wire, "dance")) == "item-not-found", "an unknown command")
@@ -362,16 +362,16 @@ def where_is_my_message():
     one, other = people("one", "other")
     writer = online(one)
     writer.message(bare(other), "where am I?")
-    wait_for("the trace", lambda: "waits in the inbox" in trace(other))
-    expect("nobody was there" in trace(other) or "to be kept" in trace(one), trace(other))
+    wait_for("the trace", lambda: "waiting in the inbox" in trace(other))
+    expect("recipient offline" in trace(other) or "to be stored" in trace(one), trace(other))
     steps = json.loads(server().ctl("trace", other, "-o", "json").stdout)["steps"]
     number = next(s["message"] for s in steps if s.get("message"))
     reader = arrive(other, "phone", acks=True)
     reader.wait_message("where am I?")
     expect("sent to the client" in trace(number) and "phone" in trace(number), trace(number))
     reader.send(f"<a xmlns='{SM_NS}' h='{reader.received}'/>")
-    wait_for("its end", lambda: "waits in the inbox" not in trace(number))
-    expect("the client has it" in trace(number), trace(number))
+    wait_for("its end", lambda: "waiting in the inbox" not in trace(number))
+    expect("delivered to the client" in trace(number), trace(number))
     reader.leave()
     expect(server().ctl("trace", "999999999", may_fail=True).returncode == 1, "of no message")
     writer.leave()

@@ -86,20 +86,20 @@ def backup_becomes_a_cluster():
     expect(not list(folder.glob("all.backup.*")), "something is left beside it")
     for writer in writers:
         writer.finish()
-    says(node.ctl("cluster", "backup", path, *options, may_fail=True), USAGE, "there already")
-    says(node.ctl("cluster", "verify", path, *options), 0, "is whole", DOMAIN, "3 users")
+    says(node.ctl("cluster", "backup", path, *options, may_fail=True), USAGE, "already exists")
+    says(node.ctl("cluster", "verify", path, *options), 0, "verified", DOMAIN, "3 users")
     late = signed_in(made.nodes[0], "alice", "late")
     late.ask(f"<query xmlns='jabber:iq:roster'><item jid='{bare('carol')}'/></query>", "set")
     version = late.ask("<query xmlns='jabber:iq:roster' ver=''/>")[0].get("ver")
 
     refuse_what_is_no_backup(path, options)
     fresh = blank()
-    fails(node, "restore", path, options, f"already the cluster of {DOMAIN}")
-    says(fresh.ctl("cluster", "restore", path, *options), 0, "is restored", "3 users")
+    fails(node, "restore", path, options, f"already initialised for {DOMAIN}")
+    says(fresh.ctl("cluster", "restore", path, *options), 0, "restored", "3 users")
     fresh.is_formed = True
     fresh.wait_clients()
     look_at_restored(fresh, room, known, held, version)
-    fails(fresh, "restore", path, options, f"already the cluster of {DOMAIN}")
+    fails(fresh, "restore", path, options, f"already initialised for {DOMAIN}")
     fresh.kill()
     look_at_restored(fresh.start(), room, known, held, version)
     others.append(Server(name="second", pki=fresh.pki))
@@ -113,17 +113,17 @@ def backup_becomes_a_cluster():
 def refuse_what_is_no_backup(path, options):
     """Each is refused, and the node is as blank as before."""
     node, whole = blank(), path.read_bytes()
-    fails(node, "restore", path, secret("bad", "wrong horse"), "the passphrase is another one")
+    fails(node, "restore", path, secret("bad", "wrong horse"), "wrong passphrase")
     says(node.ctl("cluster", "restore", path, may_fail=True), USAGE, "--passphrase-file")
     turned = bytearray(whole)
     turned[len(whole) // 2] ^= 1
     later = bytearray(whole)
     later[8] = 2
-    for name, content, words in (("turned", turned, "damaged, or not all of it"),
-                                 ("cut", whole[:-20], "damaged, or not all of it"),
-                                 ("longer", whole + b"x", "damaged, or not all of it"),
-                                 ("later", later, "made by a later version"),
-                                 ("other", b"x" * 100, "is no backup")):
+    for name, content, words in (("turned", turned, "damaged or truncated"),
+                                 ("cut", whole[:-20], "damaged or truncated"),
+                                 ("longer", whole + b"x", "damaged or truncated"),
+                                 ("later", later, "created by a newer version"),
+                                 ("other", b"x" * 100, "is not a backup")):
         broken = folder / name
         broken.write_bytes(content)
         fails(node, "restore", broken, options, words)
@@ -190,7 +190,7 @@ def one_node_goes_on():
     told = recover(left)
     says(told, NOT_CONFIRMED, "n2", "n3", "WHAT MAY BE LOST", "not confirmed", DOMAIN)
     says(recover(left, "--confirm", "other.test"), NOT_CONFIRMED, "nothing was changed")
-    says(recover(left, "--confirm", DOMAIN), 0, f"n1 is the cluster of {DOMAIN} now")
+    says(recover(left, "--confirm", DOMAIN), 0, f"n1 is now the only node of the cluster {DOMAIN}")
     left.start()
     bob = signed_in(left, "bob")
     for user in ("alice", "carol"):
@@ -203,7 +203,7 @@ def one_node_goes_on():
         node.spawn()
     for node in lost:
         expect(node.process.wait(30) == DAMAGED, node.name, node.process.returncode, node.tail())
-        expect("given this node up for lost" in node.tail(), node.tail())
+        expect("this node was removed by a lost-majority recovery" in node.tail(), node.tail())
     left.kill()
     lost[0].spawn()  # also while nobody is there to tell it
     expect(lost[0].process.wait(30) == DAMAGED, lost[0].process.returncode, lost[0].tail())

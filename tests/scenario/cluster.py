@@ -122,7 +122,7 @@ def tokens_refused():
     elsewhere = Server(name="x1").start()
     others.append(elsewhere)
     joins(node, first, elsewhere.ctl("node", "token").stdout, UNREACHABLE,
-          "not trusted", "the cluster that made the token")
+          "not trusted", "the cluster that issued the token")
 
     short = first.ctl("node", "token", "--valid", "1s").stdout
     time.sleep(1.2)  # what is tested is that time passes
@@ -141,14 +141,14 @@ def used_token_and_taken_name():
     namesake = Server(name="n2", pki=first.pki).start_blank()
     others.append(namesake)
     token = first.ctl("node", "token").stdout
-    joins(namesake, first, token, REFUSED, "living node of this name", "node remove")
+    joins(namesake, first, token, REFUSED, "already has a node with this name", "node remove")
 
     fourth = made.fresh("n4").start_blank()
     joins(fourth, first, token, OK, "n4 is ready: standby, one of 4")  # an even vote helps nobody
     fourth.is_formed = True
     last = Server(name="n5", pki=first.pki).start_blank()
     others.append(last)
-    joins(last, first, token, REFUSED, "another node in", "node token")
+    joins(last, first, token, REFUSED, "already used by another node", "node token")
     fourth.stop()
     made.nodes.remove(fourth)
     others.append(fourth)
@@ -164,8 +164,8 @@ def member_of_a_cluster():
     elsewhere = Server(name="y1", pki=first.pki).start()
     others.append(elsewhere)
     token = first.ctl("node", "token").stdout
-    joins(elsewhere, first, token, REFUSED, "belongs to the cluster of", "data_dir")
-    joins(second, first, token, REFUSED, "belongs to the cluster of")
+    joins(elsewhere, first, token, REFUSED, "is already in the cluster", "data_dir")
+    joins(second, first, token, REFUSED, "is already in the cluster")
     says(second.ctl("cluster", "init", "--domain", DOMAIN, may_fail=True), REFUSED, "already")
 
 
@@ -208,7 +208,7 @@ def full():
         n["vote"] for n in made.status()["nodes"]) == ["standby"] * 2 + ["voter"] * 5, 30)
     eighth = Server(name="n8", pki=first.pki).start_blank()
     others.append(eighth)
-    joins(eighth, first, first.ctl("node", "token").stdout, REFUSED, "as many nodes as it can")
+    joins(eighth, first, first.ctl("node", "token").stdout, REFUSED, "maximum number of nodes")
     for node in reversed(more):
         first.ctl("node", "remove", node.name, "--yes")
         wait_for(f"group without {node.name}",
@@ -320,7 +320,7 @@ def away_and_back():
     wait_for("the others to tell", lambda: "DOWN" in other.ctl("cluster", "status",
                                                                may_fail=True).stdout, 20)
     says(other.ctl("cluster", "status", may_fail=True), DEGRADED, f"{away.name} is down",
-         "silent for", f"node remove {away.name}")
+         "no heartbeat for", f"node remove {away.name}")
     says(other.ctl("check", "raft", "node", may_fail=True), DEGRADED, "2 of 3 voters",
          away.name)
     away.start()
@@ -337,9 +337,9 @@ def no_majority():
     left, *gone = made.nodes
     for node in gone:
         node.kill()
-    wait_for("plain words", lambda: "no majority" in left.ctl("cluster", "status",
+    wait_for("plain words", lambda: "no quorum" in left.ctl("cluster", "status",
                                                               may_fail=True).stderr, 20)
-    says(left.ctl("cluster", "status", may_fail=True), DEGRADED, "1 of 3 voters", "start again",
+    says(left.ctl("cluster", "status", may_fail=True), DEGRADED, "1 of 3 voters", "restart:",
          *(n.name for n in gone))
     done = left.ctl("user", "add", "early", "--password-stdin", stdin="secret\n", may_fail=True)
     expect(done.returncode in (REFUSED, UNREACHABLE) and "leader" in done.stderr, done)
@@ -385,7 +385,7 @@ def dead_node_replaced():
     wait_for("it to count as down", lambda: "DOWN" in left[0].ctl("cluster", "status",
                                                                   may_fail=True).stdout, 20)
     says(left[0].ctl("node", "remove", left[1].name, "--yes", may_fail=True), REFUSED,
-         "agree on nothing")  # the rest would have no majority
+         "lose the quorum")  # the rest would have no majority
     says(left[0].ctl("node", "remove", name, may_fail=True), USAGE, "--yes")
     left[0].ctl("node", "remove", name, "--yes")
     says(left[0].ctl("node", "remove", name, "--yes", may_fail=True), REFUSED, "no node")

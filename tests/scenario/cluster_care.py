@@ -18,7 +18,7 @@ from wire import CLIENT, SM, SM_NS, signed_in
 
 DAMAGED, WRITE_FAILED = 3, 4  # exit codes of presenced
 SHORT_LOG = "limits:\n  log_entries: 1000\n"  # who is away for long needs a copy of the state
-COPY = "getting their state"  # what a node logs then
+COPY = "fetching a snapshot"  # what a node logs then
 clusters, others = [], []
 
 
@@ -122,7 +122,7 @@ def sync_that_fails():
             lead(made, node)
         code = write_until_end(made, node)
         expect(code == WRITE_FAILED, node.name, "ended with", code, node.tail())
-        expect(said(node, " refused "), node.tail())  # an entry, or what lies beside them
+        expect(said(node, "cannot write "), node.tail())  # an entry, or what lies beside them
         restart(node)
         made.wait_well()
 
@@ -135,7 +135,7 @@ def full_disk():
     node, third = made.followers()
     restart(node, "freespace.full=1+0")
     says(node.ctl("user", "add", "early", "--password-stdin", stdin="x\n", may_fail=True), REFUSED,
-         "disk of this node is nearly full", "free space")
+         "this node's disk is nearly full", "free space")
     third.ctl("user", "add", "one", "--password-stdin", stdin="x\n")
     wait_for("word of it", lambda: "disk is nearly full" in told(third))
     leader = made.leader()
@@ -170,7 +170,7 @@ def damaged_log():
     for _ in range(2):  # another try does not help
         node.spawn()
         expect(node.process.wait(30) == DAMAGED, node.process.returncode, node.tail())
-    expect(said(node, "damaged writes that were synced") == 2, node.tail())
+    expect(said(node, "synced writes are damaged on disk") == 2, node.tail())
     other = made.living()[0]
     wait_for("word of it", lambda: f"node remove {node.name}" in told(other), 20)
     replace(made, node)
@@ -187,11 +187,11 @@ def wrong_state():
     made.wait_well()
     code = write_until_end(made, node)
     expect(code == DAMAGED, node.name, "ended with", code, node.tail())
-    expect(said(node, "the state of this node is not that of the others"), node.tail())
+    expect(said(node, "the state of this node diverged from the others"), node.tail())
     node.environment.pop("PRESENCED_FAULTS")
     node.spawn()
     expect(node.process.wait(30) == DAMAGED, node.process.returncode, node.tail())
-    expect(said(node, "was not that of the others: remove it"), node.tail())
+    expect(said(node, "diverged from the others: remove it"), node.tail())
     replace(made, node)
 
 
@@ -275,7 +275,7 @@ def consistent_reads():
     for node in gone:
         node.kill()
     says(left.ctl("--consistent", "user", "show", "seen0", may_fail=True), UNREACHABLE,
-         "whether it has the latest", "without --consistent")
+         "cannot confirm that its state is current", "without --consistent")
     left.ctl("user", "show", "seen0")
     for node in gone:
         node.start_blank()
@@ -302,7 +302,7 @@ def versions():
     third.start_blank()
     token = first.ctl("node", "token").stdout
     says(third.ctl("node", "join", first.address, "--token", "-", stdin=token, may_fail=True),
-         REFUSED, "do not speak a common version", "same version on all nodes")
+         REFUSED, "no protocol version in common", "same version on all nodes")
     first.stop()
     first.program = "presenced_tomorrow"
     first.start()
@@ -313,7 +313,7 @@ def versions():
     first.stop()
     first.program = "presenced"  # back again: too old for the third
     first.start_blank()
-    wait_for("plain words", lambda: "update the older one" in told(first), 20)
+    wait_for("plain words", lambda: "upgrade the older one" in told(first), 20)
     first.stop()
     first.program = "presenced_tomorrow"
     first.start()

@@ -102,7 +102,7 @@ def pair():
     reach(made, n1=normal, n2=normal, n3=normal)
     says(n3.ctl("node", "failover", "n1", may_fail=True), REFUSED, "no other node of its group")
     says(n3.ctl("group", "add", "pair1", "n1", "n2", "--fallback", "1s"), OK, "n1 and n2")
-    says(n3.ctl("group", "add", "pair1", "n3", may_fail=True), REFUSED, "there is a group")
+    says(n3.ctl("group", "add", "pair1", "n3", may_fail=True), REFUSED, "group pair1 already exists")
     says(n3.ctl("group", "add", "pair2", "n2", "n3", may_fail=True), REFUSED, "another group")
     says(n3.ctl("group", "add", "pair2", "n9", may_fail=True), REFUSED, "no node n9")
     reach(made, n1=normal, n2=normal, n3=normal)
@@ -110,11 +110,11 @@ def pair():
     n3.ctl("node", "failover", "n1")
     reach(made, n1=("Idle", "On Admin Request"),
           n2=("Running in Backup Mode", "On Admin Request"))
-    says(n2.ctl("node", "failover", "n1", may_fail=True), REFUSED, "away already")
+    says(n2.ctl("node", "failover", "n1", may_fail=True), REFUSED, "already failed over or drained")
     says(n2.ctl("cluster", "status"), OK, "n1: Idle: On Admin Request")
     n2.ctl("node", "fallback", "n1")
     reach(made, n1=normal, n2=normal)
-    says(n2.ctl("node", "fallback", "n1", may_fail=True), REFUSED, "not away")
+    says(n2.ctl("node", "fallback", "n1", may_fail=True), REFUSED, "not failed over or drained")
 
     n2.kill()
     reach(made, n1=("Running in Backup Mode", "Peer Down"), n2=("Down", "No Sign of Life"))

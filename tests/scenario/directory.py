@@ -61,7 +61,7 @@ def objects_are_validated_and_referenced():
     says(run("template", "add", "Staff", "--service-profile", "Sales"), REFUSED,
          "there is no service profile Sales", "presencectl profile add Sales")
     says(run("ucservice", "add", "imp", "--host", "not a host"), REFUSED, "host must be")
-    says(run("ucservice", "add", "imp", "--hots", "x"), USAGE, "there is no option --hots")
+    says(run("ucservice", "add", "imp", "--hots", "x"), USAGE, "unknown option --hots")
     says(run("ucservice", "add", "imp", "--host", "2001:db8::1"), OK)
     says(run("ucservice", "add", "IMP", "--host", "imp.test"), REFUSED, "already exists")
     says(run("profile", "add", "Sales", "--im-primary", "IMP"), OK)
@@ -235,7 +235,7 @@ def certificates_by_server_name():
         # A key of another algorithm is refused, and the former pair stays in force.
         openssl("genpkey", "-algorithm", "RSA", "-out", node.pki / "n1.key")
         node.process.send_signal(signal.SIGHUP)
-        wait_for("refusal", lambda: "not the key of the certificate" in node.tail())
+        wait_for("refusal", lambda: "the key does not match the certificate" in node.tail())
         expect(DOMAIN in certificate_names(node, 5223, DOMAIN))
     finally:
         node.close()

@@ -80,7 +80,7 @@ def rolling_drain():
                 continue
             sent += 1
             other.message(wire.jid, f"d{sent}")  # it may still come, or only with the resume
-        says(node.ctl("node", "drain", node.name), OK, "has no clients any more")
+        says(node.ctl("node", "drain", node.name), OK, "is drained")
         expect(time.monotonic() - began < 15, "took", time.monotonic() - began)
         for name in ("alice", "bob"):
             wire = alice if name == "alice" else bob
@@ -100,7 +100,7 @@ def rolling_drain():
         goes = sent_on(node)
         expect(goes and node_at(made, goes) is not node, "a new client is sent to", goes)
         expect(sent_on(node) is None, "who comes back is not served")
-        says(node.ctl("node", "drain", node.name, may_fail=True), REFUSED, "away already")
+        says(node.ctl("node", "drain", node.name, may_fail=True), REFUSED, "already failed over or drained")
         fall_back(made, node)
         expect(sent_on(node) is None, "after the fallback clients are sent on")
     told += alice.drain() + bob.drain()
@@ -130,7 +130,7 @@ def who_cannot_resume_is_told():
     made.wait_well()
     node = made.nodes[2]
     carol = signed_in(node, "carol", "c")
-    says(node.ctl("node", "drain", node.name), OK, "has no clients any more")
+    says(node.ctl("node", "drain", node.name), OK, "is drained")
     expect(stream_error(carol) == "system-shutdown", "not told")
     time.sleep(2.5)  # its sign-in may not have known of the order
     expect(sent_on(node, is_direct=True), "served at once")

@@ -100,7 +100,7 @@ def wrong_usage():
             (("usr", "list"), '"usr"', 'did you mean "user"?'),
             (("user", "lst"), '"user lst"', 'did you mean "list"?'),
             (("xyzzyxyzzy",), '"xyzzyxyzzy"', "--help"),
-            (("user",), "second word", "hint:"),
+            (("user",), "needs a subcommand", "hint:"),
             (("user", "add"), "argument is missing", "usage: presencectl user add USER"),
             (("user", "show", "a", "b"), '"b"', "usage: presencectl user show"),
             (("user", "list", "--yes"), "--yes", "usage: presencectl user list"),
@@ -200,7 +200,7 @@ def a_user_from_add_to_remove():
 def a_room_from_add_to_destroy():
     address = f"tea@conference.{DOMAIN}"
     ctl(OK, "room", "add", "Tea", "alice", says=address)
-    ctl(REFUSED, "room", "add", address, "bob", says="there is a room")
+    ctl(REFUSED, "room", "add", address, "bob", says="already exists")
     ctl(OK, "room", "affiliate", "tea", "bob", "admin", says="admin")
     shown = as_parsed("room", "show", "tea")
     expect({m["user"]: m["affiliation"] for m in shown["members"]} ==
@@ -209,9 +209,10 @@ def a_room_from_add_to_destroy():
     expect(as_parsed("room", "list")["rooms"][0]["affiliations"] == 1, "bob is still there")
     expect(address in ctl(OK, "room", "list").stdout, "not in the table")
     for verb, says in ((("affiliate", "tea", "nobody", "admin"), "no user"),
-                       (("affiliate", "tea", "bob", "king"), "no affiliation"),
+                       (("affiliate", "tea", "bob", "king"), "not a valid affiliation"),
                        (("affiliate", "coffee", "bob", "admin"), "no room"),
-                       (("show", f"tea@{DOMAIN}"), "no room"), (("add", "a b", "bob"), "no room")):
+                       (("show", f"tea@{DOMAIN}"), "invalid room"),
+                       (("add", "a b", "bob"), "invalid room")):
         ctl(REFUSED, "room", *verb, says=says)
     ctl(USAGE, "room", "destroy", "tea", says="confirmation")
     ctl(OK, "room", "destroy", "tea", "--yes", says="destroyed")
@@ -269,7 +270,7 @@ def settings_and_log():
     for level in ("loud", "admin=", "admin=loud"):
         ctl(REFUSED, "log", "set", level)
     for level in ("=info", "x" * 300 + "=info"):
-        ctl(USAGE, "log", "set", level, says="no such module")
+        ctl(USAGE, "log", "set", level, says="unknown module")
 
 
 @case
@@ -294,7 +295,7 @@ def nodes_of_one():
         ctl(OK, "node", "list", "-o", form, says="n1")
         ctl(OK, "node", "token", "-o", form, says="pj1")
     ctl(USAGE, "node", "remove", "n1", says="--yes")
-    ctl(REFUSED, "node", "remove", "n1", "--yes", says="last node")
+    ctl(REFUSED, "node", "remove", "n1", "--yes", says="last full node")
     ctl(REFUSED, "node", "remove", "n2", "--yes", says="no node n2")
 
 
@@ -404,7 +405,7 @@ def a_password_is_asked_for_and_not_shown():
     try:
         terminal.wait("Password for typed")
         terminal.type("hidden-secret")
-        terminal.wait("Once more")
+        terminal.wait("Repeat the password")
         terminal.type("hidden-secret")
         screen = terminal.wait("exit=0")
         expect("hidden-secret" not in screen and "added" in screen, screen)
@@ -420,7 +421,7 @@ def a_password_is_asked_for_and_not_shown():
                 subprocess.run([*terminal.base, "send-keys", "-t", "t", key], check=True)
             else:
                 terminal.type("first")
-                terminal.wait("Once more")
+                terminal.wait("Repeat the password")
                 terminal.type(second)
             screen = terminal.wait("exit=")
             expect("exit=0" not in screen and "changed" not in screen, screen)

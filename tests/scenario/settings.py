@@ -60,7 +60,7 @@ def log_level():
     bound = said("session bound")
     expect(bound > 0, "no debug lines")
     server().process.send_signal(signal.SIGHUP)
-    wait_for("the certificate's line", lambda: said("certificate in force") > 0)
+    wait_for("the certificate's line", lambda: said("certificate loaded") > 0)
     sign_in()
     wait_for("debug lines after SIGHUP", lambda: said("session bound") > bound)
     server().ctl("setting", "set", "log.level", "--default")

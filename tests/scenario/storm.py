@@ -389,7 +389,7 @@ def an_import_that_nobody_waits_for():
         expect(server.stop() == 0, "ended with", server.process.returncode, server.tail())
         expect(time.monotonic() - begun < 15, "took", time.monotonic() - begun)
         told = client.communicate(timeout=20)[1].decode()
-        expect(client.returncode == 3 and "look whether it was done" in told, told)
+        expect(client.returncode == 3 and "check whether the change was applied" in told, told)
     server.start()
     healthy(server)
     stopped(server)

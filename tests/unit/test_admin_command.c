@@ -19,7 +19,7 @@ static const struct command_case {
      "UserService/Create(a@d) "},
     {"add, mistyped", "add-user",
      F(V("accountjid", "a@d") V("password", "p") V("password-verify", "q")),
-     "the passwords are not the same"},
+     "the passwords do not match"},
     {"another password", "change-user-password", F(V("accountjid", "a@d") V("password", "p")),
      "UserService/SetPassword(a@d) "},
     {"delete two", "delete-user", F(TWO),
@@ -33,7 +33,7 @@ static const struct command_case {
     {"a number", "get-online-users-num", NULL, "UserService/Count() "},
     {"announce", "announce", F(V("subject", "s") V("announcement", "hear")),
      "AnnouncementService/Send(s) "},
-    {"announce nothing", "announce", F(""), "say something"},
+    {"announce nothing", "announce", F(""), "the text is empty"},
     {"no message of the day", "delete-motd", NULL, "AnnouncementService/Send() "},
 };
 

@@ -206,8 +206,8 @@ static const struct request_case {
     {OTHER_CURVE, "the key of a certificate request must be EC P-256"},
     {RSA_KEY, "the key of a certificate request must be EC P-256"},
     {OTHER_SIGNER, "the certificate request is not signed by its own key"},
-    {WITH_NAME, "a certificate request may hold a key and nothing else"},
-    {WITH_EXTENSION, "a certificate request may hold a key and nothing else"},
+    {WITH_NAME, "a certificate request may contain only a key"},
+    {WITH_EXTENSION, "a certificate request may contain only a key"},
 };
 
 static void make_request(enum fault fault, struct strbuf *out)
@@ -245,7 +245,7 @@ static void request_holds_a_key_and_nothing_else(void **state)
         assert_true(span_is(strbuf_span(&why), requests[i].why));
     }
     assert_int_equal(authority_check_request(SPAN("hello"), &f->why), ERR_INVALID);
-    assert_string_equal(f->why.data, "this is no certificate request in PEM");
+    assert_string_equal(f->why.data, "not a PEM certificate request");
     (void)strbuf_reserve(&f->request, AUTHORITY_REQUEST_MAX);
     while (f->request.size < AUTHORITY_REQUEST_MAX)
         strbuf_add_byte(&f->request, '\n');
@@ -270,7 +270,7 @@ static void node_has_a_good_name_and_addresses(void **state)
                                              now, &f->out, &f->why),
                          ERR_INVALID);
     assert_int_equal(f->out.size, 0);
-    assert_non_null(strstr(f->why.data, "'n2' is no IP address"));
+    assert_non_null(strstr(f->why.data, "'n2' is not an IP address"));
 }
 
 #define WITH_AUTHORITY(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -94,10 +94,10 @@ static void who_may_not_join_is_told_why(void **state)
     other = token;
     other.fingerprint[0] ^= 1;
     assert_refused(&w, 2, &other, "not trusted");
-    assert_refused(&w, 3, &token, "a node's name is made of a-z"); /* and uses up no token */
-    assert_refused(&w, 2, &token, "has a living node of this name");
-    assert_refused(&w, 1, &token, "belongs to a cluster already");
-    assert_refused(&w, 0, &token, "belongs to a cluster already");
+    assert_refused(&w, 3, &token, "a node name has up to 63 of a-z"); /* and uses up no token */
+    assert_refused(&w, 2, &token, "already has a node with this name");
+    assert_refused(&w, 1, &token, "is already in a cluster");
+    assert_refused(&w, 0, &token, "is already in a cluster");
 
     clusterworld_remove(&w, 0, "n1"); /* whose place the third takes, under its name */
     clusterworld_join(&w, 2, &token);

@@ -62,14 +62,14 @@ static const struct trouble_case troubles[] = {
       .why = "connection refused",
       .report = {REPORT}},
      CLUSTERHEALTH_DOWN,
-     "silent for 2 min: connection refused",
-     "n3 is down: silent for 2 min: connection refused",
+     "no heartbeat for 2 min: connection refused",
+     "n3 is down: no heartbeat for 2 min: connection refused",
      "presencectl node remove n3"},
     {"hung: the link is there",
      {WELL, .silent_ms = CLUSTERHEALTH_SILENT_MS + 1, .report = {REPORT}},
      CLUSTERHEALTH_DOWN,
-     "silent for 5 s",
-     "n3 is down: silent for 5 s",
+     "no heartbeat for 5 s",
+     "n3 is down: no heartbeat for 5 s",
      "start n3 again"},
     {"killed: the log knows before it is silent for long",
      {.is_member = true,
@@ -79,34 +79,34 @@ static const struct trouble_case troubles[] = {
       .why = "connection refused",
       .report = {REPORT}},
      CLUSTERHEALTH_DOWN,
-     "silent for 1 s: connection refused",
-     "n3 is down: silent for 1 s: connection refused",
+     "no heartbeat for 1 s: connection refused",
+     "n3 is down: no heartbeat for 1 s: connection refused",
      "start n3 again"},
     {"a thread hangs",
      {WELL, .is_down = true, .silent_ms = 300,
-      .report = {REPORT, .trouble = "a thread stands still", .hint = "look at its log"}},
+      .report = {REPORT, .trouble = "a thread is stalled", .hint = "look at its log"}},
      CLUSTERHEALTH_DOWN,
-     "a thread stands still",
-     "n3 is down: a thread stands still",
+     "a thread is stalled",
+     "n3 is down: a thread is stalled",
      "look at its log"},
     {"just back",
      {WELL, .is_down = true, .silent_ms = 300, .report = {REPORT}},
      CLUSTERHEALTH_DOWN,
-     "the cluster does not count on it yet",
+     "still marked as down",
      "",
      "wait"},
     {"never heard",
      {.silent_ms = UINT64_MAX, .why = "no route", .report = {REPORT}},
      CLUSTERHEALTH_DOWN,
-     "not heard yet: no route",
-     "n3 is down: not heard yet",
+     "no heartbeat yet: no route",
+     "n3 is down: no heartbeat yet",
      "start n3"},
     {"link just broken",
      {.is_member = true, .is_voter = true, .silent_ms = 10, .why = "reset", .report = {REPORT}},
      CLUSTERHEALTH_DEGRADED,
-     "no link to it: reset",
+     "no link: reset",
      "n3: no link",
-     "look whether n3 runs"},
+     "check whether n3 is running"},
     {"says so itself",
      {WELL, .report = {REPORT, .trouble = "disk full", .hint = "free some"}},
      CLUSTERHEALTH_DEGRADED,
@@ -116,7 +116,7 @@ static const struct trouble_case troubles[] = {
     {"joining",
      {.is_up = true, .report = {REPORT}},
      CLUSTERHEALTH_DEGRADED,
-     "joining: the cluster has not taken it in yet",
+     "joining: not yet in the Raft configuration",
      "n3: joining",
      "wait"},
     {"leaving",
@@ -126,7 +126,7 @@ static const struct trouble_case troubles[] = {
       .silent_ms = 60000,
       .report = {REPORT}},
      CLUSTERHEALTH_DEGRADED,
-     "removed, but the log still counts it",
+     "removed, but still in the Raft configuration",
      "n3: removed",
      "wait"},
     {"standby",
@@ -138,9 +138,9 @@ static const struct trouble_case troubles[] = {
     {"far behind",
      {WELL, .report = {REPORT, .behind = 20001}},
      CLUSTERHEALTH_DEGRADED,
-     "20001 changes behind",
+     "20001 log entries behind",
      "",
-     "catching up"},
+     "catch up"},
     {"clock ahead",
      {WELL, .clock_ahead_ms = CLUSTERHEALTH_CLOCK_MS + 1, .report = {REPORT}},
      CLUSTERHEALTH_DEGRADED,
@@ -189,11 +189,11 @@ static void the_missing_majority_is_named(void **state)
     struct clusterhealth h;
     nodes_make(nodes, 3);
     clusterhealth_judge(nodes, 3, false, &h);
-    assert_string_equal(h.worst.text, "no leader: changes wait");
+    assert_string_equal(h.worst.text, "no leader: changes are refused");
     nodes[1].silent_ms = nodes[2].silent_ms = 60000;
     clusterhealth_judge(nodes, 3, false, &h);
-    assert_string_equal(h.worst.text, "no majority: 1 of 3 voters is up, changes are refused");
-    assert_string_equal(h.worst.hint, "start again: n2 n3");
+    assert_string_equal(h.worst.text, "no quorum: 1 of 3 voters is up, changes are refused");
+    assert_string_equal(h.worst.hint, "restart: n2 n3");
 }
 
 static void what_is_missing_by_design_is_noted(void **state)
@@ -205,7 +205,7 @@ static void what_is_missing_by_design_is_noted(void **state)
     nodes[1].is_witness = true;
     clusterhealth_judge(nodes, 3, true, &h);
     assert_int_equal(h.note_count, 1);
-    assert_string_equal(h.notes[0].text, "n2 is a witness: it votes, and serves no clients");
+    assert_string_equal(h.notes[0].text, "n2 is a witness: it votes but serves no clients");
     clusterhealth_judge(nodes, 2, true, &h);
     assert_int_equal(h.note_count, 2);
     assert_non_null(strstr(h.notes[0].text, "failover is not automatic"));
@@ -222,7 +222,7 @@ static void a_node_that_has_just_started_waits_for_word(void **state)
     nodes[1].silent_ms = UINT64_MAX;
     clusterhealth_judge(nodes, 3, true, &h);
     assert_int_equal(h.nodes[1].state, CLUSTERHEALTH_DEGRADED);
-    assert_string_equal(h.nodes[1].why.text, "not heard yet");
+    assert_string_equal(h.nodes[1].why.text, "no heartbeat yet");
     assert_int_equal(h.nodes[1].trails_by, 0);
 }
 

@@ -50,9 +50,9 @@ static const struct parse_case {
 } cases[] = {
     {"", "the token is empty"},
     {" \n", "the token is empty"},
-    {"pj", "this is no join token: one begins with pj1"},
-    {"eyJhbGciOi", "this is no join token: one begins with pj1"},
-    {"pj2000", "the token is of another version of presenced"},
+    {"pj", "not a join token: a token starts with pj1"},
+    {"eyJhbGciOi", "not a join token: a token starts with pj1"},
+    {"pj2000", "the token is from another version of presenced"},
     {"pj1", "the token has 3 characters instead of 87: copy all of it"},
 };
 

@@ -16,14 +16,15 @@ struct hello_case {
 static const struct hello_case cases[] = {
     {"welcome", 2, 2, "", 1, 1, 1, 'a', 'a'},
     {"a later version", 2, 2, "", 1, 9, LINKHELLO_VERSION_MAX, 'a', 'a'},
-    {"too new", 2, 2, "update the older", LINKHELLO_VERSION_MAX + 1, 9, ERR_PROTOCOL, 'a', 'a'},
-    {"too old", 2, 2, "update the older", 0, 0, ERR_PROTOCOL, 'a', 'a'},
-    {"versions upside down", 2, 2, "update the older", 1, 0, ERR_PROTOCOL, 'a', 'a'},
-    {"another cluster", 2, 2, "n2 belongs to another cluster", 1, 1, ERR_FOREIGN, 'b', 'b'},
-    {"says another cluster", 2, 2, "another cluster", 1, 1, ERR_FOREIGN, 'b', 'a'},
-    {"another's certificate", 2, 2, "another cluster", 1, 1, ERR_FOREIGN, 'a', 'b'},
-    {"says another id", 3, 2, "n2 does not say the id", 1, 1, ERR_DENIED, 'a', 'a'},
-    {"ourselves", 1, 1, "n2 has the id of n1", 1, 1, ERR_DENIED, 'a', 'a'},
+    {"too new", 2, 2, "upgrade the older", LINKHELLO_VERSION_MAX + 1, 9, ERR_PROTOCOL, 'a',
+     'a'},
+    {"too old", 2, 2, "upgrade the older", 0, 0, ERR_PROTOCOL, 'a', 'a'},
+    {"versions upside down", 2, 2, "upgrade the older", 1, 0, ERR_PROTOCOL, 'a', 'a'},
+    {"another cluster", 2, 2, "n2 is not in the same cluster", 1, 1, ERR_FOREIGN, 'b', 'b'},
+    {"says another cluster", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN, 'b', 'a'},
+    {"another's certificate", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN, 'a', 'b'},
+    {"says another id", 3, 2, "the id of n2 does not match", 1, 1, ERR_DENIED, 'a', 'a'},
+    {"ourselves", 1, 1, "n2 has the same id as n1", 1, 1, ERR_DENIED, 'a', 'a'},
 };
 
 static void checking(void **state)

@@ -76,7 +76,7 @@ static void a_node_comes_back(void **state)
     linkworld_stop(&w, 1);
     LINKWORLD_UNTIL(&w, a->downs >= 2);
     assert_int_equal(a->rc, UV_ECONNREFUSED);
-    assert_string_equal(a->why, "nobody listens there");
+    assert_string_equal(a->why, "connection refused");
     linkworld_start(&w, 1); /* without credentials: it turns us away */
     LINKWORLD_UNTIL(&w, a->rc != UV_ECONNREFUSED);
     assert_int_equal(a->ups, 1);
@@ -112,7 +112,7 @@ static void silence_is_noticed(void **state)
     w.nodes[1].is_frozen = true;
     LINKWORLD_UNTIL(&w, w.nodes[0].downs == 1);
     assert_int_equal(w.nodes[0].rc, ERR_TIMEOUT);
-    assert_string_equal(w.nodes[0].why, "it has gone silent");
+    assert_string_equal(w.nodes[0].why, "the connection timed out");
     linkworld_close(&w);
 }
 
@@ -127,11 +127,14 @@ struct refusal_case {
 
 static const struct refusal_case refusals[] = {
     {"a removed node", REMOVED, ERR_DENIED, "n1 was removed from the cluster"},
-    {"a node given up for lost", LOST, ERR_FOREIGN, "the cluster has gone on without it"},
-    {"of another cluster, same CA", OTHER_CLUSTER, ERR_DENIED, "another node answers there"},
+    {"a node given up for lost", LOST, ERR_FOREIGN, "was removed by a lost-majority recovery"},
+    {"of another cluster, same CA", OTHER_CLUSTER, ERR_DENIED,
+     "another node answers at that address"},
     {"of another CA", OTHER_CA, ERR_TLS, "its certificate is not trusted: "},
-    {"which does not trust ours", OWN_CA, ERR_DENIED, "it does not trust our certificate"},
-    {"another node at the address", OTHER_NODE, ERR_DENIED, "another node answers there: n2"},
+    {"which does not trust ours", OWN_CA, ERR_DENIED,
+     "the node does not trust our certificate"},
+    {"another node at the address", OTHER_NODE, ERR_DENIED,
+     "another node answers at that address: n2"},
 };
 
 static void refusal(void **state)
@@ -235,7 +238,7 @@ static const struct guest_case guests[] = {
      RPC_STATUS_UNAUTHENTICATED, ""},
     {"does not trust another CA", "/t/Join", true, false, RPC_STATUS_UNAVAILABLE,
      "its certificate is not trusted"},
-    {"finds nobody", "/t/Join", false, true, RPC_STATUS_UNAVAILABLE, "nobody listens there"},
+    {"finds nobody", "/t/Join", false, true, RPC_STATUS_UNAVAILABLE, "connection refused"},
 };
 
 static void guest(void **state)
@@ -276,7 +279,7 @@ static void credentials_must_be_a_nodes(void **state)
     clustercert_make(&admin, &w.ca, NULL, "ops", 1);
     struct tlspem pem = clustercert_pem(&admin, &w.ca);
     assert_int_equal(links_set_credentials(w.nodes[0].links, &pem, &why), ERR_DENIED);
-    assert_string_equal(why.data, "the certificate is not a node's");
+    assert_string_equal(why.data, "not a node certificate");
     pem.key = SPAN("none");
     assert_int_equal(links_set_credentials(w.nodes[0].links, &pem, &why), ERR_TLS);
     linkworld_introduce(&w, 0, 1); /* the former ones are still good */

@@ -219,7 +219,7 @@ static void a_node_has_one_connection(void **state)
     rogue_open(&second, &w);
     rogue_greet(&second, 4);
     assert_int_equal(second.status, RPC_STATUS_PERMISSION_DENIED);
-    assert_string_equal(second.text, "n1 is here already, in a later life");
+    assert_string_equal(second.text, "n1 is already connected with a newer epoch");
     assert_int_equal(first.closed, 0);
     rogue_open(&third, &w);
     rogue_greet(&third, 5);

@@ -38,7 +38,7 @@ static void what_is_saved_is_there(void **state)
 
     (void)snprintf(path, sizeof(path), "%s/none", dir.path);
     assert_true(nodecert_save(path, &saved, &why) < 0);
-    assert_non_null(strstr(why.data, "cannot make"));
+    assert_non_null(strstr(why.data, "cannot create"));
     tempdir_remove(&dir);
 }
 

@@ -70,14 +70,14 @@ static void the_picture_has_what_was_seen(void **state)
                                                     {.id = 2, .role = MEMBERSHIP_STANDBY}}};
     const struct cluster_report report = {.applied_index = 7, .version = "1.2"};
     view_make(&v);
-    assert_true(nodeview_link(&v, 2, false, "nobody listens there"));
-    assert_false(nodeview_link(&v, 2, false, "nobody listens there"));
+    assert_true(nodeview_link(&v, 2, false, "connection refused"));
+    assert_false(nodeview_link(&v, 2, false, "connection refused"));
     struct cluster_nodes *nodes = nodeview_picture(&v, &group, NOW_MS);
     assert_int_equal(nodes->count, 2);
     assert_true(nodes->nodes[0].is_self && nodes->nodes[0].is_up && nodes->nodes[0].is_voter);
     const struct cluster_node *other = &nodes->nodes[1];
     assert_true(!other->is_up && other->is_member && !other->is_voter);
-    assert_string_equal(other->why, "nobody listens there");
+    assert_string_equal(other->why, "connection refused");
     assert_string_equal(other->address, "192.0.2.1");
     assert_true(other->silent_ms == UINT64_MAX);
     published_unref(&nodes->value);

@@ -157,7 +157,7 @@ static void the_survivor_leads_with_all_it_had(void **state)
     }
     struct recovery *again = NULL;
     assert_int_equal(recovery_open(&w.config, &again, &why), ERR_INVALID);
-    assert_non_null(strstr(why.data, "the only voter already"));
+    assert_non_null(strstr(why.data, "already the only voter"));
     strbuf_done(&why);
     tempdir_remove(&w.dir);
 }
@@ -188,7 +188,7 @@ static void who_needs_none_is_told(void **state)
     struct recovery *r = NULL;
     world_open(&w, 1, true);
     assert_int_equal(recovery_open(&w.config, &r, &why), ERR_INVALID);
-    assert_non_null(strstr(why.data, "the only voter already"));
+    assert_non_null(strstr(why.data, "already the only voter"));
     w.config.node_id = 7;
     assert_int_equal(recovery_open(&w.config, &r, &why), ERR_FOREIGN);
     w.config.data_dir = "/nonexistent";

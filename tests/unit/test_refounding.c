@@ -181,7 +181,7 @@ static void another_domain_is_refused(void **state)
     struct world w = {.db = NULL};
     live(&w.former);
     assert_int_equal(refound(&w, "other.example", 1), ERR_PROTOCOL);
-    assert_non_null(strstr(w.why.data, "not that of other.example"));
+    assert_non_null(strstr(w.why.data, "does not belong to other.example"));
     char path[96];
     (void)snprintf(path, sizeof(path), "%s/statedb", w.former.path);
     assert_int_not_equal(access(path, F_OK), 0);

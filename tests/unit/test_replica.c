@@ -320,7 +320,7 @@ static void others_are_kept_out(void **state)
     refuse_open(&config, ERR_FOREIGN, "belongs to node n1");
     config.node_id = 1;
     config.is_witness = true;
-    refuse_open(&config, ERR_FOREIGN, "that of a full node");
+    refuse_open(&config, ERR_FOREIGN, "belongs to a full node");
     config.is_witness = false;
     config.data_dir = "/nonexistent/presenced";
     refuse_open(&config, -ENOENT, "/nonexistent/presenced");
@@ -377,14 +377,14 @@ static void a_wrong_state_ends_it_for_good(void **state)
     assert_int_equal(settings_run(judge).rc, ERR_UNKNOWN);
     assert_int_equal(cell_get(&failed_rc), -ERR_CORRUPT);
     replica_free(r);
-    refuse_open(&config, ERR_CORRUPT, "was not that of the others");
+    refuse_open(&config, ERR_CORRUPT, "diverged from the others");
 }
 
 static void a_disk_that_fails_at_the_start_is_told_at_once(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
-    const char *const says[] = {"first write", "first log entry", "term and vote"};
+    const char *const says[] = {"first disk write", "first log entry", "term and vote"};
     for (unsigned i = 0; i < COUNT_OF(says); i++) {
         /* What the start before has written is there. */
         assert_int_equal(faults_arm("raftdb.write", i == 0 ? 1 : 2, 1), 0);

@@ -79,13 +79,13 @@ static const struct set_case cases[] = {
     {"choice misspelt", "ha.mode", "balansed", ERR_INVALID, "did you mean balanced?"},
     {"choice unknown", "ha.mode", "x", ERR_INVALID,
      "\"x\" is not one of balanced, active-standby, none"},
-    {"unknown key", "xmpp.colour", "1", ERR_NOT_FOUND, "there is no setting \"xmpp.colour\""},
+    {"unknown key", "xmpp.colour", "1", ERR_NOT_FOUND, "unknown setting \"xmpp.colour\""},
     {"misspelt key", "xmpp.resume_windwo", "1s", ERR_NOT_FOUND,
      "did you mean xmpp.resume_window?"},
     {"key without its room", "resume_window", "1s", ERR_NOT_FOUND,
      "did you mean xmpp.resume_window?"},
     {"long key", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
-     "1", ERR_NOT_FOUND, "there is no setting"},
+     "1", ERR_NOT_FOUND, "unknown setting"},
 };
 
 static void set_answers(void **state)

@@ -121,7 +121,7 @@ static void a_log_that_cannot_be_told_is_told_next_time(void **state)
     say_aside(&p);
     assert_int_equal(faults_arm("raftdb.write", 1, 1), 0);
     assert_int_equal(stateplace_settle(p.dir.path, p.raftdb, &why), ERR_STORAGE);
-    assert_non_null(strstr(why.data, "refused"));
+    assert_non_null(strstr(why.data, "cannot record the state directory"));
     faults_reset();
     assert_int_equal(stateplace_settle(p.dir.path, p.raftdb, &why), 0);
     assert_int_equal(state_at(&p, "statedb"), STATE_NEW);

@@ -279,10 +279,10 @@ struct bad_case {
 };
 
 static const struct bad_case bads[] = {
-    {"no certificate", NULL, "/dev/null", NULL, "x", "not given"},
-    {"no context string", "/dev/null", "/dev/null", NULL, NULL, "not given"},
+    {"no certificate", NULL, "/dev/null", NULL, "x", "is missing"},
+    {"no context string", "/dev/null", "/dev/null", NULL, NULL, "is missing"},
     {"long context string", "/dev/null", "/dev/null", NULL, "123456789012345678901234567890123",
-     "not given"},
+     "is missing"},
     {"missing file", "/nonexistent/cert.pem", "/dev/null", NULL, "x", "/nonexistent/cert.pem"},
     {"empty file", "/dev/null", "/dev/null", NULL, "x", "/dev/null: "},
 };
