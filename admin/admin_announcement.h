@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* AnnouncementService: what everybody is told. Handlers (admin_api.h). */
+/* AnnouncementService handlers (admin_api.h): announcements to all users. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

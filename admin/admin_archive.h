@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ArchiveService: how long users' messages stay, and their removal. Handlers (admin_api.h). */
+/* ArchiveService handlers (admin_api.h): message retention and purging. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -8,5 +8,5 @@
 void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* A policy as text in the arena: "standard", "off", "forever", "hold", "30". */
+/* Formats a policy in the arena: "standard", "off", "forever", "hold", "30". */
 char *admin_archive_policy(struct arena *arena, const Store__ArchivePolicy *policy);

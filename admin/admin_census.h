@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UserService/Count: how many users there are, and how many of them are there just now. */
+/* UserService.Count handler: the numbers of registered and online users. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

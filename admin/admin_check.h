@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CheckService: what an administrator should know or fix, each finding with its remedy.
+/* CheckService: diagnostic checks, each finding with a suggested fix.
  *
- * Checks come in families: those of admin_check.c, and those of the modules (admin_module.h).
- */
+ * Checks come in families: those of admin_check.c, and those of the modules
+ * (admin_module.h). */
 #pragma once
 
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -20,7 +20,7 @@ struct admin_check; /* one run */
 struct admin_check_family {
     const char *name;
     void (*run)(struct admin_check *c);
-    bool is_on_loop; /* else on the checks' own thread, where it may block for some seconds */
+    bool is_on_loop; /* otherwise on the check thread, where it may block for seconds */
 };
 
 /* Adds a finding. id: static, "family.what". fix is copied and may be NULL. */
@@ -28,8 +28,8 @@ void admin_check_found(struct admin_check *c, const char *id,
                        Presenced__Admin__V1__Finding__State state, const char *fix,
                        const char *format, ...) __attribute__((format(printf, 5, 6)));
 
-/* A family that runs on the loop may wait for something: the run goes on after one release for
- * each hold. Admin loop. */
+/* Lets a family on the loop wait asynchronously. The run continues once every hold is released.
+ * Admin loop only. */
 void admin_check_hold(struct admin_check *c);
 void admin_check_release(struct admin_check *c);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One connection of an administrator, a probe or a scraper: a byte stream, an HTTP
- * connection on it, and who calls (admin_server.h says how that is known).
+/* One connection to the admin server, from an administrator, a health probe or a metrics
+ * scraper: its byte stream, HTTP state and caller identity (see admin_server.h).
  *
- * Admin loop only. */
+ * Threads: the admin loop only. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,29 +17,29 @@ struct loop;
 struct rpc_host;
 struct tlsctx;
 
-/* What all connections share; the server's. */
+/* Context shared by all connections; owned by the server. */
 struct admin_conn_home {
     struct loop *loop;
     struct admin_api *api;
     const struct rpc_host *host;
     struct tlsctx *tls;
     struct listener *tcp, *local;
-    gid_t group;      /* whose members are admins on the socket; (gid_t)-1: none */
-    bool is_loopback; /* of the TLS listener: /metrics is open */
+    gid_t group;      /* its members are admins on the socket; (gid_t)-1: none */
+    bool is_loopback; /* the TLS listener is on loopback, so /metrics is open */
     bool is_closing;
     struct admin_conn *first;
     size_t count;
-    void (*ended)(void *arg); /* a connection is gone */
+    void (*ended)(void *arg); /* a connection has closed */
     void *arg;
 };
 
-/* For listener_open() and listener_open_unix(); arg is the home. */
+/* Callbacks for listener_open() and listener_open_unix(). arg is the admin_conn_home. */
 void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *arg);
 void admin_conn_accepted_local(int fd, const struct sockaddr_storage *peer, void *arg);
 
-/* Hands the socket file to the group `presenced` where there is one; returns its id, or
- * (gid_t)-1. Main thread, at start. */
+/* Assigns the socket file to the group `presenced`, if it exists. Returns its id, or (gid_t)-1.
+ * Main thread, at start. */
 gid_t admin_conn_share(const char *socket_path);
 
-/* Ends all connections; open calls lose their client. */
+/* Closes all connections. Open calls lose their client. */
 void admin_conn_end_all(struct admin_conn_home *home);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the DNS should say of the cluster, so that clients find a node, and another one when it
- * is gone (RFC 6120, 3.2.1; XEP-0368): its home first, where one node of a group is active and
- * the other stands by. Handler of NodeService (admin_api.h). */
+/* Recommended DNS SRV records (RFC 6120, 3.2.1; XEP-0368), with which clients find a node and
+ * fail over to another. In an active/standby group the home node comes first. NodeService
+ * handler (admin_api.h). */
 #pragma once
 
 #include <stddef.h>
@@ -12,9 +12,9 @@ struct admin_api;
 struct signpost;
 
 enum {
-    ADMIN_DNS_FIRST = 10,  /* priority of nodes that are somebody's home … */
-    ADMIN_DNS_SECOND = 20, /* … of a standby … */
-    ADMIN_DNS_LAST = 30,   /* … and of one that is nobody's home and in nobody's group */
+    ADMIN_DNS_FIRST = 10,  /* priority of a node that is some user's home */
+    ADMIN_DNS_SECOND = 20, /* of a standby */
+    ADMIN_DNS_LAST = 30,   /* of a node outside the groups, or assigned only manually */
 };
 
 /* The SRV priority of a node. */
@@ -26,7 +26,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
  * else this cluster's full nodes. None while the cluster has no telephony cluster, no service
  * profile and no OAuth, and so no client that uses UDS. In the arena; threads: any. */
 struct admin_dns_uds {
-    const char **names, **hosts; /* of the cluster or node; its host name or address */
+    const char **names, **hosts; /* cluster or node names; their host names or addresses */
     size_t count;
     bool is_remote;
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GroupService: which nodes stand in for each other. Handlers (admin_api.h). */
+/* GroupService handlers (admin_api.h): redundancy groups. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether this node serves: /livez, /readyz and grpc.health.v1 ask the same question.
- * Readiness leaves out what other machines are to blame for. Admin loop only. */
+/* Health checks behind /livez, /readyz and grpc.health.v1. Readiness ignores failures caused by
+ * other machines. Threads: the admin loop only. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,11 +10,11 @@
 
 struct admin_api;
 
-/* One line a check is added to out ("[+]raft ok", "[-]disk failed: reason"); out may be
- * NULL. only: the one check to look at, or SPAN_NONE. Returns whether all are ok; false
- * when `only` names none. */
+/* Returns whether all checks pass, and appends one line per check ("[+]raft ok", "[-]disk
+ * failed: reason") to out, which may be NULL. only: a single check to run, or SPAN_NONE; an
+ * unknown name returns false. */
 bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *out);
 
-/* Handlers of grpc.health.v1.Health; services known: "" and those of the table. */
+/* grpc.health.v1.Health handlers. Known services: "" and those in the method table. */
 void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_health_watch(struct rpc_call *call, const ProtobufCMessage *request);

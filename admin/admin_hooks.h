@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the administration asks of the running node. The node fills one struct of these
- * (node/presence_node.c); admin/ calls them and knows nothing of who answers.
+/* Callbacks from the admin layer into the running node. The node provides one struct
+ * admin_hooks (node/presence_node.c), so admin/ does not depend on it.
  *
- * A question about live sessions is a message that comes back: the node passes it from
- * worker to worker (each adds what it has), then calls admin_hooks_answer() on any thread,
- * exactly once. Nothing is locked, and no worker waits. */
+ * A session query is a message that the node passes from worker to worker, each adding its
+ * rows. The node then calls admin_hooks_answer() exactly once, on any thread. There are no
+ * locks and no worker blocks. */
 #pragma once
 
 #include <stdbool.h>
@@ -22,73 +22,73 @@ struct statedb_view;
 
 enum {
     ADMIN_HOOKS_ID_SIZE = 16,        /* bytes of a session id */
-    ADMIN_HOOKS_SESSIONS_MAX = 2000, /* rows of one answer: < 1 MiB */
+    ADMIN_HOOKS_SESSIONS_MAX = 2000, /* rows per answer: < 1 MiB */
     ADMIN_HOOKS_CHECKS_MAX = 32
 };
 
-/* One live session, as its worker sees it: of one that another node serves the connection is
- * not known. Texts of a question are borrowed until its answer; admin_hooks_add() copies what
- * it is given. */
+/* One live session as its worker sees it. Connection details are unknown for sessions on other
+ * nodes. A query's strings are borrowed until its answer; admin_hooks_add() copies its
+ * input. */
 struct admin_hooks_session {
     uint8_t id[ADMIN_HOOKS_ID_SIZE];
-    char *user; /* bare address */
+    char *user; /* bare JID */
     char *resource;
     char *protocol; /* "xmpp" */
-    char *address;  /* of the client, "192.0.2.1:50000"; "" while it is away */
+    char *address;  /* of the client, "192.0.2.1:50000"; "" while disconnected */
     char *tls;      /* "TLSv1.3", or "" */
     char *show;     /* "available", "away", …, "" before the first presence */
     int priority;
-    uint64_t node_id;  /* that serves it */
-    uint64_t since_us; /* sign-in, wall clock */
+    uint64_t node_id;  /* the serving node */
+    uint64_t since_us; /* login time, wall clock */
     uint64_t unacked_count;
-    bool is_online; /* false: its client is away and may resume */
+    bool is_online; /* false: disconnected and resumable */
 };
 
 enum admin_hooks_verb {
-    ADMIN_HOOKS_LIST,   /* add a row for each session that matches */
-    ADMIN_HOOKS_END,    /* end each: the client may sign in again; count it */
-    ADMIN_HOOKS_REVOKE, /* end each with not-authorized; count it */
-    ADMIN_HOOKS_COUNT,  /* count the users that match */
+    ADMIN_HOOKS_LIST,   /* add a row for each matching session */
+    ADMIN_HOOKS_END,    /* end and count each; the client may log in again */
+    ADMIN_HOOKS_REVOKE, /* end each with not-authorized, and count it */
+    ADMIN_HOOKS_COUNT,  /* count the matching users */
 };
 
 struct admin_hooks_ask {
-    struct message message; /* the callee's to travel with */
-    unsigned worker_index;  /* the callee's: which worker has it */
-    struct loop *home;      /* where the answer goes */
+    struct message message; /* for the callee, to pass the query on */
+    unsigned worker_index;  /* for the callee: the current worker */
+    struct loop *home;      /* the originating loop, which gets the answer */
     enum admin_hooks_verb verb;
-    const char *user;     /* bare address; NULL: everybody's */
+    const char *user;     /* bare JID; NULL for all users */
     const char *resource; /* NULL: any */
     size_t rows_max;
     struct admin_hooks_session *rows; /* filled by admin_hooks_add() */
     size_t row_count, row_capacity;
     bool has_more; /* rows_max was reached */
     uint64_t ended_count;
-    uint64_t online_count, active_count; /* users; active: a client of theirs is available */
-    int rc;                              /* 0, or why nobody could be asked */
+    uint64_t online_count, active_count; /* users; active: with an available client */
+    int rc;                              /* 0, or why the workers could not be queried */
     void (*answered)(struct admin_hooks_ask *ask, void *owner); /* on home */
 };
 
-/* Whether a session is meant by the question. */
+/* Whether a session matches the query. */
 bool admin_hooks_matches(const struct admin_hooks_ask *ask, const char *user,
                          const char *resource);
 
-/* Adds a copy of a row; false when rows_max was reached before. */
+/* Adds a copy of a row. Returns false if rows_max is already reached. */
 bool admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row);
 
-/* Hands the question back to who asked. Any thread. */
+/* Returns the query to its originating loop. Any thread. */
 void admin_hooks_answer(struct admin_hooks_ask *ask);
 
-/* Frees the rows; for who asked. */
+/* Frees the rows. Called by the requester. */
 void admin_hooks_ask_done(struct admin_hooks_ask *ask);
 
 /* One line of /readyz and of `presencectl check`. */
 struct admin_hooks_check {
-    const char *name; /* stable word: "workers", "listeners" */
+    const char *name; /* stable name: "workers", "listeners" */
     bool is_ok;
-    char text[160]; /* what was seen */
+    char text[160]; /* the finding */
 };
 
-/* What the nodes remember of their decisions about messages of a user (node/im/trace.h). */
+/* Message trace: the nodes' recent routing decisions for a user (node/im/trace.h). */
 enum {
     ADMIN_HOOKS_STEPS_MAX = 500,
     ADMIN_HOOKS_ADDRESS_SIZE = 96,
@@ -96,56 +96,56 @@ enum {
 };
 struct admin_hooks_step {
     uint64_t time_us, node_id;
-    uint64_t index;   /* of a stored message; or 0 */
-    const char *what; /* static: a sentence */
+    uint64_t index;   /* log index of a stored message, or 0 */
+    const char *what; /* static description */
     char from[ADMIN_HOOKS_ADDRESS_SIZE], to[ADMIN_HOOKS_ADDRESS_SIZE];
     char resource[ADMIN_HOOKS_RESOURCE_SIZE]; /* or "" */
 };
 struct admin_hooks_trace {
-    struct message message; /* the callee's to travel with */
-    struct loop *home;      /* where the answer goes */
-    const char *user;       /* bare address; borrowed until the answer */
-    struct admin_hooks_step steps[ADMIN_HOOKS_STEPS_MAX]; /* in no order */
+    struct message message; /* for the callee, to pass the query on */
+    struct loop *home;      /* the originating loop, which gets the answer */
+    const char *user;       /* bare JID; borrowed until the answer */
+    struct admin_hooks_step steps[ADMIN_HOOKS_STEPS_MAX]; /* unordered */
     size_t step_count;
-    size_t silent_count;                                          /* nodes that said nothing */
+    size_t silent_count;                                          /* nodes that did not reply */
     void (*answered)(struct admin_hooks_trace *ask, void *owner); /* on home */
 };
-/* Hands the question back to who asked. Any thread. */
+/* Returns the query to its originating loop. Any thread. */
 void admin_hooks_trace_answer(struct admin_hooks_trace *ask);
 
-/* Portable data of a user (XEP-0227), out and in: node/xmpp/portable_out.h, portable_in.h. */
+/* XEP-0227 export and import of a user: node/xmpp/portable_out.h, portable_in.h. */
 struct admin_hooks_piece {
     struct span user, cursor;
     bool is_archive_only;
-    struct strbuf xml, next; /* filled; of who asks */
+    struct strbuf xml, next; /* output; owned by the requester */
 };
 struct admin_hooks_restore {
     struct arena *arena;
     const char *user;
     struct span xml;
-    Store__Command **commands; /* filled, in the arena */
+    Store__Command **commands; /* output, in the arena */
     size_t command_count;
-    const char **refused; /* the same: what cannot be taken, and why */
+    const char **refused; /* output, in the arena: what cannot be imported, and why */
     size_t refused_count;
 };
 
-/* Must not block. Any may be NULL: the node has no such thing. On the admin loop, but
- * session_count() and checks() on the cluster's too. */
+/* Hooks must not block. Any may be NULL if the node lacks the feature. They run on the admin
+ * loop; session_count() and checks() also run on the cluster loop. */
 struct admin_hooks {
     void *arg;
-    /* Takes the question and returns 0, or a negative error: it is not taken. */
+    /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*ask)(struct admin_hooks_ask *ask, void *arg);
-    /* Live sessions of this node; of these, *ret_clients have a client just now. */
+    /* Counts this node's live sessions; *ret_clients of them are connected. */
     uint64_t (*session_count)(uint64_t *ret_clients, void *arg);
-    /* Fills at most max rows; returns how many. Ready means: all ok. */
+    /* Fills in at most max rows and returns their count. The node is ready if all are ok. */
     size_t (*checks)(struct admin_hooks_check *rows, size_t max, void *arg);
-    /* The default listeners that could not be opened, as a sentence; "" if there are none. */
+    /* A sentence naming the default listeners that could not be opened; "" if none. */
     const char *(*listener_warning)(void *arg);
     /* 0, or a negative error. */
     int (*write_piece)(struct admin_hooks_piece *piece, const struct statedb_view *view);
     int (*read_piece)(struct admin_hooks_restore *piece);
-    /* Takes the question and returns 0, or a negative error: it is not taken. */
+    /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*trace)(struct admin_hooks_trace *ask, void *arg);
-    /* `cluster init` is applied: the node serves this domain from now on. */
+    /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);
 };

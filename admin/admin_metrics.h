@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the process and its store look like from outside, as metrics: build, uptime, open
- * files, memory, Raft, disk, certificate. Read when they are rendered, on that thread. */
+/* Process and store metrics: build, uptime, open files, memory, Raft, disk and certificate.
+ * Values are read at render time, on the rendering thread. */
 #pragma once
 
 struct admin_api;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* NodeService: who belongs to the cluster, letting nodes in and removing them. Handlers
- * (admin_api.h). */
+/* NodeService handlers (admin_api.h): list, join and remove cluster nodes. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

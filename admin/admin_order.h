@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What an administrator wants of a node: failover, fallback, recovery, drain; and what happened
- * to the nodes lately. Handlers of NodeService (admin_api.h). */
+/* NodeService handlers (admin_api.h): manual failover, fallback, recovery and drain, and the
+ * list of recent node events. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UserService/Export and Restore: users who come from other servers, or go there (XEP-0227).
- * What the XML says is the node's business (admin_hooks.h). Handlers (admin_api.h). */
+/* UserService.Export and Restore handlers (admin_api.h): migration of users from and to other
+ * servers (XEP-0227). The node reads and writes the XML (admin_hooks.h). */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

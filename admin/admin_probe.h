@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ProbeService: what measurements and tests write into the store (probe.proto). Handlers
- * (admin_api.h); they refuse unless node.yaml has switched them on. */
+/* ProbeService handlers (admin_api.h): store operations for benchmarks and tests (probe.proto).
+ * Refused unless enabled in node.yaml. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A command on behalf of a call: proposed, waited for, its failures told in words.
- * Admin loop only. */
+/* Proposes a command for an RPC, waits for the result, and turns failures into RPC errors.
+ * Threads: the admin loop only. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -8,8 +8,8 @@
 
 struct admin_api;
 
-/* Proposes; done is called once it is applied here, with the result borrowed, and ends the
- * call. When it was refused or its outcome is unknown the call has been failed instead. */
+/* Proposes a command. Once it is applied here, done gets the borrowed result and must complete
+ * the call. If it is refused or its outcome is unknown, the call fails instead. */
 void admin_propose(struct rpc_call *call, const Store__Command *command,
                    void (*done)(struct rpc_call *call, const Store__Result *result));
 
@@ -19,5 +19,5 @@ typedef void (*admin_propose_fn)(int rc, const Store__Result *result, void *arg)
 void admin_propose_for(struct admin_api *api, const Store__Command *command,
                        admin_propose_fn done, void *arg);
 
-/* Whether such a command was applied; otherwise the call has been failed with the reason. */
+/* Whether such a command was applied. If not, fails the call with the reason. */
 bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result);

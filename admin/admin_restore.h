@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* BackupService.BeginRestore and ContinueRestore: what a backup holds becomes the state of a
- * new cluster, with this node as its first (replication/refounding.h). Handlers (admin_api.h).
- */
+/* BackupService.BeginRestore and ContinueRestore handlers (admin_api.h): restore a backup as a
+ * new cluster with this node as its first member (replication/refounding.h). */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RoomService: what an administrator sees of rooms, and does about them. Handlers
- * (admin_api.h). */
+/* RoomService handlers (admin_api.h): inspect and manage rooms. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

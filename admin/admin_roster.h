@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RosterService: what an administrator does to contact lists. Handlers (admin_api.h). */
+/* RosterService handlers (admin_api.h): inspect and manage contact lists. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

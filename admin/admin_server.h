@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Admin server: the admin socket and the TLS listener 9443, on a loop thread of its own,
- * so that a heavy export never delays chat.
+/* Admin server: the admin socket and the TLS listener on port 9443. It has its own loop thread,
+ * so a heavy export never delays chat.
  *
- * One handler serves gRPC (h2: the table of admin_api.h and grpc.health.v1), and plain
- * HTTP (h2 and HTTP/1.1): GET /livez and /readyz (open; `?verbose`), GET /metrics (viewer,
- * or a loopback listener).
+ * One handler serves gRPC (h2: the admin API and grpc.health.v1) and plain HTTP (h2 and
+ * HTTP/1.1): GET /livez and /readyz (unauthenticated; `?verbose`), and GET /metrics (role
+ * viewer, or a loopback listener).
  *
- * Who calls: on the socket by SO_PEERCRED, uid 0, the server's own uid or a member of the
- * group `presenced` is `admin`, anybody else is refused; on TLS by a client certificate of
- * tls.admin_ca whose subject OU names the role (viewer, auditor, helpdesk, operator,
- * admin). No certificate: only what is open.
+ * Authentication on the socket uses SO_PEERCRED: uid 0, the server's own uid and members of the
+ * group `presenced` get the role `admin`; others are refused. On TLS it uses a client
+ * certificate signed by tls.admin_ca, whose subject OU names the role (viewer, auditor,
+ * helpdesk, operator, admin). Without a certificate only the unauthenticated routes work.
  *
  * Threads: admin_server_open() and _close() on the main thread. */
 #pragma once
@@ -34,33 +34,33 @@ struct admin_server_config {
     const struct node_config *node;  /* borrowed for life */
     const struct admin_hooks *hooks; /* borrowed for life */
     struct replica *replica;         /* borrowed for life */
-    struct cluster *cluster;         /* borrowed for life; NULL: a node without links */
+    struct cluster *cluster;         /* borrowed for life; NULL on a node without links */
     struct pool *pool;               /* password hashing; borrowed for life */
     const char *version;             /* of presenced */
-    /* Where the main thread learns that the server is gone; may be NULL. */
+    /* Tells the owner that the server has closed; may be NULL. */
     void (*closed)(void *arg);
     void *arg;
 };
 
-/* Opens both listeners and starts the thread. On failure a sentence is added to why:
- * ERR_TLS, or what binding said (UV_EADDRINUSE, UV_EACCES). */
+/* Opens both listeners and starts the thread. On failure appends a message to why and returns
+ * ERR_TLS or the bind error (UV_EADDRINUSE, UV_EACCES). */
 int admin_server_open(const struct admin_server_config *config,
                       struct admin_server **ret_server, struct strbuf *why);
 
-/* Port of the TLS listener (0 in the configuration: the kernel's); 0 when disabled. */
+/* Port of the TLS listener (chosen by the kernel if configured as 0); 0 when disabled. */
 uint16_t admin_server_port(const struct admin_server *s);
 
-/* Reads certificate, key and admin CA again; the old stay in force when they are bad and a
- * sentence is added to why. Any thread. */
+/* Reloads the certificate, key and admin CA. If they are invalid, keeps the old ones and
+ * appends a message to why. Any thread. */
 int admin_server_reload(struct admin_server *s, struct strbuf *why);
 
 /* The server's loop, for wake-ups and for the watchdog's loop_beat(). */
 struct loop *admin_server_loop(struct admin_server *s);
 
-/* For messages that other threads post to the loop, whose owner is the server. Admin loop. */
+/* For handlers of messages posted to the loop, whose owner is the server. Admin loop only. */
 struct admin_api *admin_server_api(struct admin_server *s);
 
-/* A call that came on no connection (admin_inquiry.h). Admin loop. */
+/* Executes an in-process call (admin_inquiry.h). Admin loop only. */
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
                        struct http_exchange *x);
 
@@ -68,5 +68,5 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
  * admin thread. */
 void admin_server_close(struct admin_server *s);
 
-/* Waits for the thread (closing first if need be) and frees. NULL is fine. */
+/* Closes the server if necessary, joins its thread and frees it. Accepts NULL. */
 void admin_server_free(struct admin_server *s);

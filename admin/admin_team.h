@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* TeamService: people for whom the same holds. Handlers (admin_api.h). */
+/* TeamService handlers (admin_api.h): teams, which are groups of users with a shared policy. */
 #pragma once
 
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -10,5 +10,5 @@ void admin_team_list(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_team_list_users(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_team_remove(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* Which teams the user is in, and the archive policy that comes of them. */
+/* Fills in the user's teams and the resulting archive policy. */
 void admin_team_fill(struct rpc_call *call, Presenced__Admin__V1__User *user);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UserService but the import: accounts one at a time. Handlers (admin_api.h). */
+/* UserService handlers (admin_api.h) for single accounts. */
 #pragma once
 
 #include "admin/admin_password.h"
@@ -14,13 +14,13 @@ void admin_users_remove(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_users_switch(struct rpc_call *call, const ProtobufCMessage *request);
 void admin_users_set_role(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* Removes an account, and ends the call with the reply (NULL: a RemoveUserResponse). */
+/* Deletes an account and completes the call with reply (NULL: a RemoveUserResponse). */
 void admin_users_remove_account(struct rpc_call *call, const char *user,
                                 const ProtobufCMessage *reply);
 
-/* A command's row of a user with derived credentials; all of it in the arena. */
+/* Builds a UserPut with derived credentials, entirely in the arena. */
 Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
                                 const char *user, const struct admin_password *password);
 
-/* What is wrong with a password that could not be derived. */
+/* The error text for a password whose derivation failed. */
 const char *admin_users_password_fault(int rc);

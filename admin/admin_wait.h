@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Waiting on behalf of a call for what the cluster does in a moment by itself: a first leader,
- * its CA. Admin loop only. */
+/* Polls on behalf of an RPC for a condition that the cluster will soon reach by itself, such as
+ * its first leader or its CA. Threads: the admin loop only. */
 #pragma once
 
 #include <stdbool.h>
@@ -11,15 +11,15 @@
 
 enum { ADMIN_WAIT_MS = 10000 };
 
-/* First member of what call->user points to. */
+/* Must be the first member of the struct that call->user points to. */
 struct admin_wait {
     struct wheel_timer timer;
     struct rpc_call *call;
     uint64_t give_up_ms;
-    bool (*look)(struct rpc_call *call); /* true: it is there, and the call goes on */
-    const char *missing;                 /* what the caller is told after ADMIN_WAIT_MS */
+    bool (*look)(struct rpc_call *call); /* true: the condition holds and the call continues */
+    const char *missing;                 /* error text after ADMIN_WAIT_MS */
 };
 
-/* Looks at once, then often. The call is ended when nothing comes, or nobody listens. */
+/* Checks at once, then periodically. Ends the call on timeout or if its client is gone. */
 void admin_wait_start(struct rpc_call *call, bool (*look)(struct rpc_call *call),
                       const char *missing);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Cluster health: what an administrator is told of the nodes, made from how they are
- * (cluster/cluster.h): the state of each with its reason, the worst of all with the next step,
- * and notes on what the cluster cannot do as it is built. Pure. */
+/* Cluster health assessment from the node states (cluster/cluster.h): each node's health with a
+ * reason, the worst problem with a suggested action, and notes on the limitations of the
+ * topology. Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,8 +12,8 @@
 
 enum {
     CLUSTERHEALTH_SILENT_MS = 5000,   /* each node reports once a second */
-    CLUSTERHEALTH_CLOCK_MS = 2000,    /* messages get out of order beyond it */
-    CLUSTERHEALTH_BEHIND_MAX = 20000, /* entries: seconds of a busy cluster */
+    CLUSTERHEALTH_CLOCK_MS = 2000,    /* more clock skew puts messages out of order */
+    CLUSTERHEALTH_BEHIND_MAX = 20000, /* log entries: seconds' worth on a busy cluster */
     CLUSTERHEALTH_TEXT_SIZE = 400,
     CLUSTERHEALTH_NOTES_MAX = 2,
 };
@@ -25,7 +25,7 @@ enum clusterhealth_state {
     CLUSTERHEALTH_DOWN = 3,
 };
 
-/* A sentence without its full stop, and the next step; both may be "". */
+/* A sentence without a final period, and a suggested action. Either may be "". */
 struct clusterhealth_word {
     char text[CLUSTERHEALTH_TEXT_SIZE];
     char hint[CLUSTERHEALTH_TEXT_SIZE];
@@ -33,12 +33,12 @@ struct clusterhealth_word {
 
 struct clusterhealth_node {
     enum clusterhealth_state state;
-    uint64_t trails_by; /* entries that are committed and not applied there */
+    uint64_t trails_by; /* committed entries that it has not applied */
     struct clusterhealth_word why;
 };
 
 struct clusterhealth {
-    struct clusterhealth_node nodes[CLUSTER_NODES_MAX]; /* in the order they were given */
+    struct clusterhealth_node nodes[CLUSTER_NODES_MAX]; /* in input order */
     size_t voter_count, voters_up;
     bool is_degraded;
     struct clusterhealth_word worst;
@@ -46,11 +46,11 @@ struct clusterhealth {
     size_t note_count;
 };
 
-/* has_leader: as the node that judges sees it. ret_health is overwritten. */
+/* has_leader: as seen by this node. ret_health is overwritten. */
 void clusterhealth_judge(const struct cluster_node *nodes, size_t count, bool has_leader,
                          struct clusterhealth *ret_health);
 
-/* Whether the others could still agree on changes when this one is gone. */
+/* Whether the cluster would keep its quorum without the named node. */
 bool clusterhealth_can_spare(const struct cluster_node *nodes, size_t count, const char *name);
 
 /* "joining", "standby", "voter" or "leaving". */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Crew: the workers of a node and the IM core they carry together.
+/* Worker set: a node's worker threads and the IM core that they share.
  *
- * Their loops are made when the node starts; they begin to serve when the cluster's domain
- * is known, and end as one.
+ * The loops are created at node start. The workers start serving once the cluster's domain is
+ * known, and shut down together.
  *
- * Threads: the main thread; callbacks come on the main loop. */
+ * Threads: the main thread; callbacks run on the main loop. */
 #pragma once
 
 #include <stdint.h>
@@ -22,43 +22,44 @@ struct tlsctx;
 
 enum { CREW_WORKERS_MAX = 64 };
 
-struct crew_config { /* borrowed for the crew's life */
+struct crew_config { /* borrowed for the life of the worker set */
     struct loop *main;
     const struct node_config *node;
     struct tlsctx *const *tls; /* enum c2s_door */
     struct credentials *credentials;
     struct pool *pool;
-    struct admin_server *admin; /* takes the commands of administrators who are clients */
+    struct admin_server *admin; /* runs ad-hoc admin commands from clients */
     struct replica *replica;
-    struct cluster *cluster; /* the other nodes; NULL: never any */
-    /* Once: rc 0, all workers serve; else why one of them cannot. */
+    struct cluster *cluster; /* NULL if there are never other nodes */
+    /* Called once: rc 0 if all workers are serving, otherwise the error of one that failed. */
     void (*opened)(int rc, const char *why, void *arg);
     void (*closed)(void *arg);
     void *arg;
 };
 
-/* Makes the workers' loops; nothing runs yet. Returns 0 or a negative error. */
+/* Creates the workers' loops without starting them. Returns 0 or a negative error. */
 int crew_new(const struct crew_config *config, struct crew **ret_crew);
 
-/* Starts the workers for a domain (copied). Returns 0 and opened() follows; or a negative
- * error, and what was started must still be closed. */
+/* Starts the workers for a domain (copied). Returns 0, and opened() follows; or a negative
+ * error, and the caller must still close what was started. */
 int crew_open(struct crew *crew, const char *domain);
 
-/* Ends every session and connection; closed() follows, at once when nothing was started. */
+/* Ends all sessions and connections. closed() follows, at once if nothing was started. */
 void crew_close(struct crew *crew);
 
-/* After closed(), or when crew_open() was never called; and after the replica is gone,
- * whose answers the loops take until then. NULL is fine. */
+/* Call after closed(), or if crew_open() was never called. Free the replica first, because it
+ * posts answers to the loops. Accepts NULL. */
 void crew_free(struct crew *crew);
 
 unsigned crew_worker_count(const struct crew *crew);
 struct loop *crew_loop(const struct crew *crew, unsigned index);
 const char *crew_domain(const struct crew *crew); /* NULL before crew_open() */
 
-/* Sessions of this node; *ret_clients of them have a client. Any thread, a little old. */
+/* Counts this node's sessions; *ret_clients are connected. Any thread; may be slightly
+ * stale. */
 uint64_t crew_session_count(const struct crew *crew, uint64_t *ret_clients);
 
-/* A question of the administration about live sessions (admin/admin_hooks.h). Any thread,
- * while the crew serves. Returns 0, or a negative error: not taken. */
+/* Admin queries about live sessions (admin/admin_hooks.h). Any thread, while the workers are
+ * serving. Return 0, or a negative error if the query is not accepted. */
 int crew_ask(struct crew *crew, struct admin_hooks_ask *ask);
 int crew_trace(struct crew *crew, struct admin_hooks_trace *ask);

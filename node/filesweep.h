@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* File sweep: the job that removes what users have uploaded when the days of the setting
- * upload.keep_days are over, and what was left of uploads that broke off. Each node does it for
- * its own shelf (cluster/fileshelf.h).
+/* Upload expiry job: deletes files older than upload.keep_days, and the remains of interrupted
+ * uploads. Each node cleans its own file store (cluster/fileshelf.h).
  *
- * Threads: the loop it is opened on; it reads and removes on a thread for files. */
+ * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once
 
 #include <stdint.h>
@@ -14,15 +13,14 @@ struct replica;
 
 struct filesweep_config {
     struct loop *loop;
-    struct replica *replica; /* borrowed for the job's life, like the next */
+    struct replica *replica; /* this and data_dir are borrowed for the job's life */
     const char *data_dir;
-    uint64_t first_ms;        /* until the first round */
+    uint64_t first_ms;        /* delay before the first run */
     uint64_t (*now_us)(void); /* wall clock */
 };
 
-/* Starts the rounds, an hour from end to beginning. */
+/* Starts the job. Each run begins an hour after the previous one ends. */
 struct filesweep *filesweep_open(const struct filesweep_config *config);
 
-/* closed() is called when nothing is under way any more, and the job freed. NULL is fine:
- * closed() is called at once. */
+/* Calls closed() once nothing is in progress and the job is freed; at once if f is NULL. */
 void filesweep_close(struct filesweep *f, void (*closed)(void *arg), void *arg);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* This node's links to the others, as node.yaml wants them (cluster/cluster.h). */
+/* Sets up this node's cluster links (cluster/cluster.h) from node.yaml. */
 #pragma once
 
 #include <stdint.h>
@@ -14,6 +14,6 @@ struct node_cluster_events {
     void *arg;
 };
 
-/* Returns 0 and the cluster: NULL where the node listens for no others; or an error. */
+/* Returns 0 and the cluster, which is NULL if the link listener is disabled; or an error. */
 int node_cluster_new(const struct node_config *node, uint64_t node_id, const char *version,
                      const struct node_cluster_events *events, struct cluster **ret_cluster);

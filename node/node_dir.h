@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The node's directories: for its data, and for its sockets. Blocking; main thread at start. */
+/* Creates the node's data and socket directories. Blocking; main thread, at start. */
 #pragma once
 
 #include <sys/types.h>
 
 #include "base/strbuf.h"
 
-/* Makes path and what is missing above it, with this mode. Returns 0, also when it was
- * there; or what the system said, with a sentence added to why. */
+/* Creates path and its missing parents with this mode. Returns 0, also if it exists; or the
+ * system error, with a message appended to why. */
 int node_dir_make(const char *path, mode_t mode, struct strbuf *why);
 
-/* "cannot read PATH: reason" of errno, added to why; returns -errno. */
+/* Appends "cannot read PATH: reason" for errno to why, and returns -errno. */
 int node_dir_failed(const char *what, const char *path, struct strbuf *why);

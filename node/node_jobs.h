@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node jobs: what a serving node does from time to time for the whole cluster: old messages
- * leave the archives (retention.h), the keys of TLS tickets are renewed (ticketkeys.h). And for
- * itself: old uploads go (filesweep.h).
+/* Periodic jobs of a serving node. Cluster-wide: archive retention (retention.h) and TLS ticket
+ * key rotation (ticketkeys.h). Local: upload expiry (filesweep.h).
  *
- * Threads: the main loop's. */
+ * Threads: the main loop. */
 #pragma once
 
 struct loop;
@@ -15,6 +14,6 @@ struct replica;
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                  struct node_watch *watch, const char *data_dir);
 
-/* closed() is called when nothing is under way any more, and the jobs freed. NULL is fine:
- * closed() is called at once. */
+/* Calls closed() once nothing is in progress and the jobs are freed; at once if jobs is
+ * NULL. */
 void node_jobs_close(struct node_jobs *jobs, void (*closed)(void *arg), void *arg);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Portable data of users (XEP-0227) for the administration: admin_hooks.write_piece,
- * read_piece. */
+/* XEP-0227 export and import for the admin API: admin_hooks.write_piece and read_piece. */
 #pragma once
 
 #include "admin/admin_hooks.h"

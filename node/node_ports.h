@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The node's ports, before it opens them. Main thread at start. */
+/* Prepares the node's ports before they are opened. Main thread, at start. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -7,8 +7,7 @@
 struct node_config;
 struct tlsctx;
 
-/* Returns 0 when all that the node will listen on are free; else why one is not, with a
- * sentence added to why. */
+/* Returns 0 if all configured ports are free; otherwise an error, with a message in why. */
 int node_ports_probe(const struct node_config *config, struct strbuf *why);
 
 /* Makes the TLS contexts of the client ports, one for each of C2S_DOORS. The caller frees them,

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node watch: what the main thread looks after while the node serves: signals, certificate
- * files, the age of ticket keys, and whether every loop still turns (systemd's watchdog is
- * fed only then).
+/* Node monitor: handles signals, watches certificate files and the age of ticket keys, and
+ * checks that every loop is making progress. systemd's watchdog is fed only while all are.
  *
- * Threads: the main loop's. */
+ * Threads: the main loop. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,27 +23,27 @@ enum node_watch_signal {
 
 struct node_watch_events {
     void (*signalled)(enum node_watch_signal signal, void *arg);
-    void (*certificates_changed)(void *arg); /* on disk, since they were last read */
-    struct cell *still_ms; /* told each second: for how long the stillest loop has not turned */
+    void (*certificates_changed)(void *arg); /* on disk, since they were last loaded */
+    struct cell *still_ms; /* set every second: the longest current loop stall */
     void *arg;
 };
 
 enum { NODE_WATCH_LOOPS_MAX = 80, NODE_WATCH_CONTEXTS_MAX = 8 };
 
-/* Starts watching on the (main) loop. */
+/* Starts monitoring on the main loop. */
 int node_watch_open(struct loop *loop, const struct node_watch_events *events,
                     struct node_watch **ret_watch);
 
-/* From now on this loop must turn; it outlives the watch. At most NODE_WATCH_LOOPS_MAX. */
+/* Adds a loop to check; it must outlive the monitor. At most NODE_WATCH_LOOPS_MAX. */
 void node_watch_add_loop(struct node_watch *watch, struct loop *loop);
 
-/* From now on its files are looked at and its ticket keys are renewed. */
+/* Adds a TLS context, to watch its files and rotate its ticket keys. */
 void node_watch_add_context(struct node_watch *watch, struct tlsctx *ctx);
 
-/* The cluster has keys: they take the place of this process's own in all contexts, from now on
- * and for good. previous may be NULL. */
+/* Installs the cluster's ticket keys in all contexts, permanently replacing the process's own
+ * keys. previous may be NULL. */
 void node_watch_set_tickets(struct node_watch *watch, const struct tlsctx_ticket_key *current,
                             const struct tlsctx_ticket_key *previous);
 
-/* Handles are closed on a later turn of the loop; the watch is freed then. NULL is fine. */
+/* Closes the handles and frees the monitor in a later loop iteration. Accepts NULL. */
 void node_watch_close(struct node_watch *watch);

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Presence node: the running daemon. Starts everything from the ground up, wires it, and
- * stops it in the reverse order:
+/* The daemon: starts and connects all components in this order, and stops them in reverse:
  *
- *     pool -> replica -> admin server -> (cluster known, replica ready) -> workers
+ *   pool -> replica -> admin server -> (cluster known, replica ready) -> workers
  *
- * A node whose cluster is not initialised yet runs without workers: the admin socket is
- * there for `presencectl cluster init`, and the node serves as soon as that is applied.
+ * Until its cluster is initialised, a node runs without workers. It offers the admin socket for
+ * `presencectl cluster init` and starts serving once that is applied.
  *
- * Signals: TERM, INT stop it in order, a second one at once; HUP reads certificates and log
- * settings again; USR1 logs at debug level for 10 minutes. systemd is told when the node is
- * ready, and its watchdog is fed only while every loop turns (sd_notify(3)).
+ * Signals: TERM and INT stop it gracefully, and a second one at once. HUP reloads certificates
+ * and log settings. USR1 enables debug logging for 10 minutes. systemd is notified when the
+ * node is ready, and its watchdog is fed only while every loop makes progress (sd_notify(3)).
  *
- * Threads: presence_node_run() is the main thread's. */
+ * Threads: presence_node_run() on the main thread. */
 #pragma once
 
 enum presence_node_exit { /* exit statuses of presenced(8) */

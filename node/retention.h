@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Retention: the job that lets messages older than the setting archive.days leave every
- * archive, in bounded steps so that chat goes on between them; and then the archives of users
- * for whom a policy says otherwise.
+/* Archive retention job: deletes messages older than archive.days from all archives, then
+ * handles users with a different policy. It works in bounded steps so that chat continues.
  *
- * Only the leader's node proposes; a step that is refused is tried at the next round.
+ * Only the leader proposes. A refused step is retried in the next run.
  *
  * Threads: the loop it is opened on. */
 #pragma once
@@ -17,13 +16,13 @@ struct retention;
 struct retention_config {
     struct loop *loop;
     struct replica *replica;  /* borrowed for the job's life */
-    uint64_t first_ms;        /* until the first round; sign-ins come first after a start */
+    uint64_t first_ms;        /* delay before the first run, to let logins go first */
     uint64_t (*now_us)(void); /* wall clock */
 };
 
-/* Starts the rounds, an hour from end to beginning. */
+/* Starts the job. Each run begins an hour after the previous one ends. */
 struct retention *retention_open(const struct retention_config *config);
 
-/* No step begins any more; one that is under way is answered before closed() is called, on
- * a later turn, and the job freed. NULL is fine: closed() is called at once. */
+/* Starts no further step. After the current one is answered, calls closed() in a later loop
+ * iteration and frees the job. If r is NULL, closed() is called at once. */
 void retention_close(struct retention *r, void (*closed)(void *arg), void *arg);

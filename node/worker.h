@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Worker: one of the threads that serve clients. It owns its listeners (all workers share
- * the ports by SO_REUSEPORT), its connections, and the users whose hash falls to it.
+/* Worker: a thread that serves clients. It owns its listeners (all workers share the ports with
+ * SO_REUSEPORT), its connections, and the users that hash to it.
  *
- * Threads: worker_new() and worker_free() the main thread's, before and after the loop runs;
- * worker_close() from any. */
+ * Threads: worker_start() and worker_free() on the main thread, before and after the loop runs;
+ * worker_close() from any thread. */
 #pragma once
 
 #include <stdint.h>
@@ -27,7 +27,7 @@ struct worker;
 struct xmpp_metrics;
 
 struct worker_config {     /* everything borrowed for the worker's life */
-    unsigned index, count; /* of how many */
+    unsigned index, count; /* count: the number of workers */
     struct loop *loop;
     struct im *im;
     const struct node_config *node;
@@ -38,29 +38,30 @@ struct worker_config {     /* everything borrowed for the worker's life */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
-    struct detour *detour;              /* the node's */
-    struct newcomers *newcomers;        /* the same */
-    const struct upload_place *uploads; /* NULL: none */
+    struct detour *detour;              /* shared by the node's workers */
+    struct newcomers *newcomers;        /* shared by the node's workers */
+    const struct upload_place *uploads; /* NULL disables uploads */
     struct replica *replica;
-    /* Called once on the worker's loop: rc 0, it serves; else why (ret_why of the port). */
+    /* Called once on the worker's loop: rc 0 if it is serving, otherwise why describes the
+     * port's error. */
     void (*opened)(struct worker *worker, int rc, const char *why, void *arg);
     void (*closed)(struct worker *worker, void *arg);
     void *arg;
 };
 
-/* Makes a worker on a loop that does not run yet, and starts that loop: listeners and the IM
- * core's part open on its thread. Returns 0 or why the thread could not start. */
+/* Creates a worker on a loop that is not yet running, and starts the loop. Its listeners and
+ * its part of the IM core open on that thread. Returns 0, or the thread start error. */
 int worker_start(const struct worker_config *config, struct worker **ret_worker);
 
-/* Stops listening, ends every session and connection with the protocol's own word, flushes
- * what is known of them; closed() follows. Any thread. */
+/* Stops listening, ends all sessions and connections as their protocol requires, and flushes
+ * their state. closed() follows. Any thread. */
 void worker_close(struct worker *worker);
 
-/* Settings have changed: reads them again. Any thread. */
+/* Reloads the settings after a change. Any thread. */
 void worker_refresh(struct worker *worker);
 
 struct loop *worker_loop(const struct worker *worker);
 unsigned worker_index(const struct worker *worker);
 
-/* After closed() and when the loop has ended. NULL is fine. */
+/* Call after closed(), once the loop has ended. Accepts NULL. */
 void worker_free(struct worker *worker);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A backup as a file: sealed (base/sealing.h), piece by piece, so that none is ever in memory
- * as a whole. The first piece is a Presenced__Admin__V1__Backup, then come the bytes of its
- * files from end to end, the last piece is empty.
+/* Encrypted backup file (base/sealing.h), streamed in chunks so that it is never fully in
+ * memory. The first chunk is a Presenced__Admin__V1__Backup, followed by the concatenated
+ * contents of its files and an empty final chunk.
  *
- * Who fails has told why; functions return an exit code, CLI_EXIT_OK when all is well. */
+ * Functions print their own errors and return an exit code, CLI_EXIT_OK on success. */
 #pragma once
 
 #include "admin/cli/cli_command.h"
@@ -12,22 +12,22 @@
 
 struct cli_backupfile; /* opaque */
 
-/* The first line of the file that --passphrase-file names; the caller wipes it. */
+/* Reads the first line of the --passphrase-file. The caller wipes it. */
 int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *ret_passphrase);
 
-/* Writes a new file, mode 0600, under another name until it is whole. */
+/* Creates a file with mode 0600, under a temporary name until it is complete. */
 int cli_backupfile_create(const char *path, struct span passphrase,
                           struct cli_backupfile **ret_file);
 int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last);
-/* It is on the disk, under its name. */
+/* Syncs the file to disk and gives it its final name. */
 int cli_backupfile_finish(struct cli_backupfile *f);
 
-/* Opens one for reading; the Backup lives as long as the file. */
+/* Opens a backup for reading. The Backup message is valid until the file is closed. */
 int cli_backupfile_open(const char *path, struct span passphrase,
                         struct cli_backupfile **ret_file);
 const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f);
-/* The next bytes, borrowed until the next call; none: that was all, and it was whole. */
+/* The next bytes, borrowed until the next call. None marks the end of a complete backup. */
 int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes);
 
-/* What was not finished is removed. NULL is fine. */
+/* Closes the file and deletes it if it is unfinished. Accepts NULL. */
 void cli_backupfile_close(struct cli_backupfile *f);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A blocking gRPC client for one call after another, over the admin socket or TLS. */
+/* A blocking gRPC client for sequential calls over the admin socket or TLS. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -8,7 +8,7 @@
 
 #include "base/strbuf.h"
 
-/* Exit codes of presencectl, a contract. */
+/* Exit codes of presencectl; a stable interface. */
 enum cli_exit {
     CLI_EXIT_OK = 0,
     CLI_EXIT_REFUSED = 1,
@@ -18,28 +18,28 @@ enum cli_exit {
 };
 
 struct cli_endpoint {
-    const char *socket;          /* path; or NULL and: */
+    const char *socket;          /* path, or NULL to use the fields below */
     const char *node;            /* HOST, HOST:PORT or [HOST]:PORT; 9443 is the default */
     const char *cert, *key, *ca; /* PEM files; ca NULL: the system's */
-    uint32_t timeout_ms;         /* of connecting and of each call */
-    bool is_consistent;          /* answers hold all that any node has acknowledged before */
+    uint32_t timeout_ms;         /* for connecting and for each call */
+    bool is_consistent;          /* reads see everything that any node has acknowledged */
 };
 
 struct cli_client;
 
-/* NULL when it cannot be reached: why (a sentence) and hint are filled. */
+/* Returns NULL and fills in why and hint if the node is unreachable. */
 struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strbuf *why,
                                    struct strbuf *hint);
 void cli_client_free(struct cli_client *c);
 
 struct cli_reply {
-    int status;            /* gRPC code */
+    int status;            /* gRPC status code */
     struct strbuf message; /* when not 0 */
     struct strbuf hint;
     ProtobufCMessage *answer; /* when 0 */
 };
 
-/* One unary call. Always fills the reply: what goes wrong on the way is UNAVAILABLE or
+/* Makes one unary call. Always fills in the reply; transport errors become UNAVAILABLE or
  * DEADLINE_EXCEEDED. */
 void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
                      const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply);

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The cluster's status, for more than one verb. */
+/* Cluster status and node helpers shared by several verbs. */
 #pragma once
 
 #include "admin/cli/cli_command.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
-/* NULL after a failure was told; freed by cli_command_release(). */
+/* Fetches the status; free it with cli_command_release(). On failure prints the error and
+ * returns NULL. */
 Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command,
                                                      int *ret_exit);
 
-/* What the cluster cannot do as it is built. */
+/* Prints the limitations of the cluster's current topology. */
 void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status);
 
-/* Gives an order to the node that the command names; an exit code. says: what is printed then;
- * NULL: the caller goes on. */
+/* Sends an order to the node named on the command line and returns an exit code. says: the text
+ * to print on success, or NULL if the caller continues. */
 int cli_node_order(struct cli_command *command,
                    Presenced__Admin__V1__OrderNodeRequest__Order order, const char *says);

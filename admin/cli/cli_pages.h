@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the server hands out page by page, shown as one list: a table, or one document. For
- * methods that take a page_token and answer with a next_page_token. */
+/* Fetches all pages of a list and prints them as one table or document. For methods with
+ * page_token and next_page_token. */
 #pragma once
 
 #include "admin/cli/cli_command.h"
@@ -9,11 +9,11 @@ struct cli_pages {
     const char *path;
     ProtobufCMessage *request; /* its page_token is filled in */
     const ProtobufCMessageDescriptor *answer;
-    const char *name; /* of the list in the answer */
+    const char *name; /* of the list field in the response */
     const char *const *headers;
     size_t header_count;
     void (*add_rows)(struct cli_table *table, const void *page);
-    /* In place of add_rows. */
+    /* Alternative to add_rows. */
     void (*add_rows_with)(struct cli_table *table, const void *page, const void *arg);
     const void *arg;
 };

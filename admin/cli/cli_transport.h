@@ -13,8 +13,8 @@ struct cli_transport_place {
     char host[256], port[16];
 };
 
-/* "host", "host:port", "[host]:port", "host" with colons of its own; port: when none is named.
- */
+/* Splits "host", "host:port", "[host]:port" or a host that contains colons. port: the
+ * default. */
 void cli_transport_split(const char *node, const char *port,
                          struct cli_transport_place *ret_place);
 
@@ -22,10 +22,10 @@ struct cli_transport *cli_transport_open(const struct cli_endpoint *where, struc
                                          struct strbuf *hint);
 void cli_transport_free(struct cli_transport *t);
 
-/* All of it; 0 or -1. */
+/* Writes all bytes. Returns 0 or -1. */
 int cli_transport_write(struct cli_transport *t, const void *bytes, size_t size);
 
-/* Bytes read, 0 at the end, -1 on an error; -2 when the timeout passed. */
+/* Returns the bytes read, 0 at end of stream, -1 on error, or -2 on timeout. */
 ssize_t cli_transport_read(struct cli_transport *t, void *bytes, size_t size);
 
 /* "host:port" or "localhost", for :authority. Borrowed. */

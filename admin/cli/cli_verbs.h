@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What each verb does. All return an exit code. */
+/* Implementations of the verbs. All return an exit code. */
 #pragma once
 
 #include "admin/cli/cli_command.h"

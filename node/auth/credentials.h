@@ -39,21 +39,21 @@ struct credentials_desk *credentials_desk_new(struct credentials *c, struct loop
 
 struct auth_service *credentials_auth(struct credentials_desk *desk);
 
-/* When the loop has ended (it may still be handed answers before). NULL is fine. */
+/* Call after the loop has ended, since answers may arrive until then. Accepts NULL. */
 void credentials_desk_free(struct credentials_desk *desk);
 
 /* Fills in which mechanisms offer->domain has. */
 void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange_offer *offer);
 
-/* The exchange went on: `next` is its action, to be served or sent. The check is no more. */
+/* The exchange has advanced: serve or send its action `next`. The check is now invalid. */
 typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *arg);
 
-/* Answers a NEED_... that the exchange has just returned, delay_ms from now (guessing.h) or
- * later, never from inside this call. x is borrowed until then or until cancelled. */
+/* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
+ * least delay_ms (guessing.h). x is borrowed until the answer or a cancel. */
 struct credentials_check *credentials_serve(struct credentials_desk *desk,
                                             struct sasl_exchange *x,
                                             enum sasl_exchange_action need, uint64_t delay_ms,
                                             credentials_answered_fn answered, void *arg);
 
-/* The answer is not wanted any more. NULL is fine. */
+/* Cancels the check. Accepts NULL. */
 void credentials_cancel(struct credentials_check *check);

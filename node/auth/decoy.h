@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decoys: what SCRAM tells of users who do not exist, so that asking does not show who does
- * (RFC 5802, 9).
+/* Fake SCRAM verifiers for unknown users, to prevent account enumeration (RFC 5802, 9).
  *
- * Decoys have as many iterations as users have: who has had his password since before
- * `auth.iterations` was changed has another number than newcomers, so one number for all decoys
- * would tell. With another number comes another salt, as with a new password.
+ * Their iteration counts follow those of real users. Passwords set before a change of
+ * `auth.iterations` keep the old count, so a single count for all fakes would reveal them. A
+ * different count gives a different salt, as a new password would.
  *
- * Threads: any, with a view of theirs. */
+ * Threads: any, each with its own view. */
 #pragma once
 
 #include "base/span.h"
 #include "proto/auth/scram_verifier.h"
 #include "replication/statedb.h"
 
-/* A verifier that no password matches: the same at every node and time, but for the above.
- * user: bare. Returns 0, or an error of the store. */
+/* Makes a verifier that matches no password. It is the same on every node and over time, except
+ * as described above. user: bare JID. Returns 0 or a store error. */
 int decoy_make(const struct statedb_view *view, struct span user, enum scram_verifier_kind kind,
                struct scram_verifier *ret_verifier);

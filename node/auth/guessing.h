@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Guessing: the brake on who tries passwords. It counts failures, never connections, and
- * holds back the next try; it never locks an account for its other addresses.
+/* Exponential backoff after failed logins, per (account, IP address) and per IP address. It
+ * counts failures, not connections, and never locks an account for other addresses.
  *
- * Two counts: of (account, address), and of an address alone. A few failures are free;
- * then each doubles the delay, up to GUESSING_DELAY_MAX_MS. Tries queue behind each other, so
- * that a hundred connections guess no faster than one; who would wait longer than the
- * longest delay is refused at once. The count of an address does not hold back an account that
- * has signed in from there before, nor anybody in a trusted network (NAT, balancers,
- * Expressway-C). IPv6 addresses count by their /64.
+ * A few failures are free; each further one doubles the delay, up to GUESSING_DELAY_MAX_MS.
+ * Attempts queue behind each other, so a hundred connections guess no faster than one. An
+ * attempt that would wait longer than the maximum is refused at once. The per-address count
+ * does not delay accounts that have logged in from that address before, or trusted networks
+ * (NAT, load balancers, Expressway-C). IPv6 addresses are grouped by /64.
  *
- *     guessing_ask() before the check; guessing_failed() or guessing_succeeded() after it.
- *     Neither, when the try ended without a verdict.
+ * Call guessing_ask() before the check, and guessing_failed() or guessing_succeeded() after it.
+ * Call neither if the attempt ends without a result.
  *
- * Bounded: what was touched longest ago is forgotten first. Pure but for memory: time is
- * passed in. Threads: any; it has its own lock, so one table serves all interfaces of a node.
- */
+ * The table is bounded, with LRU eviction. The caller passes the time.
+ *
+ * Threads: any. It has its own lock, so one table serves all interfaces of a node. */
 #pragma once
 
 #include <stdint.h>
@@ -24,10 +23,10 @@
 
 #define GUESSING_DELAY_MAX_MS 60000
 #define GUESSING_PAIR_FREE    4     /* failures of an (account, address) without delay */
-#define GUESSING_ADDRESS_FREE 20    /* of an address: a room of people mistypes a lot */
+#define GUESSING_ADDRESS_FREE 20    /* per address, which many users may share */
 #define GUESSING_ENTRIES_MAX  50000 /* about 200 bytes each */
 #define GUESSING_NETWORKS_MAX 64
-#define GUESSING_FORGET_MS    900000   /* a quarter of an hour without failure: forgotten */
+#define GUESSING_FORGET_MS    900000   /* expiry after 15 minutes without a failure */
 #define GUESSING_KNOWN_MS     86400000 /* a success is remembered for a day */
 
 struct guessing; /* opaque */
@@ -40,8 +39,8 @@ void guessing_free(struct guessing *g);
  * many. */
 int guessing_trust_list(struct guessing *g, struct span list);
 
-/* May account (prepared bare address) be tried from peer? Returns 0 and after how many ms
- * (mostly 0), or ERR_FULL: not now, later. */
+/* Whether peer may attempt a login to account (normalized bare JID). Returns 0 and the delay,
+ * usually 0 ms; or ERR_FULL: retry later. */
 int guessing_ask(struct guessing *g, struct span account, const struct sockaddr_storage *peer,
                  uint64_t now_ms, uint64_t *ret_delay_ms);
 

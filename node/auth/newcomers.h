@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Newcomers: how many accounts the strangers behind one address have tried to make of late.
- * IPv6 addresses count by their /64. A few addresses, by chance, share their number.
+/* Rate limit on in-band registration attempts per IP address and hour. IPv6 addresses are
+ * grouped by /64. Addresses whose hashes collide share a counter.
  *
- * Time is passed in. Threads: any; all workers share one, for a stranger may come to any. */
+ * The caller passes the time. Threads: any; all workers share one instance, because a client
+ * may connect to any of them. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,14 +14,14 @@
 
 enum { NEWCOMERS_SLOTS = 4096, NEWCOMERS_HOUR_MS = 3600000 };
 
-/* Zeroed is ready. */
+/* A zeroed struct is valid. */
 struct newcomers {
     struct newcomers_row {
-        struct cell since_ms; /* the hour began */
+        struct cell since_ms; /* start of the hour */
         struct cell count;
-    } rows[NEWCOMERS_SLOTS]; /* by the hash of an address */
+    } rows[NEWCOMERS_SLOTS]; /* indexed by address hash */
 };
 
-/* Whether one more may come from there, of at most `most` an hour; it is counted. */
+/* Counts an attempt from peer. Returns whether it is within the limit of `most` per hour. */
 bool newcomers_take(struct newcomers *n, const struct sockaddr_storage *peer, uint32_t most,
                     uint64_t now_ms);

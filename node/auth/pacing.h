@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pacing: how fast a worker lets people in, so that those who are in do not notice. The costly
- * steps of a sign-in, TLS handshakes and password checks, each take a token; the rate at which
- * tokens come is what the worker has shown to bear: it grows while they are in demand, and
- * falls when the loop has no time to spare, its turns get long or passwords queue for the pool.
- * Nobody has to set it.
+/* Adaptive login rate limit, which keeps a login storm from slowing established sessions. Each
+ * expensive step, a TLS handshake or a password check, takes a token from a per-worker bucket.
+ * The rate rises while there is demand, and falls when the loop is too busy, its iterations get
+ * long or password jobs queue for the pool. It needs no configuration.
  *
- * Who finds no token waits: who has come far goes before who has just arrived, and among equals
- * every address has its turn, however many come from one. Tokens of FAST never wait for a
- * password check, for they need none; nor do resumes, unless they come with PLAIN.
+ * Without a token a connection waits. Later steps have priority over earlier ones, and within a
+ * step IP addresses are served round-robin. FAST token logins need no password check and never
+ * wait for one; nor do resumes, unless they use PLAIN.
  *
- * Pure: plain data, zeroed by pacing_init(); times are those of the worker's loop. */
+ * Pure: plain data, initialized by pacing_init(). Times are the worker's loop time. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,23 +16,23 @@
 #include <stdint.h>
 
 enum {
-    PACING_RATE = 400,       /* tokens a second, before anything was measured */
-    PACING_RATE_MIN = 50,    /* however busy it is: other things may make it so */
-    PACING_RATE_MAX = 50000, /* as good as unlimited */
-    PACING_BURST_MS = 20,    /* tokens of so long may gather */
-    PACING_LOOK_MS = 100,    /* between two changes of the rate */
-    PACING_TURN_US = 20000,  /* of work in one turn: people who write would notice soon */
-    PACING_BUSY = 75,        /* percent of its time that the loop may work */
-    PACING_JOBS = 32,        /* that wait for the pool: they had better wait here */
-    PACING_WAIT_MS = 10000,  /* who would wait longer is told to come again */
-    PACING_SLOTS = 256,      /* for addresses, by their hash */
+    PACING_RATE = 400,       /* initial tokens per second */
+    PACING_RATE_MIN = 50,    /* floor, since the load may have other causes */
+    PACING_RATE_MAX = 50000, /* effectively unlimited */
+    PACING_BURST_MS = 20,    /* bucket size, as time at the current rate */
+    PACING_LOOK_MS = 100,    /* interval between rate changes */
+    PACING_TURN_US = 20000,  /* work per loop iteration that users would notice */
+    PACING_BUSY = 75,        /* target limit for loop utilization, percent */
+    PACING_JOBS = 32,        /* queued pool jobs; beyond it logins wait here */
+    PACING_WAIT_MS = 10000,  /* longer waits are refused with a request to retry */
+    PACING_SLOTS = 256,      /* address hash slots */
 };
 
 enum pacing_step { PACING_PASSWORD, PACING_HANDSHAKE, PACING_STEPS };
 
-/* A place in the queue; embed it. Zeroed: in none. */
+/* A queue entry; embed it. A zeroed entry is not queued. */
 struct pacing_place {
-    struct pacing_place *next, *former; /* in the order of turns */
+    struct pacing_place *next, *former; /* ordered by turn */
     uint64_t turn;
     enum pacing_step step;
     bool is_waiting;
@@ -42,44 +41,44 @@ struct pacing_place {
 struct pacing_queue {
     struct pacing_place *first, *last;
     size_t count;
-    uint64_t turn;                /* of who went last */
-    uint64_t turns[PACING_SLOTS]; /* the last one given to an address */
+    uint64_t turn;                /* of the entry served last */
+    uint64_t turns[PACING_SLOTS]; /* last turn assigned, by address hash */
 };
 
 struct pacing {
     struct pacing_queue queues[PACING_STEPS];
-    uint64_t rate;      /* tokens a second */
+    uint64_t rate;      /* tokens per second */
     uint64_t tokens;    /* in thousandths */
-    uint64_t filled_ms; /* when tokens came last */
-    uint64_t looked_ms; /* when the rate was last changed */
-    uint64_t worked_us; /* since then */
-    uint64_t taken;     /* tokens, since then */
-    bool has_waited;    /* somebody, since then */
-    bool is_strained;   /* it was, since then */
+    uint64_t filled_ms; /* time of the last refill */
+    uint64_t looked_ms; /* time of the last rate change */
+    uint64_t worked_us; /* work since looked_ms */
+    uint64_t taken;     /* tokens taken since looked_ms */
+    bool has_waited;    /* a connection waited since looked_ms */
+    bool is_strained;   /* overloaded since looked_ms */
 };
 
 void pacing_init(struct pacing *p, uint64_t now_ms);
 
-/* Somebody wants to take a step. address: a hash of where it comes from. True: now, and that is
- * it; else it waits in place until pacing_next() returns it or pacing_leave() takes it out. */
+/* Requests a token for a step. address: hash of the source address. Returns true to proceed
+ * now. Otherwise place is queued until pacing_next() returns it or pacing_leave() removes
+ * it. */
 bool pacing_join(struct pacing *p, struct pacing_place *place, enum pacing_step step,
                  uint64_t address, uint64_t now_ms);
 
-/* Whose turn it is, taken out of the queue; NULL: nobody's yet. */
+/* Dequeues the next entry that may proceed, or returns NULL. */
 struct pacing_place *pacing_next(struct pacing *p, uint64_t now_ms);
 
-/* It waits no longer. Fine for one that does not wait. */
+/* Removes an entry from its queue, if it is in one. */
 void pacing_leave(struct pacing *p, struct pacing_place *place);
 
-/* How long a newcomer from there would wait for its handshake. */
+/* How long a new connection from the address would wait for its handshake. */
 uint64_t pacing_wait_ms(const struct pacing *p, uint64_t address);
 
-/* So many wait that it is better to take nobody on. */
+/* Whether the queue is so long that accepting should pause. */
 bool pacing_is_full(const struct pacing *p);
 
-/* How the worker is: its work since the last call, in CPU time, for what other programs take is
- * not the fault of who signs in; and the jobs that wait for the pool. Each turn or so, while
- * there are sign-ins. */
+/* Reports the worker's load: CPU time since the last call, which excludes other processes, and
+ * the number of queued pool jobs. Call about once per loop iteration during logins. */
 void pacing_measure(struct pacing *p, uint64_t turn_us, size_t job_count, uint64_t now_ms);
 
-bool pacing_is_idle(const struct pacing *p); /* nobody waits */
+bool pacing_is_idle(const struct pacing *p); /* the queues are empty */

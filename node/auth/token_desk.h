@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Token desk: tells a sign-in whose token it was shown, and gives out new ones (XEP-0484).
- * No password is hashed for it, and the store has its rows on every node.
+/* FAST tokens (XEP-0484): verifies and issues login tokens. No password is hashed, and the
+ * token rows are replicated to every node.
  *
- * A token is for one client of one user, by its user-agent id, and for one mechanism. Its first
- * use, and each with a count, is a command: so a count holds against copies on all nodes. Where
- * no node leads, who does not count comes in all the same. A proof that fits no token here may
- * be of one that this node has not applied yet: then the desk asks how far the log is, waits
- * for that, and looks once more.
+ * A token is bound to one user, one user-agent id and one mechanism. Its first use and every
+ * use with a counter go through the log, so the counter prevents replay on all nodes. Without a
+ * leader, logins that have no counter still succeed. If a proof matches no local token, this
+ * node may be lagging, so it waits for a read barrier and checks once more.
  *
- * One for a worker, on its loop: all functions on that loop's own thread. Answers come later,
- * never from inside a call. */
+ * Threads: one context per worker; call all functions on its loop. Callbacks are always
+ * asynchronous. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,7 +18,7 @@
 
 struct loop;
 struct replica;
-struct token_call; /* a question under way */
+struct token_call; /* a request in progress */
 struct token_desk;
 
 enum {
@@ -29,36 +28,37 @@ enum {
     TOKEN_DESK_LDAP_LIFETIME_S = 3600,
 };
 
-/* A token older than that, or than half its life, is replaced when it is used. */
+/* Whether to replace a token on use: it is older than TOKEN_DESK_RENEW_DAYS or half its
+ * life. */
 bool token_desk_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us);
 
 struct token_desk *token_desk_new(struct replica *replica, struct loop *loop);
 
-/* When the loop has ended. NULL is fine. */
+/* Call after the loop has ended. Accepts NULL. */
 void token_desk_free(struct token_desk *desk);
 
-/* Whether tokens are given and taken: the setting auth.token_days is not 0. */
+/* Whether tokens are enabled: auth.token_days is not 0. */
 bool token_desk_is_open(const struct token_desk *desk);
 
-/* What names the credentials of a user now (bare address); 0: no such user. */
+/* The current version of a user's credentials; 0 if there is no such user. user: bare JID. */
 uint64_t token_desk_credentials(const struct token_desk *desk, struct span user);
 
-/* Whether a login with a token may get this user (bare address) the next token. */
+/* Whether a token login may renew the token of this user (bare JID). */
 bool token_desk_is_renewable(const struct token_desk *desk, struct span user);
 
-/* What the client said beside the proof. */
+/* The parameters that the client sent with its proof. */
 struct token_desk_use {
-    struct span user;    /* bare address */
+    struct span user;    /* bare JID */
     struct span agent;   /* user-agent id */
     uint64_t count;      /* 0: none */
-    bool is_invalidated; /* the token is not to be good any more after this */
+    bool is_invalidated; /* invalidate the token after this use */
 };
 
-/* next: the exchange's action. is_old: it is time for another token. */
+/* next: the exchange's action. is_old: the token is due for renewal. */
 typedef void (*token_desk_checked_fn)(enum sasl_exchange_action next, bool is_old, void *arg);
 
-/* Answers a NEED_TOKEN that the exchange has just returned. x is borrowed until then or until
- * cancelled. */
+/* Serves the NEED_TOKEN action that the exchange has just returned. x is borrowed until the
+ * answer or a cancel. */
 struct token_call *token_desk_check(struct token_desk *desk, struct sasl_exchange *x,
                                     const struct token_desk_use *use,
                                     token_desk_checked_fn checked, void *arg);
@@ -68,15 +68,15 @@ struct token_desk_grant {
     uint64_t expires_us;
 };
 
-/* grant NULL: none could be given, which is no harm. Borrowed for the call. */
+/* grant is NULL if no token could be issued, which is harmless. Borrowed for the call. */
 typedef void (*token_desk_issued_fn)(const struct token_desk_grant *grant, void *arg);
 
-/* credentials: as they were when the user proved to know them; if they are others by now,
- * there is no token. */
+/* Issues a token. credentials: their version when the user authenticated; if it has changed
+ * since, no token is issued. */
 struct token_call *token_desk_issue(struct token_desk *desk, struct span user,
                                     struct span agent, enum hashed_token_kind kind,
                                     uint64_t credentials, token_desk_issued_fn issued,
                                     void *arg);
 
-/* The answer is not wanted any more. NULL is fine. */
+/* Cancels the request. Accepts NULL. */
 void token_desk_cancel(struct token_call *call);
