@@ -14,7 +14,7 @@ struct signpost;
 enum {
     ADMIN_DNS_FIRST = 10,  /* priority of a node that is some user's home */
     ADMIN_DNS_SECOND = 20, /* of a standby */
-    ADMIN_DNS_LAST = 30,   /* of a node outside the groups, or assigned only manually */
+    ADMIN_DNS_LAST = 30,   /* of a node in no group, or in one without automatic assignment */
 };
 
 /* The SRV priority of a node. */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* IM core: who talks to whom. Knows users, sessions and messages, and no protocol.
+/* IM core: protocol-independent routing between users and sessions.
  *
- * Every online user is an actor on one worker, chosen by the hash of the bare address; all
- * sessions of the user live there. Users meet only by messages between workers, on one
- * worker too. The durable truth is the replica's; each worker follows its change feed.
+ * Each online user is an actor on one worker, chosen by the hash of the bare JID, and all of
+ * the user's sessions live there. Actors communicate only by messages, even within one worker.
+ * The replica holds the durable state, and each worker follows its change feed.
  *
- * Threads: im_new(), im_lifecycle_free() by the owner while no worker is open;
- * im_lifecycle_open_worker() and what takes a worker on that worker's loop; the rest from any.
- */
+ * Threads: the owner calls im_new() and im_lifecycle_free() while no worker is open.
+ * im_lifecycle_open_worker() and functions that take a worker run on that worker's loop; the
+ * rest on any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -60,7 +60,7 @@ struct im_config {
     struct replica *replica; /* borrowed, outlives the core */
     const char *domain;      /* the default domain */
     uint64_t node_id, node_epoch;
-    struct loop *const *loops; /* of the workers; borrowed until im_lifecycle_free() */
+    struct loop *const *loops; /* one per worker; borrowed until im_lifecycle_free() */
     unsigned worker_count;
     /* Fills in the current settings; called on each worker when it opens and whenever a
      * setting has changed. NULL: the defaults. */

@@ -15,11 +15,10 @@ char *im_command_text(struct span text);
 
 ProtobufCBinaryData im_command_bytes(struct span bytes);
 
-/* What puts a message into the log, as the settings of now want it. It borrows the packet's
- * memory. */
+/* Builds a message's MessagePut under the current settings. Borrows the packet's memory. */
 void im_command_borrow_put(const struct im_worker *w, const struct packet *p,
                            Store__MessagePut *ret_put);
 
-/* A subscription stanza of somebody (bare) as a command, the caller's. */
+/* Builds the command for a subscription stanza. from: bare JID. The caller frees it. */
 Store__Command *im_command_subscribe(const struct im_worker *w, struct span from,
                                      const struct presence *p);

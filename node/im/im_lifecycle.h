@@ -4,13 +4,13 @@
 
 #include "node/im/im.h"
 
-/* Starts the part of worker `index` on its own loop, which is the calling thread's. */
+/* Starts worker `index`. Call on that worker's loop. */
 int im_lifecycle_open_worker(struct im *im, unsigned index);
 
-/* Ends every session, those that may go on at another node as SESSION_END_ELSEWHERE, else as
- * SESSION_END_SHUTDOWN, and flushes what is known of them; closed() is called later on the
- * worker's loop, once everything it proposed is answered. */
+/* Ends all sessions and flushes their state: with SESSION_END_ELSEWHERE if another node can
+ * resume them, otherwise with SESSION_END_SHUTDOWN. closed() runs later on the worker's loop,
+ * once all its proposals are answered. */
 void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(void *arg),
                                void *arg);
 
-void im_lifecycle_free(struct im *im); /* after all workers closed; NULL is fine */
+void im_lifecycle_free(struct im *im); /* after all workers have closed; accepts NULL */

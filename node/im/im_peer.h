@@ -5,11 +5,12 @@
 
 #include "node/im/im.h"
 
-/* A node can be told things from here on, and knows nothing of ours yet. */
+/* A link to the node is up. The node has none of our live state yet. */
 void im_peer_opened(struct im *im, uint64_t node, uint64_t epoch);
 
-/* There is no way to it any more; what it has told stays. */
+/* The link to the node is lost. The state received from it is kept. */
 void im_peer_lost(struct im *im, uint64_t node);
 
-/* It says something (presenced.live.v1.Note); borrowed. What is none is dropped. */
+/* Handles a presenced.live.v1.Note from a node; note is borrowed. Malformed ones are
+ * dropped. */
 void im_peer_said(struct im *im, uint64_t from, struct span note);

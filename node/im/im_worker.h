@@ -86,12 +86,11 @@ uint64_t im_worker_now_ms(const struct im_worker *w);
 struct metric *im_worker_gauge(enum im_worker_gauge which);
 void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
 
-/* Whether the address is of ours, or of a domain that can be reached. */
+/* Whether the JID is local or belongs to a reachable domain. */
 bool im_worker_reaches(const struct im_worker *w, struct span address);
 
-/* Whether that life of a node can be reached, or is this one. */
+/* Whether that node incarnation is reachable or is this node. */
 bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch);
 
-/* Since when that life of a node is gone, by the loop's clock; 0: it is not, or was never
- * known. */
+/* The loop time at which that node incarnation was lost; 0 if it is connected or unknown. */
 uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch);

@@ -40,5 +40,5 @@ void output_pump(struct session *s);
 /* Handles items that the client has confirmed, and frees them. */
 void output_confirmed(struct session *s, struct outbound_item *items);
 
-/* Tells a session of a change of the block list. */
+/* Pushes a block list change to a session. */
 void output_block_change(struct session *s, const Store__FeedRow *row);

@@ -123,6 +123,6 @@ static inline bool packet_is_message(const struct packet *p)
     return p->kind <= PACKET_FAULT;
 }
 
-/* The reason of front.h that another node has named; "service-unavailable" for any other word.
- */
+/* Maps a reason received from another node to the static string of front.h. Unknown reasons
+ * become "service-unavailable". */
 const char *packet_reason(const char *word);

@@ -10,7 +10,7 @@ struct session;
 
 struct span session_info_id(const struct session *s); /* SESSION_ID_SIZE bytes */
 
-struct span session_info_address(const struct session *s); /* full address */
+struct span session_info_address(const struct session *s); /* full JID */
 
 uint64_t session_info_safe(const struct session *s); /* h */
 

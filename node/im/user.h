@@ -102,5 +102,5 @@ void user_row_confirm(struct user *u, uint64_t index);
 /* The store has recorded the confirmation. */
 void user_row_forget(struct user *u, uint64_t index);
 
-/* Whether a bind of that resource is under way. */
+/* Whether a bind of that resource is in progress. */
 bool user_is_binding(const struct user *u, struct span resource);

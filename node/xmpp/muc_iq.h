@@ -18,7 +18,7 @@ struct muc_iq_asker {
 };
 struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq);
 
-/* Whether the requester may read the room's archive. */
+/* Whether the requester may read the room's messages and subject. */
 bool muc_iq_may_read(const struct xmpp_iq *iq);
 
 /* Proposes a room change and answers the request after the commit. */
@@ -30,5 +30,5 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick);
 /* Copies text into the arena for a protobuf-c message. SPAN_NONE becomes "". */
 char *muc_iq_text(struct arena *arena, struct span text);
 
-/* The condition that a refusal of the log is answered with (replication/apply_room.h). */
+/* The stanza error for a refusal by the applier (replication/apply_room.h). */
 enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result);

@@ -8,8 +8,8 @@
 
 struct xmpp_front;
 
-/* The payload of a stanza as it goes on: what we alone may say is taken out of the node. */
+/* Serializes a stanza's payload for routing, after removing server-only elements from node. */
 void xmpp_body_write(struct xmpp_front *f, struct xml_node *node, struct strbuf *out);
 
-/* The language of a stanza, or else of its stream. */
+/* The stanza's language, or else the stream's. */
 struct span xmpp_body_lang(const struct xmpp_front *f, const struct stanza *stanza);

@@ -17,10 +17,10 @@ struct xmpp_share_item;
 
 struct xmpp_share {
     struct allowance allowance;            /* µs */
-    struct wheel_timer timer;              /* set: ahead until then */
-    struct xmpp_share_item *first, **rest; /* what waits */
-    bool is_window_closed;                 /* the session takes no more for now (front.h) */
-    bool is_paused;                        /* so the connection was told */
+    struct wheel_timer timer;              /* armed while the client is throttled */
+    struct xmpp_share_item *first, **rest; /* queued elements */
+    bool is_window_closed;                 /* the session's window is closed (front.h) */
+    bool is_paused;                        /* the connection was told to pause */
 };
 
 struct admin_server;
