@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Apply: what the appliers of the single commands share: rows in and out of the batch, the
- * change feed, counters, addresses.
+/* Helpers shared by the command handlers: row access through the batch, the change feed,
+ * counters and JIDs.
  *
- * A failed read is kept in `rc`; the applier goes on with "not there" and applier_apply()
- * reports the failure at its end, whereupon the batch is abandoned: so an applier never
- * tests for it. All memory is the arena's. Keys are built in `key`, which the row functions
- * read and leave alone. */
+ * A read error is stored in `rc` and treated as "not found". applier_apply() reports it at the
+ * end and the batch is abandoned, so handlers never check for it. All memory belongs to the
+ * arena. Keys are built in `key`, which the row functions do not modify. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,11 +23,11 @@ struct statedb_view;
 enum {
     APPLY_BARE_MAX = 1023 + 1 + 1023,           /* RFC 6122: local part @ domain */
     APPLY_FULL_MAX = APPLY_BARE_MAX + 1 + 1023, /* / resource */
-    APPLY_COUNTED_MAX = 4, /* counters rows at hand: of both sides of a message, and to spare */
+    APPLY_COUNTED_MAX = 4,     /* cached counters rows: sender, recipient and spares */
     APPLY_PARTS_MAX = 1 << 24, /* feed rows of one entry: 1 MiB asks for far fewer */
 };
 
-/* A counters row that the command has looked at. */
+/* A counters row cached for the current command. */
 struct apply_counted {
     struct span user; /* SPAN_NONE: none */
     Store__CountersRow *row;
@@ -43,11 +42,11 @@ struct apply {
     uint64_t index;
     uint64_t stamp_us;
     Store__Result *result;
-    Store__SessionRow *session; /* that asked (Origin); NULL when none did */
-    struct span domain;         /* the default one; SPAN_NONE until first asked for */
+    Store__SessionRow *session; /* the requesting session (Origin), or NULL */
+    struct span domain;         /* default domain; SPAN_NONE until first used */
     uint32_t feed_count;        /* parts of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
-    unsigned counted_next; /* to make room for another */
+    unsigned counted_next; /* next slot to evict */
     int rc;
     struct strbuf key; /* of the next row */
     struct strbuf value;
@@ -58,7 +57,7 @@ void *apply_get(struct apply *a, enum keyspace_cf cf, const ProtobufCMessageDesc
 bool apply_has(struct apply *a, enum keyspace_cf cf);
 void apply_put(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
 void apply_put_bytes(struct apply *a, enum keyspace_cf cf, struct span bytes);
-/* The same for a key that is not there: most hold the index of this entry. */
+/* For a key that does not exist yet; most contain this entry's index. */
 void apply_put_new(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
 void apply_put_number(struct apply *a, enum keyspace_cf cf, uint64_t number);
 void apply_put_new_number(struct apply *a, enum keyspace_cf cf, uint64_t number);
@@ -89,17 +88,17 @@ void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, stru
 void apply_delete_key(struct apply *a, enum keyspace_cf cf, struct span key);
 void apply_delete_prefix(struct apply *a, enum keyspace_cf cf);
 
-/* Adds a row to the change feed: of any kind but MESSAGE and SENT, which the message says
- * (read_feed.h). */
+/* Adds a change feed row of any kind except MESSAGE and SENT, which are derived from the
+ * message (read_feed.h). */
 void apply_feed(struct apply *a, const Store__FeedRow *row);
 
-/* Leads to a message that one of its sides does not find in its archive: a row of feed_of,
- * and a row of the feed with which it is trimmed. */
+/* Indexes a message that is not in this user's archive: adds a feed_of row, and a feed row with
+ * which it is trimmed. */
 void apply_feed_of(struct apply *a, struct span user, uint64_t index, bool is_sent);
-/* The message is gone: removes what led to it, if it is there. */
+/* Removes that index row, if any, when the message is deleted. */
 void apply_feed_of_remove(struct apply *a, struct span user, uint64_t index, bool is_sent);
 
-/* Ends in REFUSED with a stable word (static text). */
+/* Sets the outcome REFUSED with a stable reason code (static string). */
 void apply_refuse(struct apply *a, const char *reason);
 void apply_outcome(struct apply *a, Store__Result__Outcome outcome);
 
@@ -112,7 +111,7 @@ Store__UserRow *apply_user(struct apply *a, struct span user); /* NULL: no such 
 void apply_user_put(struct apply *a, struct span user, const Store__UserRow *row);
 bool apply_has_user(struct apply *a, struct span user);
 
-/* Never NULL; zeroes when there is no row. Read once a command, as long as it is at hand. */
+/* Never NULL; zeroed if there is no row. Read once per command while it stays cached. */
 Store__CountersRow *apply_counters(struct apply *a, struct span user);
 /* The row, as apply_counters() gave it, was changed: it is written when the command ends. */
 void apply_counters_put(struct apply *a, struct span user, Store__CountersRow *row);
@@ -122,8 +121,8 @@ void apply_counters_delete(struct apply *a, struct span user);
 /* Whether the user's block list covers an address (bare, full, domain, domain/resource). */
 bool apply_is_blocked(struct apply *a, struct span user, struct span address);
 
-/* False, and MALFORMED is the outcome, when the command's user is not a bare address or is
- * not the one whose session asked. */
+/* Returns false and sets MALFORMED if the command's user is not a bare JID or does not own the
+ * requesting session. */
 bool apply_is_asker(struct apply *a, struct span user);
 
 /* ---- Addresses -------------------------------------------------------------------------- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Archives: who keeps which message, and for how long. */
+/* Message archives: which messages are archived for whom, and for how long. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,16 +12,16 @@ struct apply;
 void apply_archive_prefs(struct apply *a, const Store__ArchivePrefsSet *c);
 void apply_archive_trim(struct apply *a, const Store__ArchiveTrim *c);
 
-/* Whether the policy for a user, or else the user's preferences (XEP-0313, 5), keep a message
- * with this bare address. is_off: who has no policy of its own keeps nothing. */
+/* Whether the user's archive policy, or else the preferences (XEP-0313, 5), archive a message
+ * with this bare JID. is_off: users without their own policy archive nothing. */
 bool apply_archive_wants(struct apply *a, struct span user, struct span with, bool is_off);
 
 /* Adds the entry's message to the archives of its sender, of its recipient or of both. */
 void apply_archive_add(struct apply *a, struct span sender, struct span recipient,
                        bool has_sender, bool has_recipient);
-/* Adds it to the archive of a room, which keeps no conversations. */
+/* Adds it to a room's archive, which has no per-contact index. */
 void apply_archive_add_room(struct apply *a, struct span room);
-/* Whether it is in the archive of a user, and nothing may leave that. */
+/* Whether the message is in the user's archive and that archive is on hold. */
 bool apply_archive_holds(struct apply *a, struct span user, uint64_t index);
 /* Removes a message from the archive of a user, if it is there. */
 void apply_archive_remove(struct apply *a, struct span user, struct span with, uint64_t index);

@@ -9,5 +9,5 @@ struct apply;
 
 void apply_block_set(struct apply *a, const Store__BlockSet *c);
 
-/* Removes the user's list, and the user from everybody's. */
+/* Removes the user's list, and the user from all other lists. */
 void apply_block_forget(struct apply *a, struct span user);

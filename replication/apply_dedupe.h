@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Second copies: a client whose resume failed sends again, with new counts, what it has no
- * ack for. The first copy is known by sender, recipient and origin id (origin_ids).
+/* Duplicate detection. After a failed resumption a client resends its unacknowledged stanzas
+ * with new sequence numbers. The original is identified by sender, recipient and origin id
+ * (origin_ids).
  *
- * Resumes hardly ever fail, so a message that its sender's archive holds gets its row only
- * then, out of the archive. The others get theirs at once: they may be delivered and gone
- * when the resume fails. */
+ * Resumption rarely fails, so a message in the sender's archive gets its row only then, from
+ * the archive. Other messages get theirs at once, because they may be delivered and deleted
+ * before the resumption fails. */
 #pragma once
 
 #include <stdbool.h>
@@ -15,21 +16,21 @@
 struct apply;
 
 enum {
-    /* Archive rows that a failed resume looks at, of all devices and both directions. More
-     * than a session can send in the burst that it has (1 MiB), and some 10 ms: everything
-     * behind the command waits. */
+    /* Archive rows scanned after a failed resumption, over all devices and both directions.
+     * More than a session can send in its burst (1 MiB). Takes about 10 ms, during which later
+     * commands wait. */
     APPLY_DEDUPE_LOOKS_MAX = 4096,
 };
 
-/* Whether the message is a second copy; it then belongs to the session that asked, whose
- * resume may fail too. */
+/* Whether the message is a duplicate. If so, it is reassigned to the requesting session, whose
+ * resumption may fail too. */
 bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c);
 
 /* Remembers the id of the entry's message, which its sender's archive does not hold. */
 void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c);
 
-/* The session's resume has failed, for the first time: remembers the ids of what it sent and
- * its user's archive holds. */
+/* On the session's first failed resumption: records the origin ids of the messages it sent that
+ * are in the user's archive. */
 void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session);
 
 /* Removes the ids of what a user sent. */

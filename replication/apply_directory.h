@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The directory: who the cluster's users are.
+/* User accounts.
  *
- * A change of credentials ends the user's sessions, but for the one that asked (M22).
- * Removing a user removes every trace: no key names the user afterwards, on nobody's side;
- * conversations leave the archives of both. */
+ * A change of credentials ends all of the user's sessions except the requesting one. Removing a
+ * user removes every key that names the user, including other users' rows; conversations are
+ * deleted from both archives. */
 #pragma once
 
 #include <stdbool.h>

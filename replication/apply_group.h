@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* High availability as the log has it: redundancy groups, what administrators want of nodes,
- * and the states that the leader finds them in (cluster/failover.h), with the last changes of
- * those. What each command refuses, and in which word, stands in store.proto. */
+/* High availability state: redundancy groups, administrators' orders for nodes, the node states
+ * that the leader observes (cluster/failover.h) and their recent changes. store.proto lists
+ * each command's refusals and reason codes. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -17,5 +17,5 @@ enum {
 /* Applies GroupPut, GroupRemove, NodeOrder or NodeStates. */
 void apply_group_command(struct apply *a, const Store__Command *c);
 
-/* The node has left the cluster, and its group with it; a group without nodes goes. */
+/* Removes a node that left the cluster from its group; deletes the group if it is empty. */
 void apply_group_forget(struct apply *a, uint64_t node_id);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What occupants say: to all in the room, to one of them, or through the room to a user who is
- * not in it. Refusals are bounces, like those of other messages; the words: apply_room.h. */
+/* Messages from occupants: groupchat, private messages, and messages sent through the room to a
+ * non-occupant. Refusals are bounces, as for other messages; apply_room.h lists the reason
+ * codes. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What users publish: items in nodes (personal eventing, vCard, private data). The payloads are
- * opaque. All steps of a command are checked against what was there before it; then all are
- * done. */
+/* Published items and their nodes (PEP, vCard, private XML). Payloads are opaque. All steps of
+ * a command are validated against the state before it, then all are applied. */
 #pragma once
 
 #include "base/span.h"
@@ -10,10 +9,9 @@
 struct apply;
 
 enum {
-    APPLY_ITEM_NAME_MAX = 1023,  /* bytes of the name of a node, and of an item's id */
-    APPLY_ITEM_STEPS_MAX = 4096, /* of a command */
-    APPLY_ITEM_SUBSCRIBERS_MAX =
-        1000, /* of a node, beside those who see the owner's presence */
+    APPLY_ITEM_NAME_MAX = 1023,        /* bytes of the name of a node, and of an item's id */
+    APPLY_ITEM_STEPS_MAX = 4096,       /* of a command */
+    APPLY_ITEM_SUBSCRIBERS_MAX = 1000, /* per node, besides presence subscribers */
 };
 
 /* ItemOptions.fields: which of the options are meant. */

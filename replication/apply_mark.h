@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Send marks: which stanza of a session was which message. They are gathered in rows of
- * KEYSPACE_MARKS_CHUNK stanza numbers, so that a mark comes and goes with a look at one key,
- * however many wait; a row that is written again stays short. */
+/* Send marks map a session's outbound stanza numbers to messages. They are grouped in rows of
+ * KEYSPACE_MARKS_CHUNK stanza numbers, so adding or removing one reads a single key however
+ * many are pending, and rewritten rows stay small. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,7 +24,7 @@ struct apply_mark_row {
 struct apply_mark {
     uint64_t seq;     /* number of the stanza */
     uint64_t message; /* its log index */
-    bool is_early;    /* sent before the message was in the log, thus before older ones */
+    bool is_early;    /* sent before it was in the log, so before older messages */
 };
 
 /* Adds a mark, or gives it another message. It is in the store when apply_mark_flush()
@@ -33,11 +33,12 @@ void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span
                     struct apply_mark mark);
 void apply_mark_flush(struct apply *a, struct apply_mark_row *current);
 
-/* The client has its stanzas up to h: their messages leave the inbox, and the position of the
- * session moves, but not to that of an early copy: the message remembers who had it. */
+/* The client acknowledged its stanzas up to h: removes their messages from the inbox and
+ * advances the session's position. An early copy does not advance it; the message records the
+ * session instead. */
 void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h);
 
-/* Marks of a session that were not taken. */
+/* Number of unacknowledged marks of a session. */
 size_t apply_mark_count(struct apply *a, struct span id);
 
 /* Removes all marks of a session. */

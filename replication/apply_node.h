@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the cluster is and who belongs to it: its nodes, the CA that signs them, the tokens
- * that let new ones in.
+/* Cluster membership: nodes, the CA that signs their certificates, and join tokens.
  *
- * The table of nodes is the truth about membership: a certificate says who a node is, its row
- * says whether it still belongs here. The leader brings the Raft group in line with the table
- * (cluster/voterplan.h). What each command refuses, and in which word, stands in store.proto.
+ * The node table is authoritative: a certificate identifies a node, and its row says whether it
+ * is still a member. The leader adjusts the Raft configuration to the table
+ * (cluster/voterplan.h). store.proto lists each command's refusals and reason codes.
  *
- * Every change is told by a feed row NODE or AUTHORITY, but for those of entries that were
- * written before there were such rows: an old log makes the state that it always made. */
+ * Every change adds a NODE or AUTHORITY feed row, except for entries written before those rows
+ * existed: an old log must replay to the same state. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -15,11 +14,11 @@
 struct apply;
 
 enum {
-    APPLY_NODE_MAX = 7,          /* living nodes: five voters and two standbys */
+    APPLY_NODE_MAX = 7,          /* current nodes: five voters and two standbys */
     APPLY_NODE_TOKENS_MAX = 100, /* join tokens that have not expired */
 };
 
-/* A node's row, or NULL; and its change, which is told. */
+/* Gets a node's row (or NULL); stores a changed row and adds a feed row. */
 Store__NodeRow *apply_node_get(struct apply *a, uint64_t node_id);
 void apply_node_change(struct apply *a, const Store__NodeRow *row);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is noted about accounts beside their credentials: their office, and how others find
- * them; and what all of them are told. */
+/* Account attributes other than credentials (admin role, search profile), and announcements to
+ * all users. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,5 +14,5 @@ void apply_note_user(struct apply *a, const Store__UserNote *c);
 void apply_note_announce(struct apply *a, const Store__Announce *c);
 
 bool apply_note_is_person(const Store__Person *person);
-/* NULL: nothing is known of the user any more. A user who is not there has no notes. */
+/* NULL clears the user's profile. A user who does not exist has no attributes. */
 void apply_note_person(struct apply *a, struct span user, const Store__Person *person);

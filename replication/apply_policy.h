@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Archive policies: how long messages of users and teams stay, where it is not as for all
- * (archivepolicy.h). Users' own stand in their counters, which each message reads anyway. */
+/* Archive policies: per-user and per-team exceptions to the default retention
+ * (archivepolicy.h). A user's own policy is in the counters row, which every message reads
+ * anyway. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,14 +14,14 @@ struct apply;
 
 void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c);
 
-/* Something else than for all may hold for the user from now on: retention looks there, too. */
+/* Marks the user as a possible exception, so that retention checks the user's policy. */
 void apply_policy_mark(struct apply *a, struct span user);
 
-/* What holds for the user: STANDARD where nothing is said. */
+/* The user's effective policy; STANDARD if none is set. */
 Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user);
 
-/* Whether nothing of the user may be removed. */
+/* Whether the user's archive is on hold. */
 bool apply_policy_holds(struct apply *a, struct span user);
 
-/* The user goes. */
+/* Called when the user is removed. */
 void apply_policy_forget(struct apply *a, struct span user);

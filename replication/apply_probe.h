@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Probes: registers, lists and counters that tests and measurements of the store write. They
- * have a family of their own and never touch what people have. */
+/* Probes: registers, lists and counters for tests and benchmarks of the store. They have their
+ * own column family and never touch user data. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

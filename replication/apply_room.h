@@ -1,26 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rooms: what moderators, admins and owners change about them.
+/* Room changes by moderators, admins and owners.
  *
- * Occupants are sessions (apply_occupant.h). Several of one user may share a nick; else a nick
- * has one owner. Who may what is a table (roomright.h); an occupant's role follows its user's
- * affiliation. Every change is one row of the feed for each occupant that changed. A message
- * (apply_groupchat.h) is one row, and one of the room's archive, however many are inside.
+ * Occupants are sessions (apply_occupant.h). Only sessions of the same user may share a nick.
+ * Privileges come from a table (roomright.h); an occupant's role follows the user's
+ * affiliation. A change adds one feed row per affected occupant. A message (apply_groupchat.h)
+ * adds one feed row and one archive row, regardless of the number of occupants.
  *
- * Refusals, beside those of any command (Result.reason; of a message: also its bounce):
- *   no-such-room     to say something in, or to change
- *   not-occupant     who asks is not in the room
- *   no-such-occupant the nick is nobody's
- *   nick-conflict    the nick is another user's, or reserved for one
- *   banned, members-only, password, full, locked    no way in
- *   no-voice         a visitor speaks
- *   not-allowed      for want of a role or an affiliation; the room's owners do not want it; or
- *                    the asker makes no rooms
- *   self             to ban oneself
- *   not-member       to give up what one has not
- *   no-such-message  nothing that the room's archive has
- *   last-owner       somebody must stay who owns the room
- *   too-many-rooms   of the cluster, or of the session
- *   too-many-members of the room, with outcasts */
+ * Refusals besides the general ones (Result.reason; for a message also its bounce):
+ *
+ *   no-such-room      the room does not exist
+ *   not-occupant      the requester is not in the room
+ *   no-such-occupant  no occupant has the nick
+ *   nick-conflict     another user has or has reserved the nick
+ *   banned, members-only, password, full, locked     entry is refused
+ *   no-voice          a visitor sent a message
+ *   not-allowed       insufficient role or affiliation, forbidden by the room's
+ *                     configuration, or the requester may not create rooms
+ *   self              an attempt to ban oneself
+ *   not-member        there is no membership to give up
+ *   no-such-message   the message is not in the room's archive
+ *   last-owner        the room must keep an owner
+ *   too-many-rooms    in the cluster, or for the session
+ *   too-many-members  in the room, including outcasts */
 #pragma once
 
 #include "base/span.h"

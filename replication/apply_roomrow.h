@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of rooms, with what leads to them and what counts them. No rule stands here but that
- * all of it fits together.
+/* Room rows with their indexes and counts. This module keeps them consistent and enforces no
+ * other rule.
  *
- * The room's own row changes in memory: who has found it puts it, at the end of the command. */
+ * The room's own row is changed in memory; the caller that looked it up writes it at the end of
+ * the command. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,7 +14,7 @@
 
 struct apply;
 
-/* A room on its way through a command. */
+/* A room being changed by a command. */
 struct apply_roomrow {
     struct span name;
     Store__RoomRow *row; /* never NULL */
@@ -21,15 +22,15 @@ struct apply_roomrow {
 
 /* False when there is no such room. */
 bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room);
-/* A room that was not there, without anybody. rooms_max: of the cluster, 0 for no limit; false
- * when it is reached. */
+/* Creates an empty room. rooms_max: cluster-wide limit, 0 for none; returns false when it is
+ * reached. */
 bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
                           uint32_t rooms_max, struct apply_roomrow *ret_room);
-/* Counts a new room as the user's, until it goes. */
+/* Counts a new room against its creator until it is deleted. */
 void apply_roomrow_set_maker(struct apply *a, const struct apply_roomrow *room,
                              struct span user);
 void apply_roomrow_put(struct apply *a, const struct apply_roomrow *room);
-/* With all that was said; nobody is inside any more. */
+/* Deletes a room without occupants, and its messages. */
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
 
 /* ---- Members, and outcasts -------------------------------------------------------------- */
@@ -75,11 +76,11 @@ void apply_roomrow_remove_occupant(struct apply *a, struct apply_roomrow *room,
 
 /* ---- Removal ---------------------------------------------------------------------------- */
 
-/* The user is gone, and belongs to no room any more. */
+/* Removes a deleted user from all rooms. */
 void apply_roomrow_forget(struct apply *a, struct span user);
 
-/* Deletes more of what was said in rooms that are gone: a step of bounded length. A new room of
- * the name may be there already, and has no part in it (read_archive.h). */
+/* Deletes a bounded number of messages of deleted rooms. A new room with the same name is not
+ * affected (read_archive.h). */
 void apply_roomrow_trim(struct apply *a);
 
 /* Whether the room's archive has the message; not what a former room of its name left. */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rosters and subscriptions: both sides of a subscription change in one command where both
- * users live here (RFC 6121, 3 and Appendix A; rostertable.h holds the table). A component
- * keeps its contacts' side itself: what it must hear is a SUBSCRIPTION row of the feed, as for
- * users.
+/* Rosters and subscriptions. When both users are local, one command changes both sides (RFC
+ * 6121, 3 and Appendix A; the table is in rostertable.h). A component keeps its own side and is
+ * notified by a SUBSCRIPTION feed row, as users are.
  *
- * A request of somebody whom the contact blocks ends like one to nobody: `unsubscribed`
- * comes back, so that a block cannot be told from an absent account. */
+ * A request from a blocked JID is answered with `unsubscribed`, like one to an unknown account,
+ * so the two cannot be distinguished. */
 #pragma once
 
 #include "base/span.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Settings: replicated name and value. What names mean is checked before they are proposed
- * (base/settings.h); a log that holds a name of a newer version still applies. */
+/* Replicated settings as name and value. They are validated before they are proposed
+ * (base/settings.h), so a log with a name from a newer version still applies. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Teams: people for whom the same holds. A user's counters, which each message reads anyway,
- * name the teams; what a team is about stands in its row. */
+/* Teams: sets of users who share a policy. A user's teams are listed in the counters row, which
+ * every message reads anyway; the team's attributes are in its own row. */
 #pragma once
 
 #include "base/span.h"
@@ -14,5 +14,5 @@ void apply_team_change(struct apply *a, const Store__TeamChange *c);
 Store__TeamRow *apply_team(struct apply *a, const char *name);
 void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row);
 
-/* The user goes, out of all teams. */
+/* Removes a deleted user from all teams. */
 void apply_team_forget(struct apply *a, struct span user);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Ticket keys: the secret from which every node makes the keys of its TLS session tickets, so
- * that a client that comes to another node takes its TLS session up there. The one before is
- * kept for the tickets that are out. */
+/* The secret from which every node derives its TLS session ticket keys, so that a client can
+ * resume its TLS session on another node. The previous secret is kept for outstanding
+ * tickets. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

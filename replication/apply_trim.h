@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Trimming: what is kept for a while only (feed rows, origin ids, ended sessions) goes in
- * bounded steps along the log. How far each has got is a row of its own, so that a step
- * never walks over what former steps have deleted. */
+/* Expiry of temporary rows (feed rows, origin ids, ended sessions) in bounded steps as the log
+ * advances. Each kind has a progress row, so a step never scans what earlier steps deleted. */
 #pragma once
 
 struct apply;

@@ -7,7 +7,7 @@
 
 struct apply;
 
-/* What a file counts at least: so many small ones are too many as well. */
+/* Minimum size charged per file, which also limits the number of small files. */
 enum { APPLY_UPLOAD_SIZE_MIN = 16 * 1024 };
 
 void apply_upload_grant(struct apply *a, const Store__UploadGrant *c);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Applies committed log entries to the state database, a run at a time: one batch, with one
- * applied row, for as many entries as are ready. Matches them with this node's proposals.
+/* Applies committed log entries to the state database: all ready entries in one batch, with one
+ * applied row. Matches them with this node's proposals.
  *
  * Plain data on the replication thread; core may be set later than the rest. */
 #pragma once
@@ -26,11 +26,11 @@ struct applyrun {
     struct raftdb *raftdb;
     struct statedb *statedb;
     struct proposer *own;
-    bool is_witness; /* applies what concerns the cluster alone */
+    bool is_witness; /* applies only cluster commands */
 
     uint64_t applied;
     struct statecheck check;
-    uint64_t condemned_index;    /* where the state was not that of the others; 0: nowhere */
+    uint64_t condemned_index;    /* index at which the state diverged; 0: none */
     uint64_t stamp_us;           /* highest of the log so far */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;
@@ -46,10 +46,9 @@ void applyrun_note(struct applyrun *a, uint64_t index, struct span configuration
 /* For consensus_config.read_entry; arg is the applyrun. */
 int applyrun_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg);
 
-/* Applies entries up to apply_to (above applied), to a limit, or to a CHANGE, which the core
- * must be told of before anything behind it. The proposals among them are added to done,
- * their rc set: to be answered with it. Returns 0; 1 when the last entry applied is a
- * CHANGE; or ERR_STORAGE, ERR_CORRUPT (also: this node's state is not that of the others) or
- * ERR_FOREIGN (an entry needs a later version of this program):
- * nothing was applied, those in done are unknown. */
+/* Applies entries up to apply_to (above applied). Stops early at a limit, or at a CHANGE, which
+ * the core must see before any later entry. Adds the applied proposals to done with rc set; the
+ * caller answers them. Returns 0; 1 if the last entry applied is a CHANGE; or ERR_STORAGE,
+ * ERR_CORRUPT (also: the state diverged) or ERR_FOREIGN (an entry needs a newer version). On
+ * error nothing was applied and the outcome of the proposals in done is unknown. */
 int applyrun_step(struct applyrun *a, uint64_t apply_to, struct proposalqueue *done);

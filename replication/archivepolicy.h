@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which of several archive policies holds for a user: the user may have one, and so may each of
- * the user's teams. A hold holds against all others; then counts what is said of the user
- * alone; then, of the teams', what keeps messages longest. Pure. */
+/* Precedence of the archive policies of a user and the user's teams: a hold first, then the
+ * user's own policy, then the team policy with the longest retention. Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,7 +8,7 @@
 
 #include "presenced/store/v1/store.pb-c.h"
 
-/* The higher one holds; 0: nothing is said. policy NULL: there is none. */
+/* The higher weight wins; 0: not set. policy may be NULL. */
 static inline uint64_t archivepolicy_weight(const Store__ArchivePolicy *policy, bool is_own)
 {
     const uint64_t own = is_own ? UINT64_C(1) << 40 : 0;

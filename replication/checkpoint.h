@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checkpoint: the state at one log index as files, with a manifest that says what they must
- * be, so that a node can take over the state of another one (Store__Checkpoint; arrival.h is
- * the receiving side).
+/* Checkpoint: a Raft snapshot as the state's files at one log index plus a manifest
+ * (Store__Checkpoint), for transfer to another node. arrival.h is the receiver.
  *
- * Files are asked for by their place in the manifest, never by a name, so nothing else can be
- * read. The manifest's own hash is the checkpoint's id: two nodes' files differ, though their
- * states are equal.
+ * Files are requested by position in the manifest, never by name, so nothing else can be read.
+ * The checkpoint's id is the hash of the manifest: nodes with equal states have different
+ * files.
  *
- * Threads: any; what touches files blocks. Errors: ERR_STORAGE, and those named. */
+ * Threads: any; file access blocks. Errors: ERR_STORAGE, and those named. */
 #pragma once
 
 #include <stdint.h>
@@ -18,7 +17,7 @@
 enum {
     CHECKPOINT_CHUNK_MAX = 1 << 20,    /* bytes */
     CHECKPOINT_MANIFEST_MAX = 4 << 20, /* bytes; about 60 a file */
-    CHECKPOINT_FILES_MAX = 1 << 15,    /* 2 TB, as the database cuts its files */
+    CHECKPOINT_FILES_MAX = 1 << 15,    /* 2 TB at the database's file size */
     CHECKPOINT_NAME_MAX = 63,
     CHECKPOINT_HASH_SIZE = 32,
 };
@@ -27,8 +26,8 @@ enum {
 int checkpoint_describe(const char *dir, const Store__Checkpoint *about,
                         struct strbuf *ret_manifest);
 
-/* Returns 0 and a manifest that checkpoint_free() frees; or ERR_PROTOCOL, ERR_TOO_BIG. What
- * passed has plain, different names, whole hashes and a good membership. */
+/* Returns 0 and a manifest to free with checkpoint_free(); or ERR_PROTOCOL, ERR_TOO_BIG. An
+ * accepted manifest has plain, distinct file names, complete hashes and a valid membership. */
 int checkpoint_parse(struct span manifest, Store__Checkpoint **ret_checkpoint);
 void checkpoint_free(Store__Checkpoint *c); /* NULL is fine */
 

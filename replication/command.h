@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Command: the form of a log entry. A header of fixed size, then one packed Store__Command
- * (store.proto). Entries are read for ever: another form gets another format number.
+/* Log entry format: a fixed-size header, then one packed Store__Command (store.proto). Entries
+ * must stay readable permanently, so a new layout needs a new format number.
  *
  *   offset  0 u8  format, 1          16 u64 proposer node
  *           1 u8  level              24 u64 proposer epoch
@@ -8,13 +8,13 @@
  *           4 u32 group              40 u64 oldest unanswered sequence
  *           8 u64 leader's stamp, µs
  *
- * The level is that of the first version of this program that knows the command as it stands
- * there; one that does not would make another state of it. So a command is malformed as long as
- * some node does not know its level (NodeUp.level, applier.h).
+ * The level identifies the first version that supports the command as written; an older one
+ * would compute a different state. A command is therefore malformed while any node lacks its
+ * level (NodeUp.level, applier.h).
  *
- * Numbers are big-endian. A command is accepted only in the length that our encoder gives
- * it; so no text holds a zero byte, no field comes twice. All text is UTF-8 (RFC 3629).
- * Pure; threads: any. */
+ * Numbers are big-endian. A command is accepted only at the length our encoder gives it, which
+ * excludes NUL bytes in text and repeated fields. All text is UTF-8 (RFC 3629). Pure; threads:
+ * any. */
 #pragma once
 
 #include <stdint.h>
@@ -31,8 +31,8 @@ enum {
      * or a field of one, or changes what one does (command_level.h). */
     COMMAND_LEVEL = 1,
     COMMAND_SIZE_MAX = 1 << 20, /* bytes of a packed command, without the header */
-    /* Bytes that an unpacked command may take: an import of 1,000 users is about 1 MB; what
-     * takes more is made to. */
+    /* Memory limit of an unpacked command. An import of 1,000 users takes about 1 MB; only
+     * crafted input needs more than the limit. */
     COMMAND_MEMORY_MAX = 16 << 20,
 };
 

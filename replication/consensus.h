@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Consensus core of one Raft group: a pure machine. Events and time go in, updates come
- * out; it knows no clock, disk, network or log file, and two runs of the same events with
- * the same seed are equal. Behind it stands libraft's step API, which nothing but
- * consensus.c knows; the known defects of that library are fenced there.
+/* Raft core of one group: a deterministic state machine. It takes events and time and returns
+ * updates, with no clock, disk, network or logging; the same events and seed give the same run.
+ * It wraps libraft's step API, which only consensus.c sees, and works around that library's
+ * known defects.
  *
- * The caller carries an update out in the order of its fields: term and vote are written
- * and synced before anything else of this or a later update; then entries go to the log
- * writer, in one write with the truncation before them; messages may leave while that
- * write is under way; entries are applied up to apply_to only.
+ * The caller executes an update in field order. Term and vote are synced before anything else
+ * of this or a later update. Entries then go to the log writer, in one write with the preceding
+ * truncation. Messages may be sent during that write. Entries are applied only up to apply_to.
  *
- * Single-threaded. What an update or a getter points to lives until the next step.
+ * Single-threaded. Pointers in an update or from a getter are valid until the next step.
  *
- * Errors of consensus_step(): ERR_PROTOCOL, a message no correct peer sends, dropped;
- * ERR_NOT_LEADER, ERR_FULL (a change is under way; not yet committed in the own term),
- * ERR_NOT_FOUND, ERR_EXISTS, ERR_INVALID: refused, nothing has changed. ERR_CORRUPT: an
- * invariant is broken; the node stops, every later step fails too. */
+ * Errors of consensus_step(): ERR_PROTOCOL: an invalid message was dropped. ERR_NOT_LEADER,
+ * ERR_FULL (a change is in progress, or no entry of this term is committed yet), ERR_NOT_FOUND,
+ * ERR_EXISTS, ERR_INVALID: refused without effect. ERR_CORRUPT: an invariant is broken; the
+ * node stops and all later steps fail. */
 #pragma once
 
 #include <stdbool.h>
@@ -58,8 +57,8 @@ struct consensus_config {
     uint32_t election_timeout_ms;
     uint32_t heartbeat_timeout_ms;
     uint32_t in_flight_max; /* entries sent to a follower and not yet acknowledged */
-    /* Reads an entry that consensus_release() let go. Returns 0 and a payload that lives
-     * until the next call, or a negative error: then the store is damaged. */
+    /* Reads an entry evicted by consensus_release(). Returns 0 and a payload valid until the
+     * next call, or a negative error, which means the store is damaged. */
     int (*read_entry)(uint64_t index, struct consensus_entry *ret_entry, void *arg);
     void *arg;
 };
@@ -78,7 +77,7 @@ enum consensus_message_type {
 struct consensus_message {
     enum consensus_message_type type;
     uint8_t version; /* carried as it is */
-    uint64_t from;   /* authenticated by who delivers it */
+    uint64_t from;   /* authenticated by the transport */
     uint64_t to;
     uint64_t term;
     /* APPEND */
@@ -119,8 +118,8 @@ struct consensus_event {
     struct span payload;
     struct consensus_snapshot snapshot;
     uint32_t trailing; /* entries up to and with snapshot.index that stay in the log */
-    /* PROPOSED: payloads lie in block, from consensus_block_new(); the core's after the
-     * step, whatever it returns. */
+    /* PROPOSED: payloads point into block, from consensus_block_new(). The core owns it after
+     * the step, even on error. */
     void *block;
     const struct span *payloads;
     size_t payload_count;
@@ -139,8 +138,8 @@ struct consensus_update {
     /* 3. Make the pulled snapshot the state and the log empty; then CONSENSUS_INSTALLED. */
     bool must_install;
     struct consensus_snapshot install;
-    /* A leader wants us to have this snapshot, or a later one: fetch it, then CONSENSUS_PULLED.
-     * It says so again and again until then. The strings are borrowed like all else. */
+    /* The leader requires this snapshot or a later one: fetch it, then report CONSENSUS_PULLED.
+     * Repeated until then. The strings are borrowed. */
     bool has_wanted;
     uint64_t wanted_from;
     struct consensus_snapshot wanted;
@@ -149,7 +148,7 @@ struct consensus_update {
     size_t message_count;
     /* 5. Apply up to here: committed, and on this node's disk. Never goes back. */
     uint64_t apply_to;
-    /* 6. The role, the term or the leader is another than before the step. */
+    /* 6. The role, term or leader changed in this step. */
     bool has_role_change;
     /* PROPOSED: index of the first of the entries, and their term. */
     uint64_t proposed_index, proposed_term;
@@ -180,10 +179,10 @@ int consensus_step(struct consensus *c, const struct consensus_event *event,
 /* Memory for the payloads of one CONSENSUS_PROPOSED; size > 0. */
 void *consensus_block_new(size_t size);
 
-/* An entry of the log; false when it was let go or never there. */
+/* Gets a log entry; false if it was evicted or never existed. */
 bool consensus_entry(const struct consensus *c, uint64_t index,
                      struct consensus_entry *ret_entry);
-/* Lets go of the memory of the entries up to index; they are durable. */
+/* Evicts the entries up to index from memory; they must be durable. */
 void consensus_release(struct consensus *c, uint64_t index);
 size_t consensus_held_size(const struct consensus *c);    /* bytes of payloads in memory */
 uint64_t consensus_held_first(const struct consensus *c); /* 0: none */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a consensus core asks of the log it is started from. Part of consensus.c; pure. */
+/* Validates the log that a Raft core starts from. Part of consensus.c; pure. */
 #pragma once
 
 #include "replication/consensus.h"
 
-/* Returns 0, or ERR_CORRUPT when the image breaks a rule: a hole between snapshot and log,
- * terms that fall, a first entry that is no membership, a state ahead of the log. */
+/* Returns 0, or ERR_CORRUPT for a gap between snapshot and log, decreasing terms, a first entry
+ * that is not a membership, or a state ahead of the log. */
 int consensus_boot_check(const struct consensus_boot *b);
 
 /* The membership in force, and the position in entries of the last one that is known to be

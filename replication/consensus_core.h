@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of consensus.c: libraft's state, and one step of it with its answers taken over
- * into the update that is being made. Included by consensus*.c only, which are the only
- * files that know raft.h. */
+/* Internals of consensus.c: libraft's state, and one step whose output is added to the current
+ * update. Only consensus*.c include this header and raft.h. */
 #pragma once
 
 #include <raft.h>
@@ -19,7 +18,7 @@ struct consensus_core_cut {
     uint64_t index;
 };
 
-/* As a leader: the commit index a member was told, as far as it has the entries. */
+/* Leader only: the commit index sent to a member, capped at the entries it has. */
 struct consensus_core_told {
     uint64_t id; /* 0: free */
     uint64_t commit;
@@ -40,7 +39,7 @@ struct consensus {
         cuts[CONSENSUS_CORE_CUTS_MAX]; /* a ring, newest at cut_count - 1 */
     uint64_t cut_count;
     uint64_t durable; /* on disk, in this generation's log */
-    uint64_t posted;  /* what of it the core was told */
+    uint64_t posted;  /* durable index reported to the core */
     uint64_t commit;
     uint64_t apply_to;
     uint64_t own_index; /* as a leader: first entry of the own term */
@@ -60,14 +59,14 @@ int consensus_core_break(struct consensus *c);
 int consensus_core_fetch(struct consensus *c, uint64_t index,
                          struct consensus_entry *ret_entry);
 
-/* Adds an append message of the core's to the update, in pieces: fence i, and a on the
- * sending side. Together they carry all the core asked for, each with a CHANGE only at its
- * head. */
+/* Adds an AppendEntries message of the core to the update, split into parts (workarounds i and,
+ * for the sender, a). The parts carry all its entries; a CHANGE appears only first in a
+ * part. */
 int consensus_core_append(struct consensus *c, uint64_t to,
                           const struct raft_append_entries *in);
 
-/* Fence n: a standby keeps its leader for ever, however silent. One that has said nothing for
- * an election timeout is no leader (Raft dissertation, 4.2.3). */
+/* Workaround n: a libraft standby never forgets its leader. Here a leader expires after an
+ * election timeout without a message (Raft dissertation, 4.2.3). */
 bool consensus_core_is_led(const struct consensus *c);
 
 /* What a member was told of the commit index; NULL when there are too many. */
@@ -89,6 +88,6 @@ int consensus_core_barrier(struct consensus *c);
  * or ERR_TOO_BIG as membership_parse(). */
 int consensus_core_configuration(struct span bytes, struct raft_configuration *ret_conf);
 
-/* Fence k: the core keeps a new commit index to itself until the next entry or heartbeat.
- * A member is told as soon as it has the entries, unless a message of this step does. */
+/* Workaround k: libraft sends a new commit index only with the next entry or heartbeat. This
+ * sends it as soon as a member has the entries, unless a message of this step already does. */
 int consensus_core_spread(struct consensus *c);

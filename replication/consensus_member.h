@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Changes of the members of the core's group, asked of its leader. A part of consensus.c,
- * included by nobody else. */
+/* Membership changes on the leader. Private to consensus.c. */
 #pragma once
 
 #include "replication/consensus_core.h"

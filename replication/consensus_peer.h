@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Messages from peers on their way into the core: checked field by field, cut where the core
- * would stumble, copied into memory that it may free. Part of consensus.c. */
+/* Incoming Raft messages: validates each field, trims what libraft mishandles and copies them
+ * into memory that it may free. Part of consensus.c. */
 #pragma once
 
 #include "replication/consensus_core.h"

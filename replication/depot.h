@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Depot: this node's state for other nodes, as a checkpoint (checkpoint.h).
+/* Serves this node's state to other nodes as a checkpoint (checkpoint.h).
  *
- *     somebody asks -> flush -> checkpoint (hard links) -> its files hashed -> read in chunks
+ *   request -> flush -> checkpoint (hard links) -> files hashed -> read in chunks
  *
- * There is one at a time, for all who ask. While somebody reads it the log behind it is kept,
- * so that who has it can go on with the log (replicator_pin()); nobody for DEPOT_KEPT_MS, and
- * it is gone. Its directory is DATA_DIR/checkpoint-INDEX-N; what a crash leaves of it the next
- * start sweeps away (stateplace.h).
+ * All requesters share one checkpoint. While it is being read, the log after it is retained so
+ * that the reader can continue from there (replicator_pin()). It is deleted after DEPOT_KEPT_MS
+ * without a request. Its directory is DATA_DIR/checkpoint-INDEX-N; the next start removes what
+ * a crash leaves (stateplace.h).
  *
- * Files are read on the pool's thread, which is the only one of its pool: what is removed is
- * removed behind all reads that were asked for before.
+ * Files are read on a single-thread pool, so a removal runs after all earlier reads.
  *
- * Threads: the replication thread; questions come by way of replica_give(). */
+ * Threads: the replication thread; requests arrive through replica_give(). */
 #pragma once
 
 #include <stdint.h>
@@ -24,27 +23,26 @@ struct replicator;
 struct statewriter;
 
 enum {
-    DEPOT_KEPT_MS = 60000, /* without a question */
-    DEPOT_IDLE_MS =
-        5000, /* then who needs a newer one gets it made: a reader asks more often */
+    DEPOT_KEPT_MS = 60000, /* without a request */
+    DEPOT_IDLE_MS = 5000,  /* then it may be replaced; readers ask more often */
     DEPOT_WAITING_MAX = 64,
 };
 
-/* Embedded by who asks; it comes back like a proposal, with its answer in it. */
+/* A request, embedded by the caller. Like a proposal, it returns with its answer. */
 struct depot_question {
-    struct pool_job job; /* first; home is the asker's, the rest the depot's */
+    struct pool_job job; /* first; the caller sets home, the depot owns the rest */
     void (*answered)(struct depot_question *q, void *owner); /* on home */
     void (*dropped)(struct depot_question *q);               /* home is closed: free it */
 
-    uint64_t id;    /* 0: which checkpoint is there, at index or later? */
-    uint64_t index; /* then */
+    uint64_t id;    /* 0: requests the manifest of a checkpoint */
+    uint64_t index; /* at this index or later */
     uint32_t file;  /* else: the bytes at this place of that checkpoint */
     uint64_t offset;
 
-    /* 0; ERR_NOT_FOUND: not that far, or that one is gone; ERR_FULL: later; ERR_INVALID,
-     * ERR_CLOSED, ERR_STORAGE. */
+    /* 0; ERR_NOT_FOUND: index not reached, or the checkpoint is gone; ERR_FULL: retry later;
+     * ERR_INVALID, ERR_CLOSED, ERR_STORAGE. */
     int rc;
-    struct strbuf bytes; /* manifest or chunk; who asks releases it */
+    struct strbuf bytes; /* manifest or chunk; the caller releases it */
     uint32_t crc;        /* of a chunk */
 
     const struct depot_files *files; /* the depot's */
@@ -60,10 +58,10 @@ struct depot_config {
 
 struct depot *depot_new(const struct depot_config *config);
 void depot_ask(struct depot *d, struct depot_question *q);
-/* Answers what waits; before its writer is closed. */
+/* Answers pending requests. Call before the state writer is closed. */
 void depot_close(struct depot *d);
 /* When the pool is gone. NULL is fine. */
 void depot_free(struct depot *d);
 
-/* Sends a question home. Any thread. */
+/* Returns a request to its originating loop. Any thread. */
 void depot_answer(struct depot_question *q, int rc);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Free space of the disk under the store, and the mark below which nothing is accepted.
+/* Free space on the store's disk, and the threshold below which writes are refused.
  *
- * RocksDB may abort the process when the disk is full, so it must never get there. */
+ * RocksDB may abort the process on a full disk, so the disk must never fill up. */
 #pragma once
 
 #include <stdint.h>
@@ -16,9 +16,9 @@ struct freespace {
 /* Returns 0 or -errno. Asks the kernel: about a microsecond. */
 int freespace_read(const char *path, struct freespace *ret_space);
 
-/* The mark of DESIGN: max(5 % of the disk, 1 GB). */
+/* The default threshold: max(5 % of the disk, 1 GB). */
 uint64_t freespace_default_min(uint64_t size);
 
-/* Returns 0; ERR_NO_SPACE when less than min (0: the mark of DESIGN) is left; ERR_STORAGE when
- * the kernel does not say. Shows what it read. */
+/* Returns 0; ERR_NO_SPACE if less than min (0: the default) is free; ERR_STORAGE if the kernel
+ * query fails. Stores the values read in free and size. */
 int freespace_check(const char *path, uint64_t min, struct cell *free, struct cell *size);

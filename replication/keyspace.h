@@ -120,8 +120,7 @@ enum {
 /* The family's name on disk, stable for ever. */
 const char *keyspace_name(enum keyspace_cf cf);
 
-/* Names of families that earlier builds wrote and nobody reads any more, up to a NULL: to be
- * dropped where they are found. They are never used again. */
+/* NULL-terminated names of obsolete column families, dropped when found and never reused. */
 const char *const *keyspace_retired(void);
 
 /* What a mention row stands for. */
@@ -240,8 +239,8 @@ void keyspace_feed(struct strbuf *key, uint32_t group, uint64_t index, uint32_t 
 void keyspace_proposal(struct strbuf *key, uint32_t group, uint64_t node_id, uint64_t epoch,
                        uint64_t sequence);
 
-/* Turns a prefix into the smallest key behind everything that begins with it; empty when
- * there is none. */
+/* Turns a prefix into the smallest key greater than all keys with that prefix; empty if there
+ * is none. */
 void keyspace_after_prefix(struct strbuf *prefix);
 
 /* The number that follows the group; 0 when the key is shorter. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Listeners: the wake-ups that are told how far the state is applied. Plain data of one
- * thread. */
+/* The wake-ups that are notified of the applied index. Plain data of one thread. */
 #pragma once
 
 #include <stddef.h>
@@ -17,7 +16,7 @@ void listeners_done(struct listeners *l);
 
 /* Takes over the caller's reference. */
 void listeners_add(struct listeners *l, struct wakeup *w);
-/* Gives it back; nothing happens when w is not there. */
+/* Releases the reference; does nothing if w is not listed. */
 void listeners_remove(struct listeners *l, struct wakeup *w);
 
 void listeners_tell(const struct listeners *l, uint64_t applied);

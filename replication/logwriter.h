@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Log writer: the thread that puts log entries on the disk, and nothing else.
+/* The thread that writes log entries to disk.
  *
- * Group commit: all that queued up while a sync was under way goes into the next one, with
- * no timer; it is reported when it is on disk. After a write that failed nothing is
- * reported as written any more.
+ * Group commit without a timer: everything queued during one sync goes into the next, and is
+ * reported once durable. After a failed write nothing more is reported as written.
  *
- * Threads: all calls on the home loop's thread, before it runs or while it does. */
+ * Threads: all calls on the home loop's thread, before or while it runs. */
 #pragma once
 
 #include <stddef.h>
@@ -32,16 +31,17 @@ struct logwriter_request *logwriter_request_new(uint64_t generation, uint64_t tr
                                                 uint64_t index);
 /* Copies an entry, the next one. */
 void logwriter_request_add(struct logwriter_request *request, const struct logrecord *record);
-/* Before all entries the log becomes empty, as raftdb_batch_install() does it. */
+/* Empties the log before the entries are appended, as raftdb_batch_install() does. */
 void logwriter_request_install(struct logwriter_request *request,
                                const struct logrecord_snapshot *snapshot);
 
-/* Puts it into the log's open batch and frees it; what the batch brings the log to. */
+/* Adds the request to the log's open batch and frees it. Returns the generation and index that
+ * the batch reaches. */
 void logwriter_request_put(struct logwriter_request *request, struct raftdb *raftdb,
                            uint64_t *ret_generation, uint64_t *ret_index);
 void logwriter_request_free(struct logwriter_request *request);
 
-/* Queues it; never refused: what is in flight is bounded by who sends it. */
+/* Queues the request. Never refuses: the caller bounds what is in flight. */
 void logwriter_append(struct logwriter *w, struct logwriter_request *request);
 
 /* Writes what is queued, then ends the thread; waits for it. What it reported and was not

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Membership of a Raft group as it stands in the log (payload of a CHANGE entry).
+/* Raft membership as stored in the log (payload of a CHANGE entry).
  *
- * The bytes are those of libraft's configuration encoding, which are now ours: 1 byte
- * format, u64 LE count, then {u64 LE id, NUL-terminated address, 1 byte role} per member,
- * zero padded to 8. The core does not check what it decodes, so we do, first. Pure. */
+ * The format is libraft's configuration encoding, adopted as ours: 1 byte format, u64 LE count,
+ * then {u64 LE id, NUL-terminated address, 1 byte role} per member, zero padded to 8. libraft
+ * does not validate what it decodes, so this module does first. Pure. */
 #pragma once
 
 #include <stdbool.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Peer message: what replicas say to each other, in the bytes of peer.proto.
+/* Encoding of the messages between replicas (peer.proto).
  *
- * Who it is from and for is the business of the link that carries it, which has
- * authenticated the peer. Pure; threads: any. */
+ * Sender and recipient come from the authenticated link. Pure; threads: any. */
 #pragma once
 
 #include "base/arena.h"
@@ -20,7 +19,7 @@ enum peermessage_kind {
 
 enum {
     PEERMESSAGE_SIZE_MAX = 4 << 20,        /* bytes: an entry of 1 MiB, and one more, fit */
-    PEERMESSAGE_PROPOSE_SIZE_MAX = 1 << 20 /* bytes of a run's entries, after which it ends */
+    PEERMESSAGE_PROPOSE_SIZE_MAX = 1 << 20 /* a batch of entries ends at this size */
 };
 
 struct peermessage {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Proposal: one durable change on its way into the log and back.
+/* Proposal: a request to commit one command, and its result.
  *
- * Embed it, set home and answered, fill it, replica_propose() it; it is answered on its
- * home loop exactly once. Between the two it belongs to the replica. Zeroed is ready.
+ * Embed it, set home and answered, fill it and call replica_propose(). The replica owns it
+ * until it is answered, exactly once, on its home loop. Zeroed is ready.
  *
- * A home loop that is stopped while proposals are out gets no answers: what they hold is
- * released, the objects they are embedded in are left to who owns the loop. */
+ * If the home loop stops first, there is no answer: the proposal's contents are released, and
+ * the loop's owner must free the embedding object. */
 #pragma once
 
 #include <stdint.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Proposals in the order in which they came, with their number and bytes; and how one gets
- * its answer. Single-threaded, plain data; zeroed is empty. A command must not be changed
- * while its proposal is queued. */
+/* FIFO queue of proposals with their count and size, and delivery of answers. Single-threaded,
+ * plain data; zeroed is empty. A command must not change while its proposal is queued. */
 #pragma once
 
 #include <stdint.h>
@@ -21,7 +20,7 @@ void proposalqueue_push(struct proposalqueue *q, struct proposal *p);
 /* The first; there must be one. */
 struct proposal *proposalqueue_pop(struct proposalqueue *q);
 
-/* Sends a proposal home with its outcome. */
+/* Returns a proposal to its originating loop with its outcome. */
 void proposalqueue_answer(struct proposal *p, int rc);
 
 /* For message.discard of a proposal that met a loop already stopped: answers ERR_CLOSED. */

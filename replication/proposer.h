@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Proposer: this node's own proposals between their arrival and their answer.
+/* This node's proposals from arrival to answer.
  *
  *     arrive -> waiting --number--> in flight --applied here--> answered
  *
- * What waits was never sent and may be refused. What is in flight may be in the log: it is
- * sent again to each new leader, under the same sequence, until it is applied (runfilter.h,
- * applier.h: it has its effect once). Plain data of one thread; zeroed, with its node. */
+ * A waiting proposal was never sent and may be refused. One in flight may be in the log: it is
+ * resent to each new leader with the same sequence number until it is applied, and takes effect
+ * once (runfilter.h, applier.h). Plain data of one thread; zero it and set node. */
 #pragma once
 
 #include "replication/command.h"
@@ -15,18 +15,18 @@ struct proposer {
     uint64_t node, epoch; /* epoch 0: the node is not up, nothing may be numbered */
     uint64_t sequence;    /* last one given out */
     struct proposalqueue waiting, in_flight;
-    struct proposal *unsent; /* first in flight that the leader of today was not sent */
+    struct proposal *unsent; /* first in flight not sent to the current leader */
 };
 
-/* Gives what waits its sequences and puts it in flight. */
+/* Numbers the waiting proposals and puts them in flight. */
 void proposer_number(struct proposer *p);
 
 /* Everything in flight is to be sent again. */
 void proposer_resend(struct proposer *p);
 
-/* The next run of unsent entries, oldest first, counted as sent: at most max of them, and
- * none behind the one that brings the run to size_max bytes. The spans live until their
- * proposals are answered or the next call. Returns how many. */
+/* Returns the next batch of unsent entries, oldest first, and marks them sent: at most max,
+ * ending with the one that reaches size_max bytes. The spans are valid until their proposals
+ * are answered or the next call. Returns the count. */
 size_t proposer_next_run(struct proposer *p, size_t size_max, struct span *ret_entries,
                          size_t max);
 

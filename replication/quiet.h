@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Quiet: when the store may give back what traffic made it take.
+/* Decides when an idle store releases memory.
  *
- * Memory grows by sessions, not by traffic: rows, caches and tables in memory that RocksDB
- * has not written yet, and holes in the heap, are worth having while there is traffic, and
- * nothing afterwards. So when few entries came since the last look, the rows are flushed,
- * and with the next look the rest is cooled. Pure: the caller looks every QUIET_LOOK_MS. */
+ * Memory should grow with sessions, not with traffic. Unflushed rows, caches, RocksDB memtables
+ * and free heap help only under load. When few entries arrived since the last check, the rows
+ * are flushed, and the next check releases the rest (QUIET_COOL). Pure: the caller checks every
+ * QUIET_LOOK_MS. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,16 +12,16 @@
 
 enum {
     QUIET_LOOK_MS = 1000,
-    QUIET_ENTRIES_MAX = 32, /* between two looks: it is quiet */
-    QUIET_WORTH_MIN = 256,  /* entries since the last cooling: there is something to cool */
+    QUIET_ENTRIES_MAX = 32, /* between two checks, to count as idle */
+    QUIET_WORTH_MIN = 256,  /* entries since the last release that justify another */
 };
 
 enum quiet_action { QUIET_NOTHING, QUIET_FLUSH, QUIET_COOL };
 
 struct quiet {
-    uint64_t seen, cooled; /* applied at the last look and at the last cooling */
+    uint64_t seen, cooled; /* applied index at the last check and release */
     bool is_flushed;
 };
 
-/* A zeroed one is ready: the first quiet cools what the start has left. */
+/* Zeroed is ready: the first idle period releases what startup allocated. */
 enum quiet_action quiet_step(struct quiet *q, uint64_t applied);

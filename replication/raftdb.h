@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Log database: the Raft log, term and vote of this node, synced to disk (logrecord.h).
+/* Raft log storage: this node's log, term and vote, synced to disk (logrecord.h).
  *
- * It was written by the rule "a write begins only after the one before is synced", so what
- * recovery gives back must have no hole. raftdb_load() proves it: indexes contiguous,
- * checksums right, terms never falling. That its end was not lost, two witnesses say: whole
- * writes behind a damaged one (walcheck.h), and the applied row of the state database, which
- * never runs ahead of the disk (replicaboot.h). A database that fails any of this may not vote:
- * it would break promises it has forgotten.
+ * Each write starts only after the previous one is synced, so a recovered log must have no gap.
+ * raftdb_load() verifies contiguous indexes, checksums and non-decreasing terms. A lost tail is
+ * detected by complete writes after a damaged one (walcheck.h) and by the state's applied row,
+ * which is never ahead of the synced log (replicaboot.h). A node that fails these checks must
+ * not vote, because it has lost acknowledged data.
  *
  * Threads: a batch is filled and committed on one thread (the log writer); the rest on the
  * replication thread; raftdb_read() on any. Errors: ERR_STORAGE, ERR_CORRUPT. */
@@ -34,15 +33,15 @@ struct raftdb_config {
 int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, struct strbuf *why);
 void raftdb_close(struct raftdb *db);
 
-/* True when this open has given the directory to the node: there was nothing. */
+/* Whether this open created the database. */
 bool raftdb_is_new(const struct raftdb *db);
 
-/* Makes an empty log that of a new cluster, whose entry 1 is this membership; synced. term is
- * the highest that the node has seen. */
+/* Bootstraps a new cluster in an empty log: entry 1 is this membership. Synced. term is the
+ * highest that the node has seen. */
 int raftdb_found(struct raftdb *db, uint64_t term, struct span membership);
 
-/* The same where the cluster begins with a state, which lies aside: the log, still empty,
- * begins behind this snapshot of it. */
+/* The same for a cluster restored from a staged state: the empty log starts after this
+ * snapshot. */
 int raftdb_refound(struct raftdb *db, uint64_t term, const struct logrecord_snapshot *snapshot);
 
 struct raftdb_boot {
@@ -64,15 +63,14 @@ int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
 /* Writes the snapshot's description and drops the log below its first_index; synced. */
 int raftdb_compact(struct raftdb *db, const struct logrecord_snapshot *snapshot);
 
-/* Where the state lies (stateplace.h): 0 in its place, else aside, taken over at that index. */
+/* Location of the state (stateplace.h): 0 for statedb/, else the index of the staged state. */
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
-/* It is in its place; synced. */
+/* Records that the state is in statedb/; synced. */
 int raftdb_clear_aside(struct raftdb *db);
 
-/* This node's state was not that of the others at that entry: no start passes raftdb_load() any
- * more. Synced. */
+/* Records that the state diverged at this entry; raftdb_load() fails from then on. Synced. */
 int raftdb_condemn(struct raftdb *db, uint64_t index);
-#define RAFTDB_LOST UINT64_MAX /* in place of an entry: the cluster has gone on without it */
+#define RAFTDB_LOST UINT64_MAX /* as index: the cluster was recovered without this node */
 
 /* Reads one entry into buffer, which the payload points to. ERR_CORRUPT when it is not
  * there, or not as it was written. */
@@ -84,13 +82,13 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
 /* Begins to fill the database's one batch; it is kept for the next. */
 void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
 void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
-/* The log becomes empty and begins behind this snapshot, whose state lies aside. */
+/* Empties the log and starts it after this snapshot, whose state is staged. */
 void raftdb_batch_install(struct raftdb *db, const struct logrecord_snapshot *snapshot);
 /* Writes what the batch holds and empties it. Returns when it is on disk. After a failure
  * every further write fails: what the disk holds is not known any more. */
 int raftdb_batch_commit(struct raftdb *db);
 
-/* Gives back memory that only traffic needs. Any thread; blocks. */
+/* Releases cache memory. Any thread; blocks. */
 void raftdb_cool(const struct raftdb *db);
 
 /* Bytes on disk, an estimate. Any thread. */

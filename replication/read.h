@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads of the state store, typed: rows in, protobuf-c messages out.
+/* Typed reads of the state store, returning protobuf-c messages.
  *
- * Threads: any. A view that is not a snapshot may show changes of a later entry to the
- * second of two reads; who needs both to fit takes statedb_snapshot_open().
+ * Threads: any. Two reads through a view are not atomic: the second may see a later entry.
  *
- * Users and contacts are prepared bare addresses. A row returned through ret_ is the
- * caller's, who frees it with the message's free_unpacked(row, NULL); one given to a
- * callback is borrowed for the call. A callback returns false to end the walk.
- * Lookups return 1 found, 0 not there; walks return 0; all of them ERR_STORAGE or
- * ERR_CORRUPT. */
+ * Users and contacts are prepared bare JIDs. The caller frees a row returned through ret_ with
+ * the message's free_unpacked(row, NULL); a row passed to a callback is borrowed for the call.
+ * A callback returns false to stop. Lookups return 1 (found) or 0; iterations return 0; all may
+ * return ERR_STORAGE or ERR_CORRUPT. */
 #pragma once
 
 #include <stdbool.h>
@@ -58,7 +56,7 @@ int read_prefs(const struct statedb_view *view, struct span user,
 /* Also a session that has ended, for 10 minutes: ended_us tells. */
 int read_session(const struct statedb_view *view, struct span session_id,
                  Store__SessionRow **ret_row);
-/* Living sessions, of one user or of all. */
+/* Active sessions, of one user or of all. */
 typedef bool (*read_session_fn)(const Store__SessionRow *row, void *arg);
 int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
                      void *arg);

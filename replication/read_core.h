@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files read*.c share; nobody else includes it. */
+/* Private to read*.c. */
 #pragma once
 
 #include <stdbool.h>
@@ -29,6 +29,6 @@ int read_walk(const struct statedb_view *view, enum keyspace_cf cf, const struct
               size_t prefix_size, const ProtobufCMessageDescriptor *type, read_each_fn each,
               void *arg);
 
-/* Tells the rows of a scan, and closes it. */
+/* Calls each for the rows of a scan, and closes it. */
 int read_rows(struct statedb_scan *scan, const ProtobufCMessageDescriptor *type,
               read_each_fn each, void *arg);

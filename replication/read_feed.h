@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The change feed: what the entries after a log index changed, in their order.
+/* The change feed: the changes made by the entries after a log index, in order.
  *
- * The rows MESSAGE, SENT and ROOM_MESSAGE are not stored: the message of an entry says all of
- * them, so they are made of it when the feed is read, as long as it is there. Sides that find
- * the message in their archive are found by it; the others have a row of feed_of.
+ * MESSAGE, SENT and ROOM_MESSAGE rows are not stored but derived from the entry's message, as
+ * long as it exists. A party that archives the message finds it through the archive; the others
+ * have a feed_of row.
  *
- * Threads: any. A view that is not a snapshot may show changes of entries that come while
- * the feed is read: who follows a position ends the walk behind it. Errors as in read.h. */
+ * Threads: any. A view may show entries applied during the read, so a consumer that tracks a
+ * position must stop after it. Errors as in read.h. */
 #pragma once
 
 #include <stdbool.h>
@@ -23,10 +23,9 @@ struct statedb_view;
 typedef bool (*read_feed_fn)(uint64_t index, const Store__FeedRow *row,
                              const Store__MessageRow *message, void *arg);
 
-/* Feed rows after a log index, in order. Returns 0; or 1 when some of them were trimmed, before
- * or while they were read: a consumer that far behind starts again from the rows themselves.
- * An index stays a position when the state of another node takes the place of ours: what that
- * node has kept behind it is shown. */
+/* Feed rows after a log index, in order. Returns 0; or 1 if some were trimmed before or during
+ * the read, and the consumer must reload from the state. An index stays valid after a snapshot
+ * is installed: the rows that the other node retained after it are returned. */
 int read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each, void *arg);
 
 /* Only the MESSAGE and SENT rows of one user, or the ROOM_MESSAGE rows of a room; the same
@@ -34,5 +33,5 @@ int read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each
 int read_feed_of(const struct statedb_view *view, struct span user, uint64_t after,
                  read_feed_fn each, void *arg);
 
-/* What stands below this index was trimmed. */
+/* Rows below this index were trimmed. */
 int read_feed_trimmed(const struct statedb_view *view, uint64_t *ret_index);

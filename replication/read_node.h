@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who belongs to the cluster, as the store has it: nodes, join tokens, the CA. Threads,
- * ownership of rows and errors as in read.h, where read_node() is. */
+/* Reads cluster membership: nodes, join tokens and the CA. Threads, ownership of rows and
+ * errors as in read.h, which declares read_node(). */
 #pragma once
 
 #include <stdbool.h>
@@ -14,7 +14,7 @@ struct statedb_view;
 typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
 int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);
 
-/* The living node of a name. */
+/* The current (not removed) node with this name. */
 int read_node_named(const struct statedb_view *view, const char *name,
                     Store__NodeRow **ret_row);
 
@@ -22,11 +22,11 @@ int read_node_named(const struct statedb_view *view, const char *name,
 int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **ret_row);
 void read_node_authority_done(Store__AuthorityRow **row); /* for CLEANUP() */
 
-/* A join token by its hash. It may have expired or be used: the row tells. Whoever serves
- * strangers looks here first, so that they cannot fill the log. */
+/* A join token by its hash; the row shows whether it is expired or used. Check it before
+ * proposing for an unauthenticated client, so that such clients cannot fill the log. */
 int read_node_token(const struct statedb_view *view, struct span hash,
                     Store__JoinTokenRow **ret_row);
 
-/* The level of commands that all living nodes know which were ever up (replication/command.h):
- * 0 also when there is none. Returns 0 or an error. */
+/* The command level (replication/command.h) supported by all current nodes that were ever up; 0
+ * also if there are none. Returns 0 or an error. */
 int read_node_level(const struct statedb_view *view, uint32_t *ret_level);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is noted about users, and what is announced to them. Ownership, threads and errors as in
- * read.h. */
+/* Reads user attributes and announcements. Ownership, threads and errors as in read.h. */
 #pragma once
 
 #include <stdbool.h>
@@ -11,8 +10,8 @@
 
 struct statedb_view;
 
-/* Users to whom a word that begins like this leads, at most max rows: who has two such words
- * comes twice. */
+/* Users with a search word that has this prefix, at most max rows. A user with two such words
+ * appears twice. */
 typedef bool (*read_note_fn)(struct span user, void *arg);
 int read_note_word(const struct statedb_view *view, struct span beginning, size_t max,
                    read_note_fn each, void *arg);
@@ -21,7 +20,7 @@ int read_note_word(const struct statedb_view *view, struct span beginning, size_
  * their own or a team. */
 int read_note_policies(const struct statedb_view *view, struct span after, read_note_fn each,
                        void *arg);
-/* What holds for one user (archivepolicy.h): STANDARD where nothing is said. */
+/* The user's effective policy (archivepolicy.h); STANDARD if none is set. */
 int read_note_policy(const struct statedb_view *view, struct span user,
                      Store__ArchivePolicy *ret_policy);
 

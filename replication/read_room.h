@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rooms: what they are, who belongs to them and who is inside. Ownership, threads and errors as
- * in read.h.
+/* Reads rooms, affiliations and occupants. Ownership, threads and errors as in read.h.
  *
- * What was said in a room is in its archive, which read_archive.h reads like a user's; the
- * history for a newcomer is its last page before the RoomEnter. read_feed_of() says what was
- * said since a position, the unarchived too. */
+ * read_archive.h reads a room's archive like a user's; the history for a new occupant is the
+ * last page before its RoomEnter. read_feed_of() returns the messages since a position,
+ * including unarchived ones. */
 #pragma once
 
 #include <stdbool.h>
@@ -43,7 +42,7 @@ typedef bool (*read_room_occupant_fn)(const Store__RoomOccupantRow *row, void *a
 /* All those that have the nick. */
 int read_room_nick_each(const struct statedb_view *view, struct span room, struct span nick,
                         read_room_occupant_fn each, void *arg);
-/* All sessions in a room, in no order that means anything. */
+/* All sessions in a room, in unspecified order. */
 int read_room_occupants(const struct statedb_view *view, struct span room,
                         read_room_occupant_fn each, void *arg);
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ReadIndex: how far must this node have applied for a read to be linearizable? (Raft
- * dissertation, 6.4)
+/* ReadIndex: the index this node must have applied for a read to be linearizable (Raft
+ * dissertation, 6.4).
  *
- * A reader's side asks the leader, one round at a time for all reads that wait; the leader's
- * side notes its commit index, asks the voters whether its term is still theirs, and answers
- * when a majority says so. A leader's own reads take the same way. No clock is trusted.
+ * The reader queries the leader, one round at a time for all pending reads. The leader records
+ * its commit index, confirms its term with the voters and answers once a majority agrees. The
+ * leader's own reads do the same. No clock is trusted.
  *
- * Pure, plain data of one thread; zeroed is ready. What is lost is asked again: by
- * readindex_again(), after a change of leader or a silence. */
+ * Pure, plain data of one thread; zeroed is ready. readindex_again() retries after a leader
+ * change or a timeout. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,14 +19,14 @@
 
 struct loop;
 
-enum { READINDEX_READS_MAX = 1 << 16 }; /* that wait: more than all sessions of a node ask */
+enum { READINDEX_READS_MAX = 1 << 16 }; /* pending; more than a node's sessions issue */
 
 /* One read. Embed it, set home and ready; replica_read() it. */
 struct readindex_read {
     struct message message; /* the replica's until ready() */
     struct loop *home;
-    /* Called on home with its owner: rc 0, and what is read of the state now was true at some
-     * moment since the call; or ERR_NOT_LEADER (nobody leads), ERR_FULL, ERR_CLOSED. */
+    /* Called on home with its owner. rc 0: the state now reflects some moment since the call.
+     * Otherwise ERR_NOT_LEADER (no leader), ERR_FULL or ERR_CLOSED. */
     void (*ready)(struct readindex_read *read, void *owner);
     int rc;
 
@@ -43,7 +43,7 @@ struct readindex {
     /* The reader's side: reads in the order they came. */
     struct readindex_read *first, *last; /* last: only while there is a first */
     size_t read_count;
-    uint64_t round; /* last one asked in. Begin each life elsewhere: answers may be late */
+    uint64_t round; /* last sent; start each incarnation elsewhere: answers may be late */
     bool is_asked;  /* and not answered */
 
     /* The leader's side. */
@@ -60,11 +60,11 @@ struct readindex {
 /* ERR_FULL beyond READINDEX_READS_MAX. */
 int readindex_add(struct readindex *r, struct readindex_read *read);
 
-/* Whether the leader is to be asked now, in round r->round: there are reads, and no question
- * is out. */
+/* Whether to query the leader now, in round r->round: reads are pending and no request is
+ * outstanding. */
 bool readindex_ask(struct readindex *r);
 
-/* The question that is out may be lost. */
+/* Treats the outstanding request as lost. */
 void readindex_again(struct readindex *r);
 
 /* The leader's answer; it is as good for reads that were asked for before that round. */
@@ -81,13 +81,12 @@ struct readindex_read *readindex_drop(struct readindex *r);
 /* A node asks. ERR_FULL beyond as many as there can be members. */
 int readindex_asked(struct readindex *r, uint64_t node, uint64_t round);
 
-/* Begins a round if somebody waits and none is under way: true, and the voters are to be asked
- * for their term in round r->term_round. Another term than before drops who waited: they ask
- * again. */
+/* Starts a round if requests are pending and none is running. If true, ask the voters for their
+ * term in round r->term_round. A new term drops pending requests, which are retried. */
 bool readindex_begin(struct readindex *r, uint64_t term, uint64_t commit);
 
-/* A member has this term. True when the round is decided: r->asking are to be told r->index;
- * then readindex_end(). self counts by itself. */
+/* Records a member's term. True when the round has a majority: send r->index to r->asking, then
+ * call readindex_end(). self is counted implicitly. */
 bool readindex_agreed(struct readindex *r, uint64_t node, uint64_t round, uint64_t term,
                       const struct membership *members, uint64_t self);
 void readindex_end(struct readindex *r);

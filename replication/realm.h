@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Realm: whose an address is. The one line between accounts of ours, what a component serves
- * beside them (XEP-0114), and the rest of the world, which nobody reaches until servers talk
- * to each other. The log's appliers and the IM core both ask here.
+/* Classifies a JID as local, served by a component (XEP-0114), or remote, which is unreachable
+ * without server-to-server federation. Used by the state machine and the IM core.
  *
- * Pure: it looks at the state alone. Threads: any. */
+ * Pure: depends only on the state. Threads: any. */
 #pragma once
 
 #include "base/span.h"

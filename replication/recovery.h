@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Recovery: a node goes on alone when most voters of its cluster are gone for good. Offline, on
- * the directory of a node that does not run.
+/* Forced recovery: one node continues alone after a majority of voters is permanently lost.
+ * Runs offline, on the data directory of a stopped node.
  *
- * Nothing is taken from the log: who was told that a write is done may have been told so
- * because of this node's disk. Two entries are put behind its end, in a later term than any:
- * the others are lost (ClusterRecover), and the only voter is this node. The next start finds
- * them, leads, and with them commits all that stands before.
+ * No entry is removed, because an acknowledged write may exist only on this disk. Two entries
+ * are appended in a new, higher term: the other nodes are lost (ClusterRecover), and this node
+ * is the only voter. At the next start it becomes leader and commits them with all earlier
+ * entries.
  *
- * What only the others had is lost. Who of them is started again and reaches this node ends for
- * good (replica_forsake()). Until then two of them might still be a majority of their own: that
- * they stay off is up to people.
+ * Data that only the others had is lost. A lost node that restarts and reaches this one stops
+ * permanently (replica_forsake()). Until then two of them could form their own majority, so the
+ * operator must keep them off.
  *
  * Blocks on the disk. */
 #pragma once

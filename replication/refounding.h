@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Refounding: the state of one cluster becomes that of a new one, with one node. What belongs
- * to people stays: users, rosters, archives, rooms, settings. What belonged to the former
- * cluster goes: its nodes, groups, CA and tokens, what its nodes had proposed; its clients'
- * sessions end as they do when nobody resumes them, and their own tokens and tickets are no
- * good here.
+/* Restore: turns one cluster's state into that of a new single-node cluster. Users, rosters,
+ * archives, rooms and settings are kept. The old cluster's nodes, groups, CA, tokens and
+ * proposal records are removed; sessions end as if they were not resumed, and clients' tokens
+ * and TLS tickets become invalid.
  *
- * The log goes on at the next multiple of REFOUNDING_ERA. The former cluster may have gone on
- * after its state was copied, and its clients know indexes of that time: as versions of
- * rosters, as places in archives. Each of those must lie before whatever happens here.
+ * The log continues at the next multiple of REFOUNDING_ERA. The old cluster may have run on
+ * after the backup, and clients know its indexes as roster versions and archive ids. All of
+ * those must be lower than any new index.
  *
- * Blocks on the disk; before the state is in use. */
+ * Blocks on the disk; call it before the state is in use. */
 #pragma once
 
 #include <stdint.h>

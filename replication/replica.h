@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Replica: this node's copy of the durable truth; what everybody outside this folder uses.
+/* This node's replica of the store: the public interface of the replication layer.
  *
- * It owns the replication thread (consensus core, term and vote, applier, state database)
- * and the log writer. A proposal is a message that comes back: embed it, fill it, propose
- * it; it is answered on its home loop exactly once, after the entry is committed on a
- * majority and applied here, so that a read that follows the answer sees it.
+ * It owns the replication thread (Raft core, term and vote, state machine, state database) and
+ * the log writer. A proposal is answered exactly once on its home loop, after the entry is
+ * committed by a majority and applied here, so a later read sees it.
  *
- * A new data directory holds no log. The first node of a cluster founds one; any other gets it
- * from the leader that has made it a member, as soon as messages reach it.
+ * A new data directory has no log. The first node bootstraps the cluster; the others receive
+ * the log from the leader once they are members and reachable.
  *
- * A write that the disk refuses stops the store for good: events.failed is called once,
- * and nothing is acknowledged any more. The process must exit (status 4) within a second.
+ * A failed disk write stops the store permanently: events.failed is called once and nothing
+ * more is acknowledged. The process must exit (status 4) within a second.
  *
- * Threads: what is not marked otherwise, from any. */
+ * Threads: any, unless noted. */
 #pragma once
 
 #include <stdbool.h>
@@ -42,7 +41,7 @@ struct replica_config {
     uint64_t node_id;      /* > 0, never used again after a wipe */
     bool may_create;       /* data_dir may be empty */
     bool is_witness;       /* log and vote only: see applier_concerns_cluster() */
-    bool is_founder;       /* an empty one becomes a cluster of one: replica_found() */
+    bool is_founder;       /* bootstrap if empty: replica_found() */
     uint32_t seed;         /* of the election timers; not 0 */
 
     /* Below, 0 stands for the default. */
@@ -67,12 +66,12 @@ struct replica_events {
     void (*changed)(void *arg);
     /* A message for another member, borrowed; it may be lost. May be NULL. */
     void (*send)(uint64_t to, struct span message, void *arg);
-    /* The leader's log begins behind the end of ours: carry the state of a member to us, at
-     * this index or later (replica_take()); from: who leads, and is a good one to ask. Said
-     * again and again as long as it is so. May be NULL. */
+    /* The entries we need were compacted: fetch a member's snapshot at this index or later
+     * (replica_take()). from is the leader, a good source. Repeated until resolved. May be
+     * NULL. */
     void (*wanted)(uint64_t index, uint64_t from, void *arg);
-    /* Who copies our state is too slow: the log behind it could not be kept any longer, so it
-     * will have to begin anew. May be NULL. */
+    /* A node that fetches our snapshot is too slow: the log after it could not be retained, so
+     * it must start over. May be NULL. */
     void (*outrun)(void *arg);
     /* After replica_close(): everything accepted is answered. May be NULL. */
     void (*closed)(void *arg);
@@ -94,26 +93,25 @@ void replica_close(struct replica *r);
  * that opened it. Views, and wake-ups that listen, are not used any more. NULL is fine. */
 void replica_free(struct replica *r);
 
-/* An empty log becomes that of a new cluster with this node as its only member. Nothing happens
- * where there is a log. */
+/* Bootstraps a new cluster with this node as its only member. Does nothing if a log exists. */
 void replica_found(struct replica *r);
 
-/* The cluster has given this node up for lost and gone on without it: what it has may be
- * another truth. It fails with ERR_FOREIGN, and no later life opens it. */
+/* The cluster was recovered without this node, whose state may have diverged. The store fails
+ * with ERR_FOREIGN and can never be opened again. */
 void replica_forsake(struct replica *r);
 
-/* A message that another member's replica gave to events.send; from is authenticated. Returns
- * 0; or ERR_FULL beyond REPLICA_MAIL_SIZE_MAX bytes that wait, or ERR_CLOSED, ERR_TOO_BIG: the
- * message is lost, which the sender's replica mends. */
+/* Delivers a message from another member's events.send; from is authenticated. Returns 0; or
+ * ERR_FULL (over REPLICA_MAIL_SIZE_MAX bytes queued), ERR_CLOSED or ERR_TOO_BIG: the message is
+ * dropped and the sender recovers from the loss. */
 int replica_receive(struct replica *r, uint64_t from, struct span message);
 
-/* ---- The state as a whole ------------------------------------------------------------- */
+/* ---- Snapshot transfer ----------------------------------------------------------------- */
 
-/* Asks for a copy of this node's state, in pieces: see depot.h. Returns 0, and it comes back;
- * or ERR_FULL, ERR_CLOSED, ERR_NOT_FOUND (a witness has no whole state). */
+/* Requests part of this node's snapshot (depot.h). Returns 0, and an answer follows; or
+ * ERR_FULL, ERR_CLOSED, ERR_NOT_FOUND (a witness has no full state). */
 int replica_give(struct replica *r, struct depot_question *q);
 
-/* Takes a piece of another node's state: see taker.h. The same returns. */
+/* Stores a chunk of another node's snapshot (taker.h). Returns as above. */
 int replica_take(struct replica *r, struct taker_piece *p);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
@@ -124,9 +122,8 @@ int replica_take(struct replica *r, struct taker_piece *p);
  * its calls. Never blocks. */
 int replica_propose(struct replica *r, struct proposal *p);
 
-/* Has the log say what is nobody's own: that a node is up or down. Only a leader can. It may be
- * lost, and is never said by a later leader: who wants it looks at the state and says it again.
- */
+/* Appends a command without a proposer, such as node up or down. Leader only. It may be lost
+ * and no later leader retries it: the caller checks the state and repeats it. */
 void replica_say(struct replica *r, const Store__Command *command);
 
 /* ---- Reading -------------------------------------------------------------------------- */
@@ -160,7 +157,7 @@ struct replica_member {
     bool is_caught_up;
 };
 
-/* What this node knows of its Raft group: a question that comes back. */
+/* A query for this node's view of its Raft group, answered on home. */
 struct replica_group {
     struct message message; /* the replica's until told() */
     struct loop *home;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files replica*.c share; nobody else includes it. */
+/* Private to replica*.c. */
 #pragma once
 
 #include "base/cell.h"
@@ -36,8 +36,8 @@ struct replica {
     bool is_tick_queued;
 };
 
-/* Makes the thread, clocks, disks and events of a replica the world of its replicator. */
+/* Builds the replicator's I/O interface from the replica's thread, clocks, disks and events. */
 struct replicator_world replica_world(struct replica *r);
 
-/* Sends a read home with its rc. Any thread. */
+/* Returns a read to its originating loop with its rc. Any thread. */
 void replica_world_answer_read(struct readindex_read *read, void *arg);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node knows when it starts: the log and the state on its disk, held against each
- * other. The state never runs ahead of the synced log, so it is the witness of a log that
- * has lost its end; a log that begins behind the state's end cannot be replayed onto it. */
+/* Loads the log and the state at startup and checks them against each other. The state is never
+ * ahead of the synced log, so a state that is ahead reveals a lost log tail. A log that starts
+ * after the state's last entry cannot be replayed onto it. */
 #pragma once
 
 #include <stdint.h>

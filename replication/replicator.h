@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Replicator: one replica of a Raft group, from a proposal to the state it changes. A machine
- * without thread, clock, network or random number of its own: replica.c turns it in a process,
- * tests/sim in a simulated one.
+/* One replica of a Raft group, from proposal to state change. It has no thread, clock, network
+ * or randomness of its own: replica.c drives it in a process, tests/sim in a simulation.
  *
  *     own proposals ─┬─ leader: core -> log writer -> durable -> core -> commit -> apply
  *                    └─ else: a run of entries to the leader        (one state batch) │
  *                                 answers, the applied index to the listeners <───────┘
  *
- * It writes term and vote itself and waits for them; log and state are written behind its
- * back, which the world reports. What others may read stands in struct replicator_shared.
+ * It writes term and vote synchronously. Log and state are written asynchronously, and the I/O
+ * interface (struct replicator_world) reports completion. Other threads read struct
+ * replicator_shared.
  *
- * Threads: one. No function of the world may call back before it has returned. */
+ * Threads: one. No function of the I/O interface may call back before it returns. */
 #pragma once
 
 #include <stdint.h>
@@ -28,7 +28,7 @@ struct readindex_read;
 struct replicator;
 struct statedb;
 
-enum { REPLICATOR_PINNED_MAX = 10 }; /* times as much log as is kept without */
+enum { REPLICATOR_PINNED_MAX = 10 }; /* a pin retains up to this multiple of the usual log */
 
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
@@ -41,7 +41,7 @@ struct replicator_shared {
 struct replicator_world {
     uint64_t (*now_ms)(void *arg); /* monotonic */
     uint64_t (*now_us)(void *arg); /* wall clock, for the stamps */
-    /* replicator_turn() is wanted when all that is at hand has been taken in. */
+    /* Requests replicator_turn() after all pending input is processed. */
     void (*turn)(void *arg);
     /* replicator_tick() is wanted at this time; a new one replaces the former. */
     void (*wake)(uint64_t at_ms, void *arg);
@@ -49,21 +49,20 @@ struct replicator_world {
     void (*append)(struct logwriter_request *request, void *arg);
     /* Flush the state, unless that is under way; then replicator_flushed(). */
     void (*flush)(void *arg);
-    /* The leader's log begins behind the end of ours: get us the state at this index or later,
-     * from this member or another, then replicator_fetched(). Asked again and again as long as
-     * it is so. */
+    /* The entries we need were compacted: fetch a snapshot at this index or later, from this
+     * member or another, then call replicator_fetched(). Repeated until resolved. */
     void (*fetch)(uint64_t index, uint64_t from, void *arg);
-    /* A database that is not our state, or no longer: close it when nobody reads it any more,
-     * and remove it from the disk. */
+    /* A database that is not in use as our state: close it after its last reader and delete its
+     * files. */
     void (*retire)(struct statebase *base, void *arg);
-    /* The log could not be kept any longer for who copies the state of this node: the copy will
-     * be of no use. */
+    /* The log could not be retained for a node that fetches our snapshot, so its copy is
+     * useless. */
     void (*outrun)(void *arg);
     /* May be lost. The message is borrowed. */
     void (*send)(uint64_t to, struct span message, void *arg);
     /* Room for more: 0, ERR_NO_SPACE or ERR_STORAGE. */
     int (*check_space)(void *arg);
-    /* It is the world's again; p->rc says how it ended. */
+    /* Returns the proposal to the caller; p->rc is the outcome. */
     void (*answer)(struct proposal *p, void *arg);
     void (*answer_read)(struct readindex_read *read, void *arg);
     void (*applied)(uint64_t index, void *arg);
@@ -80,11 +79,11 @@ int replicator_new(const struct replica_config *config, const struct replicator_
                    uint64_t boot_id, struct raftdb *raftdb, struct statedb *statedb,
                    struct replicator_shared *shared, struct replicator **ret_replicator,
                    struct strbuf *why);
-/* When nothing is under way in the world any more. NULL is fine. */
+/* Call when no I/O is pending. NULL is fine. */
 void replicator_free(struct replicator *r);
 
-/* An empty log becomes that of a new cluster, whose only member this node is. ERR_EXISTS when
- * there is a log, ERR_STORAGE. */
+/* Bootstraps a new cluster with this node as its only member. ERR_EXISTS if there is a log;
+ * ERR_STORAGE. */
 int replicator_found(struct replicator *r);
 
 /* See replica_forsake(). */
@@ -99,14 +98,14 @@ bool replicator_is_caught_up(const struct replicator *r, uint64_t member);
 /* Up to where the log is on this node's disk. */
 uint64_t replicator_durable(const struct replicator *r);
 
-/* ---- What the world reports ------------------------------------------------------------- */
+/* ---- I/O events ------------------------------------------------------------------------ */
 
 void replicator_turn(struct replicator *r);
 void replicator_tick(struct replicator *r);
 void replicator_written(struct replicator *r, int rc, uint64_t generation, uint64_t index);
 void replicator_flushed(struct replicator *r, int rc);
-/* What world.fetch() has asked for, whenever that was: checked, opened, and the replicator's.
- */
+/* Delivers a snapshot requested by world.fetch() at any earlier time, verified and opened.
+ * Takes ownership. */
 void replicator_fetched(struct replicator *r, Store__Checkpoint *about, struct statebase *base);
 
 /* The state that a new cluster begins with, this node being its only member; taken likewise.
@@ -125,15 +124,15 @@ void replicator_describe_state(const struct replicator *r, Store__Checkpoint *re
  * called again; UINT64_MAX: no more. */
 void replicator_pin(struct replicator *r, uint64_t index);
 
-/* ---- What is asked of it ---------------------------------------------------------------- */
+/* ---- Requests -------------------------------------------------------------------------- */
 
 void replicator_propose(struct replicator *r, struct proposal *p);
 void replicator_read(struct replicator *r, struct readindex_read *read);
-/* An entry that is nobody's, into the log if this node leads: see replica_say(). */
+/* Appends an entry without a proposer if this node is the leader: see replica_say(). */
 void replicator_say(struct replicator *r, struct span entry);
-/* Only a leader can, one change at a time; what is refused is asked again by who wants it. */
+/* Leader only, one change at a time; the caller retries a refused change. */
 void replicator_change(struct replicator *r, enum consensus_event_type type, uint64_t member,
                        enum membership_role role);
-/* Refuses from now on. When all that is in flight is answered, or nobody has answered it for
- * some seconds (ERR_UNKNOWN), world.closed. */
+/* Refuses new requests. Calls world.closed when all proposals in flight are answered, or have
+ * timed out after some seconds (ERR_UNKNOWN). */
 void replicator_close(struct replicator *r);

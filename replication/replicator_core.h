@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files replicator*.c share; nobody else includes it. */
+/* Private to replicator*.c. */
 #pragma once
 
 #include "replication/applyrun.h"
@@ -34,8 +34,8 @@ struct replicator {
     struct proposer own;
     struct runfilter filter;
     struct readindex reads;
-    uint64_t boot_id;     /* of this life: NodeUp has brought it into the state when */
-    bool is_up;           /* the node is up */
+    uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
+    bool is_up;           /* the state has this boot_id */
     uint64_t up_asked_ms; /* last proposal of that */
 
     uint64_t sent_leader, sent_term; /* to whom all in flight was sent */
@@ -55,7 +55,7 @@ struct replicator {
 
 /* ---- replicator.c ----------------------------------------------------------------------- */
 
-/* The first write error is the last; nothing is acknowledged from then on. */
+/* Stops the store at the first write error; nothing more is acknowledged. */
 void replicator_fail(struct replicator *r, int rc, const char *why);
 /* One event of the core, and its update carried out. Returns what consensus_step() does. */
 int replicator_step(struct replicator *r, const struct consensus_event *event);
@@ -66,7 +66,7 @@ void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc
 
 /* ---- replicator_boot.c: how the core begins ---------------------------------------------- */
 
-/* With what is on the disk, or as a founder. On failure a sentence is added to why. */
+/* Starts from the disk, or bootstraps a cluster. On failure a sentence is added to why. */
 int replicator_boot(struct replicator *r, struct strbuf *why);
 /* The blank log gets its first entry, and the core begins anew with it. */
 int replicator_boot_found(struct replicator *r, struct strbuf *why);
@@ -78,7 +78,7 @@ int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
 
 /* Sends what can be sent, to the own core or to the leader; refuses what waited too long. */
 void replicator_submit_turn(struct replicator *r);
-/* When replicator_submit_turn() has work again, though nothing happens; UINT64_MAX: never. */
+/* Next deadline of replicator_submit_turn(); UINT64_MAX: none. */
 uint64_t replicator_submit_wake_ms(const struct replicator *r);
 /* Entries that a node sends: into the log, if this node leads. */
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
@@ -95,19 +95,19 @@ void replicator_peer_read(struct replicator *r, struct readindex_read *read);
 void replicator_peer_send(struct replicator *r, const struct consensus_update *u);
 /* Asks for read indexes, and for terms where this node leads; answers reads. */
 void replicator_peer_turn(struct replicator *r);
-/* When it has to ask again, though nothing happens; UINT64_MAX: never. */
+/* Next retry deadline; UINT64_MAX: none. */
 uint64_t replicator_peer_wake_ms(const struct replicator *r);
 void replicator_peer_refuse_reads(struct replicator *r, int rc);
 
 /* ---- replicator_install.c: the state of another node ------------------------------------ */
 
-/* The core has agreed to what it was offered: the log is to begin behind it. */
+/* The core accepted the snapshot: restarts the log after it. */
 void replicator_install_log(struct replicator *r, const struct consensus_update *u);
-/* What the log says of a state that lies aside; borrows about. */
+/* The log's snapshot record for a staged state; borrows about. */
 struct logrecord_snapshot replicator_install_record(const Store__Checkpoint *about);
 void replicator_install_logged(struct replicator *r, uint64_t generation);
 void replicator_install_turn(struct replicator *r);
-/* The log of today holds nothing that could be applied. */
+/* While true, the current log has nothing to apply. */
 bool replicator_install_is_under_way(const struct replicator *r);
 
 /* ---- replicator_upkeep.c: flushes and compaction ---------------------------------------- */

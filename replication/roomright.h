@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who may what in a room: the tables of XEP-0045, 5 and 8 to 10. Pure.
+/* Room privileges: the tables of XEP-0045, 5 and 8 to 10. Pure.
  *
- * An affiliation is a user's and lasts; a role is an occupant's and ends when it leaves. The
- * numbers of both rise with what one may do, but for that of outcasts, who are in no room. */
+ * An affiliation belongs to a user and persists; a role belongs to an occupant and ends on
+ * leaving. Higher values have more privileges, except for outcasts, who are never occupants. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,7 +20,7 @@
 #define ROOMRIGHT_PARTICIPANT STORE__ROOM_ROLE__ROLE_PARTICIPANT
 #define ROOMRIGHT_MODERATOR   STORE__ROOM_ROLE__ROLE_MODERATOR
 
-/* Somebody in a room, or an owner at its door: then the role is OUTSIDE. */
+/* An occupant, or an owner outside the room (role OUTSIDE). */
 struct roomright {
     Store__RoomAffiliation affiliation;
     Store__RoomRole role;
@@ -31,12 +31,12 @@ static inline struct roomright roomright_of(const Store__RoomOccupantRow *row)
     return (struct roomright){row->affiliation, row->role};
 }
 
-/* With which role one enters. OUTSIDE: not at all. */
+/* The initial role on entering. OUTSIDE: entry is refused. */
 Store__RoomRole roomright_role(Store__RoomAffiliation affiliation,
                                const Store__RoomConfig *config);
 
-/* The role of an occupant whose affiliation changes. A rise never takes a voice away, a fall
- * never gives one. */
+/* An occupant's role after an affiliation change. A promotion never revokes voice and a
+ * demotion never grants it. */
 Store__RoomRole roomright_role_after(struct roomright former,
                                      Store__RoomAffiliation affiliation,
                                      const Store__RoomConfig *config);

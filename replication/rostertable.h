@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Roster table: RFC 6121, Appendix A as data. What a subscription stanza does to one side
- * of a subscription: the next state, and whether it goes on (outbound: is routed to the
- * contact; inbound: is shown to the user).
+/* The subscription state table of RFC 6121, Appendix A. For one side and one stanza it gives
+ * the next state, and whether the stanza is routed to the contact (outbound) or delivered to
+ * the user (inbound).
  *
- * Pre-approval (RFC 6121, 3.4) is no state: a GRANT that finds no request is kept by the
- * caller as a flag. Pure; threads: any. */
+ * Pre-approval (RFC 6121, 3.4) is not a state: the caller stores a GRANT without a request as a
+ * flag. Pure; threads: any. */
 #pragma once
 
 #include <stdbool.h>
@@ -28,7 +28,7 @@ enum rostertable_state {
 struct rostertable_move {
     enum rostertable_state state;
     bool is_passed;   /* routed on, or shown */
-    bool is_answered; /* inbound request that the server itself answers with a grant */
+    bool is_answered; /* the server replies `subscribed` itself */
 };
 
 /* The user sends a stanza of this kind to the contact (A.2). */

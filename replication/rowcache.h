@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Row cache: what the database holds, as far as its writer has looked: values, and keys that
- * are not there. Two generations: when the younger is full, the older is forgotten, and what
- * was asked for meanwhile has moved to the younger. One thread only. */
+/* The writer's cache of database rows, including absent keys. It has two generations: a hit
+ * moves a row to the young one, and when that is full the old one is dropped. One thread
+ * only. */
 #pragma once
 
 #include "replication/rowtable.h"
@@ -9,7 +9,7 @@
 struct rowcache {
     struct rowtable young, old;
     size_t size_max;                    /* bytes of one generation */
-    bool has_family[KEYSPACE_CF_COUNT]; /* ever: of most nobody asks for a row */
+    bool has_family[KEYSPACE_CF_COUNT]; /* ever cached; most families never are */
 };
 
 void rowcache_init(struct rowcache *c, size_t size_max);
@@ -19,7 +19,7 @@ void rowcache_done(struct rowcache *c);
 const struct rowtable_row *rowcache_find(struct rowcache *c, enum keyspace_cf family,
                                          struct span key, uint64_t hash);
 
-/* Forgets what the table's rows have made old. */
+/* Invalidates the keys that are in the table. */
 void rowcache_forget_rows(struct rowcache *c, const struct rowtable *t);
 
 /* Takes the caller's reference to value (NULL: not there) over. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Row table: rows of the state in memory, by key and, for scans, in the order of their keys.
+/* In-memory table of state rows, with lookup by key and ordered scans.
  *
- * It lies over something that holds older rows: a row without value says that the key is
- * deleted there. A fresh row is one whose key is nowhere below; deleting it leaves nothing
- * behind. Each family's order is made when it is asked for: rows whose keys grow keep it.
+ * It overlays older rows: a row without a value is a tombstone. A fresh row has no key in a
+ * lower layer, so deleting it needs no tombstone. Each family is sorted on demand; inserting
+ * ascending keys keeps it sorted.
  *
- * Plain data: whoever shares one among threads locks it, or hands it over whole. Rows and
- * values are on the heap; a value is immutable and counted, by one thread at a time. */
+ * Plain data: lock it or hand it over to share it between threads. Rows and values are on the
+ * heap; a value is immutable and reference-counted, by one thread at a time. */
 #pragma once
 
 #include <stdbool.h>
@@ -38,7 +38,7 @@ struct rowtable_order {
     size_t count, sorted_count, dropped_count, capacity;
 };
 
-/* The hash stands beside the row: most looks end without one at it. */
+/* The hash is stored in the slot, so most probes do not touch the row. */
 struct rowtable_slot {
     uint64_t hash;
     struct rowtable_row *row; /* NULL: free */
@@ -88,8 +88,8 @@ static inline void rowtable_prefetch(const struct rowtable *t, uint64_t hash)
         __builtin_prefetch(&t->slots[hash & (t->capacity - 1)]);
 }
 
-/* Sets the value (taken over; NULL: deleted) of a key. is_fresh: the key is nowhere below;
- * only the first word on a key counts. */
+/* Sets a key's value (takes ownership; NULL: deleted). is_fresh: no lower layer has the key;
+ * only the first put of a key sets it. */
 void rowtable_put(struct rowtable *t, enum keyspace_cf family, struct span key, uint64_t hash,
                   struct rowtable_value *value, bool is_fresh);
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Run filter: what a leader lets into the log of what nodes propose.
+/* The leader's filter for proposals.
  *
- * A node numbers its proposals and sends them in runs; a message may be lost, and after a
- * change of leader, or a silence, all that is unanswered comes again. Here each proposer's
- * entries pass once a term and without a gap, so that the first copies of them in the log
- * stand in the order of their sequences. What is older than the oldest unanswered one leaves no
- * gap: it is in the log. Copies of earlier terms are dropped by the applier.
+ * A node numbers its proposals and sends them in batches. Messages may be lost, and after a
+ * leader change or a timeout it resends all unanswered ones. The filter passes each proposer's
+ * entries once per term and without gaps, so their first copies are in sequence order in the
+ * log. Entries older than the oldest unanswered one are already in the log and leave no gap.
+ * The applier drops duplicates from earlier terms.
  *
  * Plain data of one thread; zeroed is ready. */
 #pragma once
@@ -30,5 +30,5 @@ struct runfilter {
  * A proposer that is not known in this term begins with its oldest unanswered one. */
 bool runfilter_take(struct runfilter *f, uint64_t term, const struct command_header *header);
 
-/* What was let through did not get into the log: all begin anew. */
+/* Resets all proposers when accepted entries did not reach the log. */
 void runfilter_reset(struct runfilter *f);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* State base: the database on disk below a state (statedb.h), as one thing that can be opened
- * aside and put in the place of another: so a node whose log cannot be mended takes over the
- * state of another one while its own is being read.
+/* The on-disk database under a state (statedb.h). It can be opened separately and swapped in,
+ * so a node can install a snapshot while its old state is being read.
  *
- * Threads: opening and closing block on the disk, and are for any thread; what is open belongs
- * to the statedb it was given to. Errors as there. */
+ * Threads: open and close block on the disk and may run on any thread; an open base belongs to
+ * the statedb it was given to. Errors as in statedb.h. */
 #pragma once
 
 #include <stdbool.h>

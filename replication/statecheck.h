@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* State check: equal logs make equal states, unless memory, disk or program failed one node. So
- * at every STATECHECK_EVERY-th entry each node notes the hash of its state and tells the others
- * (cluster/verdict.h); when a majority agrees on another one, the log says so, and the node
- * that differs stops: its answers would be wrong, and a new start would not mend it.
+/* Divergence detection. Equal logs give equal states unless memory, disk or software fails.
+ * Every STATECHECK_EVERY entries each node records its state hash and reports it
+ * (cluster/verdict.h). If a majority agrees on another hash, that is committed to the log and
+ * the divergent node stops: its answers would be wrong, and a restart would not repair it.
  *
  * Plain data of one thread; zeroed is ready. */
 #pragma once
@@ -23,5 +23,5 @@ struct statecheck {
 /* The state after the entry at index has this hash. */
 void statecheck_note(struct statecheck *c, uint64_t index, uint64_t hash);
 
-/* Returns 0: the same, or too old to tell; ERR_CORRUPT: this node's state is another. */
+/* Returns 0 if equal or too old to compare; ERR_CORRUPT if this node's state differs. */
 int statecheck_compare(const struct statecheck *c, uint64_t index, uint64_t hash);

@@ -52,8 +52,8 @@ void statedb_close(struct statedb *db);
 
 const struct statedb_applied *statedb_get_applied(const struct statedb *db);
 
-/* The index of the last entry applied, from any thread: who has seen a row of it in a view is
- * told this index or a later one, and who was told it finds its rows in a view. */
+/* The last applied index, from any thread. It is at least that of any row already seen in a
+ * view, and views show all rows up to it. */
 uint64_t statedb_index(const struct statedb *db);
 
 /* What a crash now would leave: the last flush. */
@@ -114,8 +114,7 @@ int statedb_checkpoint(const struct statedb *db, const char *path);
 /* Bytes on disk, an estimate. Any thread. */
 uint64_t statedb_size(const struct statedb *db);
 
-/* Puts another node's state (statebase.h) in the place of this one, in one moment for all who
- * read: a scan that is under way ends on what it began with, or goes on in the new one behind
- * its last row. No batch is open and no flush under way. Returns the former database; it may be
- * closed when its readers are gone. */
+/* Atomically replaces the state with another node's (statebase.h). A running scan either
+ * finishes on the old state or continues in the new one after its last row. No batch or flush
+ * may be active. Returns the old database, which may be closed after its last reader. */
 struct statebase *statedb_exchange(struct statedb *db, struct statebase *base);

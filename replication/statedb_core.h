@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files statedb*.c share; nobody else includes it.
+/* Private to statedb*.c.
  *
- * A row is looked for from the newest place to the oldest: in the open batch (the owning
- * thread alone), in `rows` (committed), in `sealed` (on its way), then in the database. */
+ * Lookup order, newest first: the open batch (owning thread only), `rows` (committed), `sealed`
+ * (being flushed), then the database. */
 #pragma once
 
 #include <stdbool.h>
@@ -37,9 +37,9 @@ struct statedb {
     struct statedb_batch batch;
     struct rowcache cache; /* of the database, for reads through the batch */
 
-    /* Guards the four below, and the base's last keys; only the owning thread changes them, but
-     * for the order of rows. The index alone is read without it. Who leaves the lock and still
-     * reads the base is one of its readers. */
+    /* Guards the four fields below and the base's last keys. Only the owning thread changes
+     * them, except for the row order. The index is read without the lock. A thread that reads
+     * the base after unlocking must be registered as its reader. */
     struct rwlock lock;
     struct cell index; /* of the last entry in rows */
     struct rowtable rows;
@@ -59,8 +59,8 @@ static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspac
     return span_compare(key, strbuf_span(&db->base->last_keys[cf])) > 0;
 }
 
-/* A failed read's number; it is the view's batch's, too. Frees the text. */
+/* Converts a read error to a code, also stored in the view's batch. Frees the text. */
 int statedb_core_error(const struct statedb_view *view, char *error);
 
-/* The database of now, with one reader more, who is to leave it. Any thread. */
+/* Returns the current database and registers a reader, which must leave it. Any thread. */
 struct statebase *statedb_core_enter(const struct statedb *db);

@@ -21,12 +21,11 @@ bool statedb_flush_is_busy(const struct statedb *db);
  * nothing, or another flush is under way. */
 struct statedb_flush *statedb_flush_begin(struct statedb *db);
 
-/* The same though there may be nothing: while a flush is under way, no other node's state takes
- * the place of this one (statedb_exchange()). */
+/* The same even if there is nothing to write: an active flush prevents statedb_exchange(). */
 struct statedb_flush *statedb_flush_hold(struct statedb *db);
 
-/* Gives back memory that only traffic needs: the owning thread forgets what it knows of the
- * database, any other lets the database write and forget (and blocks). */
+/* Release cache memory. _forget() drops the row cache, on the owning thread; _cool() flushes
+ * and drops RocksDB's caches, on any other thread, and blocks. */
 void statedb_flush_forget(struct statedb *db);
 void statedb_flush_cool(const struct statedb *db);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* State writer: the thread that writes flushes of the state into its database, one at a
- * time, so that nothing waits for that. When traffic ends (quiet.h) it flushes what is left,
- * has both databases give back their memory, and the heap its holes.
+/* The thread that writes state flushes, one at a time, in the background. When the store is
+ * idle (quiet.h) it flushes the rest and releases the caches of both databases and free heap
+ * memory.
  *
- * Threads: all calls on the home loop's thread, before it runs or while it does. */
+ * Threads: all calls on the home loop's thread, before or while it runs. */
 #pragma once
 
 #include <stdbool.h>
@@ -16,8 +16,8 @@ struct statewriter;
 /* On the home loop, handed its owner: a flush is done (0), or failed. */
 typedef void (*statewriter_written_fn)(int rc, void *owner);
 
-/* Starts the thread. statedb is borrowed, and on the home thread; so is raftdb, and cooled
- * only. */
+/* Starts the thread. statedb is borrowed and owned by the home thread. raftdb is borrowed only
+ * to release its caches. */
 int statewriter_open(struct statedb *statedb, const struct raftdb *raftdb, struct loop *home,
                      statewriter_written_fn written, struct statewriter **ret_writer);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The numbers of the store, for /metrics: what became of proposals, how long a commit and a
- * sync of the log take. Filled once, used by the replication thread and the log writer. */
+/* Store metrics: proposal outcomes, commit latency and log sync latency. Initialized once; used
+ * by the replication thread and the log writer. */
 #pragma once
 
 #include <stdint.h>

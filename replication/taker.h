@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Taker: the state of another node on its way in, piece by piece (arrival.h), until it can take
- * the place of ours. Who carries the pieces gives one, is told which comes next, and gives
- * that:
+/* Receives another node's snapshot in chunks (arrival.h) until it can replace our state. The
+ * caller submits one piece and is told which comes next:
  *
- *     manifest -> chunk -> ... -> chunk -> opened, checked -> replicator_fetched()
- *                                            a backup: made anew -> replicator_refound()
+ *   manifest -> chunk -> ... -> chunk -> opened, checked -> replicator_fetched()
+ *                                     a backup: restored -> replicator_refound()
  *
- * Threads: the files are touched on the pool's thread alone; pieces come by way of
- * replica_take(), from one carrier at a time. */
+ * Threads: files are accessed only on the pool's thread; pieces arrive through replica_take(),
+ * from one caller at a time. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,21 +19,21 @@
 struct statebase;
 struct taker;
 
-/* Embedded by who carries; it comes back with what is wanted next. */
+/* Embedded by the caller; returns with the position of the next chunk. */
 struct taker_piece {
-    struct pool_job job; /* first; home is the carrier's, the rest the taker's */
+    struct pool_job job; /* first; the caller sets home, the taker owns the rest */
     void (*taken)(struct taker_piece *p, void *owner); /* on home */
     void (*dropped)(struct taker_piece *p);            /* home is closed: free it */
 
-    bool is_manifest;    /* of another checkpoint, or the same once more: begins or goes on */
-    struct strbuf bytes; /* who carries releases it */
+    bool is_manifest;    /* starts a new checkpoint, or resumes the same one */
+    struct strbuf bytes; /* the caller releases it */
     uint32_t crc;        /* of a chunk */
-    /* With a manifest: the ClusterInit of a new cluster that this state is to become
-     * (refounding.h); empty: it is a copy of our own cluster's. The carrier releases it. */
+    /* With a manifest: the ClusterInit of the new cluster to restore into (refounding.h); empty
+     * for a snapshot of our own cluster. The caller releases it. */
     struct strbuf founding;
 
-    /* 0; ERR_CORRUPT: not what was sent, and wanted again; else it is over: ERR_NO_SPACE,
-     * ERR_PROTOCOL, ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (one of that index is still in use). */
+    /* 0; ERR_CORRUPT: checksum mismatch, send it again. Fatal: ERR_NO_SPACE, ERR_PROTOCOL,
+     * ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (a state of that index is still in use). */
     int rc;
     bool is_over;  /* 0: the state is the replicator's now */
     uint32_t file; /* the chunk wanted next */
@@ -62,6 +61,6 @@ void taker_free(struct taker *t);
 /* Returns 0, and p comes back; or ERR_FULL, ERR_CLOSED. Any thread. */
 int taker_take(struct taker *t, struct taker_piece *p);
 
-/* Closes a database that nobody finds any more, when its last reader has left, and removes its
- * files. The loop's thread. */
+/* Closes an unreferenced database after its last reader and removes its files. On the loop's
+ * thread. */
 void taker_retire(struct taker *t, struct statebase *base);

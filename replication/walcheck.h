@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* WAL check: whether a disk has damaged what was synced, told by the write-ahead log of a
- * RocksDB database, before that opens and drops in silence all that stands behind the damage.
+/* Detects corruption of synced data in a RocksDB write-ahead log. Run it before opening the
+ * database, which would silently drop everything after the damage.
  *
- * Only for a database where each write is synced before the next begins. There a crash tears
- * the last write at most, so a write that begins behind a damaged one is the proof: the damaged
- * one had been promised to somebody. What the last one was, nobody can tell.
+ * Valid only if each write is synced before the next starts. A crash then tears at most the
+ * last write, so a write after a damaged one proves that acknowledged data is lost. Damage to
+ * the last write cannot be told from a torn write.
  *
- * The form is that of LevelDB's logs, which RocksDB keeps while it recycles none: blocks of
- * 32 KiB; records of le32 masked CRC-32C (type and bytes), le16 size, u8 type, bytes. */
+ * The format is LevelDB's, which RocksDB uses while it recycles no logs: blocks of 32 KiB;
+ * records of le32 masked CRC-32C (type and bytes), le16 size, u8 type, bytes. */
 #pragma once
 
 #include "base/strbuf.h"
