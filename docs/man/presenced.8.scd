@@ -14,13 +14,12 @@ presenced - instant messaging and presence server
 
 # DESCRIPTION
 
-*presenced* runs one node: it serves XMPP clients, keeps what must last in its data
-directory, and answers administrators on port 9443 and on its admin socket.
+*presenced* runs one node of a cluster. It serves clients, stores its replica in the data
+directory, and offers the admin API on port 9443 and on its admin socket.
 
-A new node has an empty store; *presencectl cluster init* makes it a cluster of one, or
-*presencectl node join* one of a cluster that there is. Nodes of a cluster reach each other on
-port 7500. All but what is in _FILE_ is a setting of the cluster and is changed live; see
-*presencectl*(1).
+A new node has an empty store. *presencectl cluster init* makes it a one-node cluster, and
+*presencectl node join* adds it to an existing one. Nodes connect to each other on port 7500.
+Everything that is not in the node file is a cluster setting; see *presencectl*(1).
 
 # OPTIONS
 
@@ -28,58 +27,57 @@ port 7500. All but what is in _FILE_ is a setting of the cluster and is changed 
 	Run with this node file; see *presenced.yaml*(5).
 
 *--check-config* _FILE_
-	Read the node file, say line and column of each fault and what was meant, and stop.
+	Validate the node file, report each error with its line and column, and exit.
 
 *--print-config* _FILE_
-	Print what would be in force, defaults included, and stop.
+	Print the effective configuration, including defaults, and exit.
 
 *--recover-lost-majority* _FILE_
-	When half of the voters or more are gone for good, no other node can lead, and nothing can be
-	changed. Run this on one that is left, while it is stopped: it says what it has, what may be lost,
-	and which nodes it gives up. Confirmed, by the cluster's domain, it makes this node a cluster of
-	one with all that it has; start it then. *Never start the others again with their data*: empty their
-	data directories, and let them join anew, those too that are left. One that is started by mistake
-	and reaches the recovered node ends with exit status 3, and starts no more.
+	Recover when half of the voters or more are permanently lost. Run it as the service user
+	on a stopped, surviving node. It shows what the node has, what may be lost and which nodes
+	it gives up. After you confirm with the cluster's domain, the node is a one-node cluster
+	and can be started. *Never start the other nodes with their data*: empty their data
+	directories and join them again, including other survivors. An old node that reaches the
+	recovered one exits with status 3 and does not start again.
 
 *--confirm* _DOMAIN_
-	Confirms that without a question.
+	Confirm the recovery without a prompt.
 
 *--version*
-	Print the version and stop.
+	Print the version and exit.
 
 # SIGNALS
 
 TERM, INT
-	Stop: clients that can go on at another node are cut off without a word, so that they do;
-	the others get the stream error _system-shutdown_ and the end of their stream. What was
-	accepted is finished.
+	Finish accepted work and stop. Clients that can resume on another node are disconnected
+	without a stream error, so that they do. The others get _system-shutdown_.
 
 HUP
-	Read certificates again. They are also read again when the files change; bad files leave
-	the old ones in force.
+	Reload the certificates. The server certificates are also reloaded when their files change.
+	If the new files are invalid, the old certificates stay in use.
 
 # EXIT STATUS
 
 0
-	Stopped.
+	Stopped normally.
 1
-	Cannot start: a port is taken, a permission is missing.
+	Cannot start, for example because a port is taken or a permission is missing.
 2
-	The configuration is wrong.
+	The configuration is invalid.
 3
-	The store is damaged or belongs to another node; starting again does not help.
+	The store is damaged or belongs to another node. Restarting does not help.
 4
-	The store could not be written. Start again when the disk is well.
+	A write to the store failed. Restart after the disk is repaired.
 
 # FILES
 
 _/etc/presenced/NODE.yaml_
 	The node file.
 _/var/lib/presenced/NODE/_
-	The data of a node: the log, the state, and in _cluster/_ its key and certificate for
-	the other nodes, and where those were last.
+	The Raft log, the state database and uploaded files. _cluster/_ holds the node's link key
+	and certificate, and the last known addresses of the other nodes.
 _/run/presenced/NODE/admin.sock_
-	For *presencectl* on the same machine.
+	The admin socket, for *presencectl* on the same machine.
 
 # SEE ALSO
 
