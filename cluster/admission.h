@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Admission: lets a new node in that has a token, or says why not: the token is held against
- * the store, the node gets its row in the node table (NodeJoin), then its certificate.
+/* Server side of a join: checks the new node's token against the store, adds it to the node
+ * table (NodeJoin) and issues its certificate, or returns the reason for refusal.
  *
- * Cluster's thread. */
+ * Threads: the cluster thread. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -11,8 +11,8 @@ struct rpc_call;
 
 #define ADMISSION_PATH "/presenced.link.v1.JoinService/Join"
 
-/* Clocks further apart than this would put messages of one conversation out of order, and make
- * certificates invalid. */
+/* Maximum clock skew. More would reorder the messages of a conversation and invalidate
+ * certificates. */
 enum { ADMISSION_CLOCK_MS = 60 * 1000 };
 
 /* A handler of peerservice.h. */

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Authority: the cluster's own CA, and the certificates that it signs (ADR 14).
+/* The cluster's CA and the certificates that it signs (ADR 14).
  *
  *   certificate    subject                                      good for
  *   CA             O = cluster id, CN = presenced cluster CA    20 years; signs no other CA
  *   node           O = cluster id, CN = name, UID = node id     1 year; server and client
  *   administrator  OU = role, CN = name                         1 year; client (admin_server.h)
  *
- * Ids are lower case hex digits. A node's certificate also names the node and its addresses
- * as subjectAltNames. Only a node's has a UID, only an administrator's an OU: neither passes
- * for the other. Each begins an hour before it was made, for clocks that are late.
+ * Ids are lower-case hex. A node certificate also has the node's name and addresses as
+ * subjectAltNames. Only node certificates have a UID and only administrator certificates an OU,
+ * so neither passes for the other. Validity starts an hour early to allow for clock skew.
  *
- * Keys are ECDSA, P-256. Certificates, requests and keys are PEM in memory, and are added to
- * the buffers they are returned in; one with a key is released by strbuf_wipe(). There are no
- * files here and no clock: now_s is seconds since 1970. Threads: any.
+ * Keys are ECDSA P-256. Certificates, requests and keys are PEM in memory and are appended to
+ * the output buffers; release a buffer that holds a key with strbuf_wipe(). No files and no
+ * clock: now_s is seconds since 1970. Threads: any.
  *
- * ERR_TLS: PEM of our own that does not hold what it should. ERR_INVALID: what somebody asked
- * for cannot be signed; `why` says so in a sentence. Without memory or randomness: abort. */
+ * ERR_TLS: our own PEM data is invalid. ERR_INVALID: the request cannot be signed; `why`
+ * explains. Aborts without memory or randomness. */
 #pragma once
 
 #include <openssl/types.h>
@@ -32,7 +32,7 @@ enum {
     AUTHORITY_CLUSTER_ID_SIZE = 16,
     AUTHORITY_FINGERPRINT_SIZE = 32, /* SHA-256 */
     AUTHORITY_REQUEST_MAX = 4096,    /* bytes; ours take less than 500 */
-    AUTHORITY_NAME_MAX = 63,         /* bytes of a name: of a host name's label */
+    AUTHORITY_NAME_MAX = 63,         /* bytes: the limit of a DNS label */
 };
 
 /* ---- The CA --------------------------------------------------------------------------- */
@@ -50,11 +50,11 @@ int authority_fingerprint(struct span certificate,
 
 /* ---- Requests ------------------------------------------------------------------------- */
 
-/* Makes a key, and the request to certify it. */
+/* Generates a key and a certificate signing request. */
 void authority_request(struct strbuf *ret_request, struct strbuf *ret_key);
 
-/* Whether a request can be signed: by its own key, on our curve, and asking for nothing, for
- * names come from the store and not from who asks. */
+/* Checks that a request is self-signed, uses our curve and asks for nothing: names come from
+ * the store, not from the requester. */
 int authority_check_request(struct span request, struct strbuf *why);
 
 struct authority_node {
@@ -64,7 +64,7 @@ struct authority_node {
     size_t address_count;
 };
 
-/* Whether a node can be signed: what it is called and where it is. */
+/* Checks a node's name and addresses before signing. */
 int authority_check_node(const struct authority_node *node, struct strbuf *why);
 
 int authority_sign_node(const struct authority *a, const struct authority_node *node,
@@ -78,6 +78,6 @@ int authority_sign_admin(const struct authority *a, enum rpc_role role, const ch
 
 /* ---- Certificates --------------------------------------------------------------------- */
 
-/* When a certificate becomes good, and when it is to be renewed: after two thirds of its life.
- */
+/* Returns when a certificate becomes valid and when to renew it (after two thirds of its
+ * lifetime). */
 int authority_renewal(struct span certificate, int64_t *ret_from_s, int64_t *ret_due_s);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checkpoint service: gives this node's state to another one, piece by piece (link.proto,
- * replication/depot.h). The callers are nodes of the cluster; checkpointpull.h is their side.
- * Cluster's thread. */
+/* Serves this node's snapshot to other nodes in chunks (link.proto, replication/depot.h).
+ * checkpointpull.h is the client. Threads: the cluster thread. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The types that cluster.h shares with the modules it is made of. */
+/* Types shared by cluster.h and its submodules. */
 #pragma once
 
 #include <stdbool.h>
@@ -46,36 +46,37 @@ struct cluster_config {
     bool is_witness;
     const char *kind; /* static: "central" or "telephony"; other kinds are refused */
     const char *version;
-    /* Adds what the upper floors know (sessions, trouble, threads that stand still); on the
-     * cluster's thread. */
+    /* Adds the upper layers' data to the report (sessions, problems, stalled threads); on the
+     * cluster thread. */
     void (*look)(struct cluster_report *report, void *arg);
     void (*closed)(void *arg); /* after cluster_close() */
     void *arg;
 };
 
 struct cluster_live {
-    /* Our stream to a node begins: it knows nothing of ours. epoch: which life of the node. */
+    /* Our stream to a node started; the node has none of our state. epoch: its incarnation. */
     void (*opened)(uint64_t to, uint64_t epoch, void *arg);
-    /* A node's stream to us begins anew, before its first message; epoch: which life of it. */
+    /* A node's stream to us restarted; called before its first message. epoch: its
+     * incarnation. */
     void (*began)(uint64_t from, uint64_t epoch, void *arg);
-    /* There is no way to or from a node any more (is_refused: its machine answers and nobody
-     * listens there: the process is gone); the next sign of it is opened() or began(). */
+    /* No route to or from a node remains (is_refused: its host refuses connections, so the
+     * process is gone). The next event for it is opened() or began(). */
     void (*lost)(uint64_t node, bool is_refused, void *arg);
     /* One message; borrowed for the call. */
     void (*received)(uint64_t from, struct span message, void *arg);
     void *arg;
 };
 
-/* Live messages on their way: one object, several messages, that comes back. Embed it. */
+/* A batch of live messages to send, which is returned to the sender. Embed it. */
 struct cluster_post {
     struct message message; /* must stay first; the cluster's until returned */
     struct loop *home;      /* outlives it */
     uint64_t to;            /* node id; 0: every node that has an open stream */
     struct strbuf parcel;   /* parcel_add(&parcel, PARCEL_LIVE, message) for each message */
-    bool wants_taken;       /* come back when another node has it, not when it is on its way */
-    /* On home, once, with the parcel as it was. is_taken: another node has everything in it.
-     * False: no other node can be reached, or the stream to one broke before it said so
-     * (opened() will follow, or lost()); or nobody asked (wants_taken). */
+    bool wants_taken;       /* return when another node has it, not when it is sent */
+    /* Called once on home, with the parcel unchanged. is_taken: another node has all of it.
+     * False if no other node is reachable, a stream broke before acknowledging it (opened() or
+     * lost() follows), or wants_taken was not set. */
     void (*returned)(struct cluster_post *p, bool is_taken, void *owner);
 };
 
@@ -83,11 +84,11 @@ struct cluster_post {
 struct cluster_join {
     struct message message; /* the cluster's until joined() */
     struct loop *home;
-    char addresses[CLUSTER_ADDRESSES_MAX][CLUSTER_ADDRESS_SIZE]; /* of any node of it */
+    char addresses[CLUSTER_ADDRESSES_MAX][CLUSTER_ADDRESS_SIZE]; /* of any member */
     size_t address_count;
     uint16_t port;
     struct jointoken token;
-    /* On home: rc 0 and the domain; or why not, and what to do: sentences for people. */
+    /* Called on home: rc 0 and the domain; or an error with a human-readable why and hint. */
     void (*joined)(struct cluster_join *join, void *owner);
 
     int rc;

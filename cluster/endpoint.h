@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Endpoint: joins a byte stream to an HTTP connection, which does no I/O of its own.
+/* Connects a byte stream to an HTTP connection, which does no I/O of its own.
  *
- * What the connection has to say goes into the stream as fast as the peer takes it, and no
- * faster: the rest waits where it can still be put in order. Who embeds one passes on
- * bytestream_events.received and .drained, and flushes when the connection says `wrote`.
+ * Output is written only as fast as the peer reads it; the rest stays in the connection, where
+ * it can still be reordered. The owner forwards bytestream_events.received and .drained, and
+ * flushes when the connection reports `wrote`.
  *
  * Threads: the stream's loop only. */
 #pragma once
@@ -14,7 +14,7 @@
 
 enum { ENDPOINT_UNSENT_MAX = 256 * 1024 }; /* bytes beyond which nothing more is fetched */
 
-/* How to talk to a kind of connection. */
+/* Operations of one connection type. */
 struct endpoint_machine {
     int (*receive)(void *machine, struct span bytes);
     int (*fetch)(void *machine, struct strbuf *out);
@@ -23,7 +23,7 @@ struct endpoint_machine {
 extern const struct endpoint_machine endpoint_server; /* struct http_conn */
 extern const struct endpoint_machine endpoint_client; /* struct h2_client */
 
-/* Borrows both; a zeroed one is not joined to anything yet. */
+/* Borrows both; a zeroed one is not connected. */
 struct endpoint {
     struct bytestream *stream;
     const struct endpoint_machine *type;

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Failover: the states of the nodes that stand in for each other, as Cisco IM and Presence
- * names them, so that its administrators know what they see.
+/* State machine of a redundancy group, with the state names of Cisco IM and Presence.
  *
- *     both NORMAL -> one fails or is sent away -> the other in BACKUP serves the users of both
- *          ^------------- TAKING_BACK, when the first has been well for long enough ----/
+ *   both NORMAL -> one fails or is drained -> the other in BACKUP serves the users of both
+ *        ^------------- TAKING_BACK, when the first has been healthy long enough ----/
  *
- * A pair needs nobody's help: users return by themselves after a time that keeps a node which
- * comes and goes from moving them to and fro, and a failed pair goes on as soon as one of its
- * nodes can. Orders are for people who want something else, or the same now.
+ * A pair needs no operator. Users fall back automatically after a delay that damps a flapping
+ * node, and a failed pair resumes as soon as one node can serve. Administrators' orders
+ * override this or make it happen at once.
  *
- * The machine takes what the log says of two nodes and how they are, and answers with the
- * states they are in now. It has no memory of its own: whoever leads can go on with it. Times
- * are stamps of the log, µs. Pure. */
+ * The input is the logged state and the health of two nodes; the output is their next states.
+ * The machine keeps nothing, so any leader can continue it. Times are log timestamps in µs.
+ * Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,18 +20,18 @@
 enum failover_state {
     FAILOVER_UNKNOWN, /* the group has no high availability */
     FAILOVER_INITIALIZING,
-    FAILOVER_IDLE,   /* sent away by an administrator */
+    FAILOVER_IDLE,   /* drained or failed over by an administrator */
     FAILOVER_NORMAL, /* serves its own users */
-    FAILOVER_BACKUP, /* serves those of the other one, too */
+    FAILOVER_BACKUP, /* also serves its partner's users */
     FAILOVER_FAILING_OVER,
     FAILOVER_TAKING_OVER,
-    FAILOVER_FAILED_OVER,             /* its users are away, though it is well again */
-    FAILOVER_FAILED_OVER_NO_SERVICES, /* it runs, and cannot serve them */
+    FAILOVER_FAILED_OVER,             /* healthy again; its users have not fallen back */
+    FAILOVER_FAILED_OVER_NO_SERVICES, /* running, but cannot serve its users */
     FAILOVER_TAKING_BACK,
     FAILOVER_FALLING_BACK,
-    FAILOVER_FAILED_MODE, /* it runs, cannot serve, and nobody stands in */
+    FAILOVER_FAILED_MODE, /* running, cannot serve, and has no backup */
     FAILOVER_BACKUP_ACTIVATED,
-    FAILOVER_AFFECTED, /* it stood in, and broke */
+    FAILOVER_AFFECTED, /* failed while acting as backup */
     FAILOVER_DOWN,
     FAILOVER_STATES
 };
@@ -68,38 +67,38 @@ enum failover_order {
 };
 
 enum failover_health {
-    FAILOVER_HEALTH_WELL,     /* the log says that it is up; all others: that it is down */
-    FAILOVER_HEALTH_GONE,     /* it gives no sign of life */
-    FAILOVER_HEALTH_STOPPED,  /* the same, but it said so before */
-    FAILOVER_HEALTH_STARTING, /* a new process runs, and is not up yet */
-    FAILOVER_HEALTH_SERVICE,  /* it runs, and a thread of it hangs */
-    FAILOVER_HEALTH_STORE,    /* it runs, and does not apply what is committed */
+    FAILOVER_HEALTH_WELL,     /* up in the log; all other values mean down */
+    FAILOVER_HEALTH_GONE,     /* no heartbeat */
+    FAILOVER_HEALTH_STOPPED,  /* the same, after an orderly shutdown */
+    FAILOVER_HEALTH_STARTING, /* a new process is running but not up yet */
+    FAILOVER_HEALTH_SERVICE,  /* running, but a thread is stalled */
+    FAILOVER_HEALTH_STORE,    /* running, but not applying committed entries */
 };
 
 enum {
     FAILOVER_MOVE_US =
-        30 * 1000 * 1000, /* for users to move; who has not gone is left behind */
-    FAILOVER_START_US = 10 * 1000 * 1000, /* for the second node, when both have been away */
+        30 * 1000 * 1000, /* time for users to move; the rest are not waited for */
+    FAILOVER_START_US = 10 * 1000 * 1000, /* wait for the second node after both were down */
 };
 
 struct failover_node {
-    /* As the log has it; what failover_*() changes. */
+    /* As stored in the log; changed by failover_*(). */
     enum failover_state state;
     enum failover_reason reason;
     uint64_t since_us; /* of the state */
-    uint64_t epoch;    /* of the node, when the state was found */
-    /* What it is made from. */
+    uint64_t epoch;    /* of the node, when the state was set */
+    /* Inputs. */
     enum failover_health health;
     uint64_t epoch_now;
     uint64_t up_us; /* since when it has been up */
     enum failover_order order;
-    bool has_users; /* clients are still on it */
-    /* The order is fulfilled, or pointless. */
+    bool has_users; /* clients are still connected */
+    /* The order is fulfilled or no longer applies. */
     bool is_order_done;
 };
 
-/* The next states of the two nodes of a group with high availability. fallback_us: 0 for by
- * order only. Call it until nothing changes, or again and again. */
+/* Computes the next states of the two nodes of a group with high availability. fallback_us 0:
+ * manual fallback only. Call it until nothing changes, or periodically. */
 void failover_step(struct failover_node *one, struct failover_node *other, uint64_t fallback_us,
                    uint64_t now_us);
 
@@ -111,6 +110,6 @@ void failover_step_alone(struct failover_node *node, bool is_grouped, uint64_t n
 /* Whether users may be served by a node of this state. */
 bool failover_is_serving(enum failover_state state);
 
-/* Cisco's words: "Running in Backup Mode", "Peer Down"; "" for no reason. */
+/* Cisco's names: "Running in Backup Mode", "Peer Down"; "" for no reason. */
 const char *failover_state_text(enum failover_state state);
 const char *failover_reason_text(enum failover_reason reason);

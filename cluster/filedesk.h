@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* File desk: uploaded files are kept by the node that took them and by one more, so that one
- * may die; any node gets what it is asked for from those that have it, and keeps that copy,
- * too.
+/* Replication of uploaded files. The receiving node and one other store each file, so it
+ * survives one failure. Any node fetches a requested file from one that has it and keeps that
+ * copy too.
  *
- * Nobody writes down who has what: an id puts all nodes in an order (by a hash of both), the
- * first of them but the taker gets the copy, and who looks for a file asks in that order. So
- * two files that were put under one id at different nodes meet at the first one, which refuses
- * the second.
+ * Locations are not recorded. A hash of file id and node id orders the nodes (rendezvous
+ * hashing): the first node other than the receiver gets the copy, and lookups ask in that
+ * order. Two files uploaded under one id at different nodes thus meet at the first node, which
+ * refuses the second.
  *
- * Threads: filedesk_ask() from any, while the cluster is open; the rest the cluster's. */
+ * Threads: filedesk_ask() from any while the cluster is open; the rest on the cluster
+ * thread. */
 #pragma once
 
 #include <stdint.h>
@@ -25,7 +26,7 @@ struct rpc_call;
 #define FILEDESK_READ "/presenced.link.v1.FileService/Read"
 #define FILEDESK_COPY "/presenced.link.v1.FileService/Copy"
 
-enum { FILEDESK_COPY_MS = 15000 }; /* for a copy to be made; it may come later all the same */
+enum { FILEDESK_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
 
 struct filedesk {
     struct filepull_hall pulls;
@@ -33,14 +34,15 @@ struct filedesk {
 };
 
 enum filedesk_wish {
-    FILEDESK_FETCH, /* the file is to be here; ERR_NOT_FOUND: nobody who can be asked has it */
-    FILEDESK_SHARE, /* another node is to have it, too; ERR_EXISTS: it has another one of this
-                     * id; ERR_NOT_FOUND: there is none to give it to */
+    FILEDESK_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
+    /* Copy it to another node. ERR_EXISTS: that has a different file with this id.
+     * ERR_NOT_FOUND: there is no node to copy it to. */
+    FILEDESK_SHARE,
 };
 
 /* Embed it, fill in the first part. */
 struct filedesk_ask {
-    struct message message; /* must stay first; the desk's until answered() */
+    struct message message; /* must stay first; in use until answered() */
     struct loop *home;
     enum filedesk_wish wish;
     char id[FILESHELF_ID_SIZE];
@@ -55,11 +57,11 @@ struct filedesk_ask {
 
 void filedesk_ask(struct filedesk *desk, struct filedesk_ask *ask);
 
-/* The others' questions (peerservice.h). */
+/* Handlers for other nodes' requests (peerservice.h). */
 void filedesk_read(struct rpc_call *call, const ProtobufCMessage *request);
 void filedesk_copy(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* What another node says of a file. ERR_PROTOCOL for what is none. */
+/* Parses file metadata from another node. ERR_PROTOCOL if it is invalid. */
 int filedesk_label(const Link__FileLabel *m, struct fileshelf_label *ret_label);
 
 /* Puts nodes into the order in which they are asked for a file. Pure. */

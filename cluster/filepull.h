@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* File pull: gets an uploaded file from another node onto the own shelf (fileshelf.h), piece by
- * piece. Who wants a file that is on its way already waits for the same.
+/* Fetches an uploaded file from another node into local storage (fileshelf.h), in chunks.
+ * Concurrent requests for one file share the transfer.
  *
- * Threads: the cluster's. */
+ * Threads: the cluster thread. */
 #pragma once
 
 #include <stddef.h>
@@ -21,19 +21,19 @@ enum {
     FILEPULL_PIECE_MS = 10000,
 };
 
-/* Borrowed for its life: what the others point to. */
+/* Shared context; its pointers are borrowed for its lifetime. */
 struct filepull_hall {
     struct loop *loop;
-    struct links *const *links; /* NULL behind it: closed */
+    struct links *const *links; /* points to NULL once closed */
     const char *data_dir;
     struct filepull *first;
     size_t count;
 };
 
-/* rc 0: the file is here; ERR_NOT_FOUND: none of them has it; or what the disk said. */
+/* rc 0: the file is here; ERR_NOT_FOUND: no source has it; or a disk error. */
 typedef void (*filepull_done_fn)(int rc, void *arg);
 
-/* Asks these nodes in their order. done is called once, never from inside. ERR_FULL: too many
- * are on their way, and it is not called. */
+/* Tries the sources in order. done is called once, never synchronously. ERR_FULL: too many
+ * transfers; done is not called. */
 int filepull_start(struct filepull_hall *hall, struct span id, const uint64_t *sources,
                    size_t source_count, filepull_done_fn done, void *arg);

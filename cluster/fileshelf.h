@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* File shelf: the files that users have uploaded, as this node keeps them: each under its
- * random id, behind a label that says what it is. What is being written has another name, so a
- * file is there whole or not at all, and never changes. An id has one file, whoever comes
- * first.
+/* Local storage of uploaded files. Each is stored under its random id, after a metadata header
+ * (the label). It is written under a temporary name, so it appears atomically, and it never
+ * changes. The first writer of an id wins.
  *
- *     DATA/uploads/ab/abcdef…       a file: its label, FILESHELF_LABEL_SIZE bytes, and the rest
- *     DATA/uploads/ab/abcdef….part  one on its way
+ *   DATA/uploads/ab/abcdef…         the label (FILESHELF_LABEL_SIZE bytes), then the content
+ *   DATA/uploads/ab/abcdef….part    a file being written
  *
- * Everything here blocks on the disk: for libuv's threads, not for loops. Threads: any. */
+ * All calls block on the disk: use libuv's thread pool, not a loop. Threads: any. */
 #pragma once
 
 #include <stdbool.h>
@@ -23,9 +22,9 @@ enum {
 };
 
 struct fileshelf_label {
-    uint64_t size;       /* bytes of the file */
-    uint64_t created_us; /* wall clock of the node that took it … */
-    uint64_t origin;     /* … and its id: both together tell two files of one id apart */
+    uint64_t size;                  /* bytes of the file */
+    uint64_t created_us;            /* wall clock of the receiving node */
+    uint64_t origin;                /* its id; both distinguish two files with one id */
     char type[FILESHELF_TYPE_SIZE]; /* content type */
 };
 
@@ -43,15 +42,15 @@ struct fileshelf_draft {
     bool is_open;
 };
 
-/* ERR_EXISTS: the id has a file, or one is on its way; ERR_NO_SPACE: the disk is filling up;
- * ERR_INVALID: no id; else -errno. data_dir: the node's. */
+/* ERR_EXISTS: a file with this id exists or is being written; ERR_NO_SPACE: the disk is nearly
+ * full; ERR_INVALID: malformed id; else -errno. data_dir: the node's. */
 int fileshelf_create(const char *data_dir, struct span id, const struct fileshelf_label *label,
                      struct fileshelf_draft *ret_draft);
 /* offset: in the file, without its label. */
 int fileshelf_write(const struct fileshelf_draft *draft, uint64_t offset, struct span bytes);
-/* From now on the file is there, after a power cut too. The draft is gone in any case. */
+/* Makes the file visible and durable. Releases the draft even on failure. */
 int fileshelf_finish(struct fileshelf_draft *draft);
-/* Nothing remains. One that is none is fine. */
+/* Deletes the draft. A zeroed one is fine. */
 void fileshelf_drop(struct fileshelf_draft *draft);
 
 /* *ret_fd is the caller's to close. ERR_NOT_FOUND; ERR_CORRUPT: it is damaged. */
@@ -62,8 +61,8 @@ long fileshelf_read(int fd, uint64_t offset, void *bytes, size_t size);
 
 void fileshelf_remove(const char *data_dir, struct span id);
 
-/* Removes files that were uploaded before a time (0: none), and drafts that nothing was written
- * to since drafts_before_us. Returns how many files. */
+/* Removes files uploaded before before_us (0: none), and drafts not written to since
+ * drafts_before_us. Returns the number of files. */
 uint64_t fileshelf_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us);
 
 /* Whether the disk has room for uploads: the store keeps as much again for itself. */

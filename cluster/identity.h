@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Identity: this node's credentials over the years, and its row in the node table.
+/* Maintains this node's credentials and its row in the node table.
  *
- * The first node of a cluster makes the CA and puts it into the store; any node that has the
- * store signs itself, at first and whenever two thirds of its certificate's time are over; one
- * that joined was signed by who let it in (joining.h). At each start the node tells the table
- * its addresses, port and version, where they have changed.
+ * The first node creates the CA and puts it in the store. A node with the store signs its own
+ * certificate, initially and after two thirds of each lifetime; a joining node is signed by the
+ * node that admits it (joining.h). At each start the node updates its addresses, port and
+ * version in the table if they changed.
  *
- * When the CA is replaced (AuthorityPut; ADR 14), each node that hears of it trusts both. When
- * all nodes have heard, or after an hour, they get certificates of the new one; after another
- * hour the former is trusted no more, and who came in by it has to come in again. A node that
- * was away all the time knows nobody any more: it has to be removed, and joins as a new one.
+ * When the CA is replaced (AuthorityPut; ADR 14), each node that applies the change trusts
+ * both. Once all nodes have applied it, or after an hour, they get certificates from the new
+ * CA. After another hour the old CA is no longer trusted and connections that used it must
+ * reconnect. A node that was down all that time can no longer connect: remove it and join it as
+ * a new node.
  *
- * Plain data of the cluster's thread. */
+ * Plain data of the cluster thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -30,9 +31,9 @@ struct identity {
     const struct joining_self *self;
     struct replica *replica;
     struct nodecert cert;
-    bool is_there;             /* cert */
-    int64_t from_s, renewal_s; /* it is good between them */
-    int64_t failed_s;          /* another one could not be had then; 0: none was needed */
+    bool is_there;             /* cert is set */
+    int64_t from_s, renewal_s; /* valid from, and due for renewal */
+    int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
     struct proposal proposal;  /* AuthorityPut or NodePut */
     bool is_proposed;
 };
@@ -44,17 +45,17 @@ void identity_done(struct identity *i);
 
 bool identity_is_known(const struct identity *i);
 
-/* Does what is due. row is this node's, NULL where there is none (yet); known_index: of the
+/* Does the work that is due. row is this node's, or NULL if there is none yet. known_index: the
  * last log entry that all other nodes have applied. */
 void identity_look(struct identity *i, const Store__NodeRow *row, uint64_t known_index,
                    bool is_leader, struct links *links);
 
-/* Takes what a join has brought; it is on disk. */
+/* Adopts the credentials from a join, which are already on disk. */
 int identity_take(struct identity *i, struct nodecert *cert, struct links *links,
                   struct strbuf *why);
 
-/* Certifies a node's key by the CA of the store: fills in all of the certificate but its key.
- * Returns 0; ERR_INVALID: that cannot be signed; ERR_TLS: the CA is damaged; why: a sentence.
- */
+/* Signs a node's key with the store's CA and fills in ret_cert except for the key. Returns 0;
+ * ERR_INVALID: the request cannot be signed; ERR_TLS: the CA is damaged. why gets a
+ * sentence. */
 int identity_certify(const Store__AuthorityRow *row, const struct authority_node *node,
                      struct span request, struct nodecert *ret_cert, struct strbuf *why);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Join call: one question of a node that belongs to no cluster yet to one that does. It has
- * no certificate, and knows the cluster by the fingerprint of its CA, from the join token;
- * nothing is sent before that was checked.
+/* One RPC from a joining node to a cluster member. The caller has no certificate and
+ * authenticates the cluster by the CA fingerprint in the join token; nothing is sent before
+ * that check.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -27,11 +27,11 @@ struct joincall_config {
 
 struct joincall; /* opaque */
 
-/* done is called exactly once, never from inside of this; what fails before the node has
- * answered is UNAVAILABLE. The call is there until then. Returns 0 or ERR_INVALID for no or too
- * many addresses. */
+/* done is called exactly once, never synchronously; a failure before the node answers is
+ * UNAVAILABLE. The call is valid until then. Returns 0, or ERR_INVALID for no or too many
+ * addresses. */
 int joincall_start(const struct joincall_config *config, nodecall_done_fn done, void *arg,
                    struct joincall **ret_call);
 
-/* Gives up: done follows on a later turn. */
+/* Cancels the call; done follows in a later loop iteration. */
 void joincall_cancel(struct joincall *j);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Joining: how a node that belongs to no cluster gets into one: it makes a key, shows its token
- * to any node of the cluster (admission.h), and keeps what it is given (nodecert.h).
+/* Client side of a join: generates a key, presents the token to any cluster node (admission.h)
+ * and saves the credentials it receives (nodecert.h).
  *
- * Cluster's thread. */
+ * Threads: the cluster thread. */
 #pragma once
 
 #include "cluster/cluster_types.h"
 #include "cluster/nodecert.h"
 
-/* Who wants in; borrowed until done. */
+/* The joining node; borrowed until done. */
 struct joining_self {
     struct loop *loop;
     const char *data_dir;
@@ -25,12 +25,12 @@ struct joining_self {
 
 struct joining; /* opaque */
 
-/* Asks on behalf of join, and fills its rc, domain, why and hint. done is called once, never
- * from inside: cert is what is on disk now, its owner's to take by STEAL-like copy; NULL when
- * it failed. *ret_joining is there until then. */
+/* Starts the join and fills in its rc, domain, why and hint. done is called once, never
+ * synchronously. cert is the saved credentials, which the callee may move out, or NULL on
+ * failure. *ret_joining is valid until then. */
 void joining_start(const struct joining_self *self, struct cluster_join *join,
                    void (*done)(struct cluster_join *join, struct nodecert *cert, void *arg),
                    void *arg, struct joining **ret_joining);
 
-/* Gives up: done follows on a later turn. */
+/* Cancels the join; done follows in a later loop iteration. */
 void joining_cancel(struct joining *j);

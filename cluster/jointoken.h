@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Join token: the word that `presencectl node token` prints and that lets one node in.
+/* Join token: the string printed by `presencectl node token`, which admits one node.
  *
  *   pj1 + 84 letters and digits: base 32 (Crockford's alphabet) of
  *         fingerprint of the CA:32 secret:16 CRC-32C of both:4, and 4 zero bits
  *
- * One word of letters and digits: a double click takes all of it, a shell leaves it alone. It
- * may be read out: case is ignored, and the letters that look like a digit (O, I, L) count as
- * that digit. The checksum sees any one wrong character and any two that changed places.
+ * It is alphanumeric, so a double click selects it and a shell needs no quoting. It can be
+ * dictated: case is ignored, and O, I and L count as the digits they resemble. The checksum
+ * detects any single wrong character and any transposition.
  *
- * By the fingerprint the joining node knows the cluster before it tells the secret; the store
- * keeps a hash of the secret and never learns it. Pure; threads: any. */
+ * The fingerprint lets the joining node authenticate the cluster before it sends the secret.
+ * The store keeps only a hash of the secret. Pure; threads: any. */
 #pragma once
 
 #include <stdint.h>
@@ -35,7 +35,7 @@ void jointoken_format(const struct jointoken *token, struct strbuf *out);
 /* Space around the text is ignored. ERR_INVALID: a sentence in why says what is wrong. */
 int jointoken_parse(struct span text, struct jointoken *ret_token, struct strbuf *why);
 
-/* What the store keeps, and finds the token by. */
+/* The hash under which the store keeps the token. */
 void jointoken_hash(const uint8_t secret[JOINTOKEN_SECRET_SIZE],
                     uint8_t ret_hash[JOINTOKEN_HASH_SIZE]);
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Link: our lasting connection to one other node, which carries our messages there.
+/* A persistent outgoing connection to one other node.
  *
- * It dials, greets (linkhello.h) and is up; when the connection ends it is down, and dials
- * again after a pause that grows up to LINK_PAUSE_MAX_MS, at random, so that nodes that came
- * back do not all call at once.
+ * It connects, sends Hello (linkhello.h) and is then up. When the connection ends it reconnects
+ * with a backoff of up to LINK_PAUSE_MAX_MS, randomized so that returning nodes do not all
+ * connect at once.
  *
- * Messages of one turn travel together; urgent ones overtake ordinary ones that still wait
- * here, and each class keeps its order. Down means: what was sent may be lost, in part or
- * all of it; owners begin anew with the next up. While LINK_QUEUE_MAX bytes wait for a peer
- * that does not keep up, further messages are refused. What waits stays: who sends it all again
- * after a loss would else never get further than the queue is long.
+ * Messages of one loop iteration are batched. Urgent messages overtake queued ordinary ones;
+ * each class keeps its order. When the link goes down, any sent message may be lost, and users
+ * start over when it is up again. While LINK_QUEUE_MAX bytes are queued for a slow node, new
+ * messages are refused and the queue is kept: otherwise a sender that resends everything after
+ * a loss could never get past the queue's length.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -43,33 +43,33 @@ struct link_home {
     const struct linkhello_self *self;
     struct prng *prng;
     uint32_t ping_ms, silent_ms; /* 0: nodeclient.h's */
-    /* rc, why: of a link that is down; why is the end of a sentence, for people. A link that
-     * was never up reports each failure too. Never called from inside of link_*(). */
+    /* rc and why are set when the link is down; why is a human-readable phrase. A link that was
+     * never up also reports each failure. Never called from inside link_*(). */
     void (*changed)(struct link *link, bool is_up, int rc, const char *why, void *arg);
     void *arg;
 };
 
-/* Dials on a later turn. addresses are copied; at least one, at most DIAL_ADDRESSES_MAX. */
+/* Connects in a later loop iteration. addresses are copied; 1 to DIAL_ADDRESSES_MAX. */
 struct link *link_open(const struct link_home *home, uint64_t peer_id,
                        const char *const *addresses, size_t count, uint16_t port);
 
-/* No event comes any more, but calls still end; it frees itself. NULL is fine. */
+/* Stops events; pending calls still complete. The link frees itself. NULL is fine. */
 void link_close(struct link *l);
 
 uint64_t link_peer(const struct link *l);
 bool link_is_up(const struct link *l);
 
-/* Where to dial from now on; a connection that lives is left alone. */
+/* Sets the addresses for future connections; an open connection is kept. */
 void link_set_addresses(struct link *l, const char *const *addresses, size_t count,
                         uint16_t port);
 
-/* Returns 0; ERR_CLOSED: it is down; ERR_FULL: too much waits; ERR_TOO_BIG: more than
+/* Returns 0; ERR_CLOSED: the link is down; ERR_FULL: the queue is full; ERR_TOO_BIG: more than
  * PARCEL_MESSAGE_MAX. */
 int link_send(struct link *l, enum link_class class, enum parcel_channel channel,
               struct span message);
 
-/* Starts a question to the peer. */
+/* Starts an RPC to the node. */
 void link_ask(struct link *l, struct nodecall *question);
 
-/* There is a sign that the peer is back: a pause ends now. */
+/* Ends the current backoff, because the node seems to be back. */
 void link_hurry(struct link *l);

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Links: all that a node has to do with the other nodes of its cluster on port 7500.
+/* All connections between this node and the other nodes, on port 7500.
  *
- * Each node dials each other one (link.h) and is dialed by it (linkserver.h). What A sends to
- * B travels on A's connection; B's answers to A's calls come back there too, in the other
- * direction, so that small messages never queue behind bulk.
+ * Each node connects to every other one (link.h) and accepts a connection from it
+ * (linkserver.h). A's messages to B use A's connection. B's answers to A's calls return on it
+ * in the other direction, so small messages never queue behind bulk data.
  *
- * Who calls says where it is to be dialed, and is: so a node that has moved, or that this one
- * has never heard of, is answered before the node table tells of it.
+ * A connecting node announces its addresses and is connected back, so a moved or unknown node
+ * is reachable before the node table lists it.
  *
- * A node that is new has no credentials yet: its port is open and turns everybody away, until
- * links_set_credentials() says who we are. From then on it lets in every node that the
- * cluster's CA vouches for, but those that links_events.is_removed knows; whom it dials is
- * what links_set_peers() says.
+ * Without credentials the port is open but refuses everyone. After links_set_credentials() it
+ * accepts every node signed by the cluster CA, except those for which links_events.is_removed
+ * is true. links_set_peers() sets the nodes to connect to.
  *
  * Threads: the loop's own thread only (or before it runs). */
 #pragma once
@@ -29,20 +28,19 @@ struct links; /* opaque */
 
 enum { LINKS_PEERS_MAX = 64 };
 
-/* None but is_removed and is_lost is called from inside of links_*(). */
+/* Only is_removed and is_lost may be called from inside links_*(). */
 struct links_events {
     /* One message of another node; borrowed for the call. */
     void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
                      void *arg);
-    /* Our link to a node came up, went down, or could not be made (each try tells). Down:
-     * what was sent may be lost. rc is UV_ECONNREFUSED only when the machine answers and
-     * nobody listens there, and ERR_FOREIGN only when the cluster has gone on without us; why
-     * ends a sentence, for people. */
+    /* Our link to a node came up, went down, or failed to connect (reported for each attempt).
+     * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
+     * connection, and ERR_FOREIGN only if the cluster was recovered without us. why is a
+     * human-readable phrase. */
     void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
-    /* Whether a node was of the cluster once: nobody gets in by its id any more. May be
-     * NULL. */
+    /* Whether the node was removed, so that its id is refused. May be NULL. */
     bool (*is_removed)(uint64_t node_id, void *arg);
-    /* Whether such a node was given up for lost, and is to end. May be NULL. */
+    /* Whether such a node was declared lost by a recovery and must stop. May be NULL. */
     bool (*is_lost)(uint64_t node_id, void *arg);
     void (*closed)(void *arg); /* after links_close(); may be NULL */
 };
@@ -55,9 +53,9 @@ struct links_config {
     const char *kind;             /* as in linkhello_self; likewise */
     const char *const *addresses; /* where other nodes reach this one; likewise */
     size_t address_count;
-    /* What upper floors serve to the other nodes, with LINKSERVER_ROLE_NODE, or to one that
-     * joins, with LINKSERVER_ROLE_GUEST; the caller's id is call->caller.node_id. May be NULL;
-     * what it points to is borrowed until closed(). */
+    /* Methods of the upper layers, for other nodes (LINKSERVER_ROLE_NODE) or joining nodes
+     * (LINKSERVER_ROLE_GUEST); the caller's id is call->caller.node_id. May be NULL; what it
+     * points to is borrowed until closed(). */
     const struct rpc_table *table;
     void *context; /* for its handlers */
     const struct links_events *events;
@@ -67,12 +65,12 @@ struct links_config {
 
 struct links_peer {
     uint64_t id;
-    const char *const *addresses; /* none: dialed only while it calls us */
+    const char *const *addresses; /* none: dialed only while connected to us */
     size_t address_count;         /* at most DIAL_ADDRESSES_MAX */
     uint16_t port;
 };
 
-/* Returns 0, or why the port cannot be had. */
+/* Returns 0, or the error from opening the port. */
 int links_open(const struct links_config *config, struct links **ret_links);
 
 /* Ends all links; calls that are open end as UNAVAILABLE. It frees itself. NULL is fine. */
@@ -80,20 +78,20 @@ void links_close(struct links *l);
 
 uint16_t links_port(const struct links *l);
 
-/* Who we are (the certificate says it) and whom to trust, for connections from now on.
- * Returns 0; ERR_TLS or ERR_DENIED (not a node's certificate) and why: nothing has changed. */
+/* Sets our certificate and the trusted CAs for new connections. Returns 0; or ERR_TLS or
+ * ERR_DENIED (not a node certificate) and why, without changing anything. */
 int links_set_credentials(struct links *l, const struct tlspem *pem, struct strbuf *ret_why);
 
-/* Ends the connections that others have to us: who may comes back at once. */
+/* Closes all incoming connections; authorized nodes reconnect at once. */
 void links_cut_callers(struct links *l);
 
-/* Which life of the node this is, once that is known; said on connections from now on. */
+/* Sets this node's epoch, once known, for new connections. */
 void links_set_epoch(struct links *l, uint64_t epoch);
 
-/* All nodes but us, who may be among them; at most LINKS_PEERS_MAX. Who is no longer there is
- * no longer dialed, and no change is told of it, but while it calls us: the table of a node
- * that was away does not know whom it needs to catch up. Who was removed is cut off. Borrowed
- * for the call. */
+/* Sets the nodes to connect to: at most LINKS_PEERS_MAX; this node is ignored if listed. A node
+ * no longer listed is dropped without an event, unless it is connected to us: a stale node
+ * table may lack the nodes needed to catch up. Removed nodes are disconnected. Borrowed for the
+ * call. */
 void links_set_peers(struct links *l, const struct links_peer *peers, size_t count);
 
 bool links_is_up(const struct links *l, uint64_t peer);
@@ -104,6 +102,6 @@ bool links_is_called_by(const struct links *l, uint64_t peer);
 int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
                struct span message);
 
-/* One question to a node (nodecall.h): done is called exactly once, never from inside. */
+/* One RPC to a node (nodecall.h). done is called exactly once, never synchronously. */
 void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,
                 uint32_t deadline_ms, nodecall_done_fn done, void *arg);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Link server: who calls on port 7500, and what is served there.
+/* The server on port 7500: authentication and method dispatch.
  *
- * A caller with a node's certificate greets first (linkhello.h); then it may do all that the
- * table holds. A caller without one is a guest: only methods with RPC_ROLE_ANYONE are for it
- * (Join). Strangers that flood the port take the places of other strangers only.
+ * A caller with a node certificate first sends Hello (linkhello.h) and may then call all
+ * methods. A caller without one is a guest and may call only RPC_ROLE_ANYONE methods (Join). A
+ * flood of unauthenticated connections displaces only other unauthenticated ones.
  *
- * A node has one connection at a time: the newer one counts, unless it is from an earlier life
- * of the node than one that still gives signs of life. So of two processes that were started
- * with one identity (a copied directory) the first stays, and the other is told so.
+ * A node has one connection at a time. The newer one wins, unless it is from an earlier
+ * incarnation than one that is still alive. Of two processes with one identity (a copied data
+ * directory), the first therefore stays and the second is told why it is refused.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -23,23 +23,23 @@
 
 struct linkserver; /* opaque */
 
-/* What a node that greets is to this cluster. */
+/* Membership status of a node that sends Hello. */
 enum linkserver_verdict {
     LINKSERVER_WELCOME,
     LINKSERVER_REMOVED,
-    LINKSERVER_LOST, /* given up while it was away: it is to end, and told so by ABORTED */
+    LINKSERVER_LOST, /* declared lost by a recovery: told to stop by ABORTED */
 };
 struct tlsctx;
 
 enum {
     LINKSERVER_CONNECTIONS_MAX = 256,
     LINKSERVER_ACCEPTS_MAX = 100,      /* a second; handshakes cost CPU */
-    LINKSERVER_STRANGERS_MAX = 128,    /* at a time: who has not greeted */
-    LINKSERVER_GUESTS_MAX = 16,        /* of them, who have no certificate */
-    LINKSERVER_GUEST_BODY_MAX = 16384, /* bytes of what a guest may ask */
+    LINKSERVER_STRANGERS_MAX = 128,    /* concurrent connections without Hello */
+    LINKSERVER_GUESTS_MAX = 16,        /* of those, without a certificate */
+    LINKSERVER_GUEST_BODY_MAX = 16384, /* bytes of a guest's request */
     LINKSERVER_SILENT_PINGS = 8,       /* that a caller may miss */
-    LINKSERVER_DOUBTFUL_PINGS = 3,     /* then its machine may have started again */
-    LINKSERVER_GUEST_PINGS = 30,       /* then a guest has had its time: a minute */
+    LINKSERVER_DOUBTFUL_PINGS = 3,     /* missed: its host may have restarted */
+    LINKSERVER_GUEST_PINGS = 30,       /* lifetime of a guest connection: a minute */
 };
 
 /* What a method's role means here. */
@@ -48,7 +48,7 @@ enum { LINKSERVER_ROLE_GUEST = RPC_ROLE_ANYONE, LINKSERVER_ROLE_NODE = RPC_ROLE_
 /* All required. */
 struct linkserver_events {
     enum linkserver_verdict (*judge)(uint64_t node_id, void *arg);
-    void (*greeted)(const Link__Hello *hello, void *arg); /* a node is in */
+    void (*greeted)(const Link__Hello *hello, void *arg); /* a node was accepted */
     /* One message that a node sent; borrowed for the call. */
     void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
                      void *arg);
@@ -67,8 +67,8 @@ struct linkserver_config {
     void *arg;
 };
 
-/* All is borrowed until closed() but table's array and address. Until it has credentials it
- * turns everybody away. Returns 0 or a negative error (listener_open()). */
+/* Everything is borrowed until closed(), except table's array and address. Refuses all callers
+ * until it has credentials. Returns 0 or a negative error (listener_open()). */
 int linkserver_open(const struct linkserver_config *config, struct linkserver **ret_server);
 
 /* For connections from now on; borrowed. */
@@ -79,11 +79,12 @@ uint16_t linkserver_port(const struct linkserver *s);
 /* Whether a node that was let in has a connection open. */
 bool linkserver_is_called_by(const struct linkserver *s, uint64_t node_id);
 
-/* Ends what nodes have open that are not welcome any more. */
+/* Closes the connections of nodes that are no longer accepted. */
 void linkserver_review(struct linkserver *s);
 
 /* Ends all connections. */
 void linkserver_cut(struct linkserver *s);
 
-/* Ends all; closed() comes on a later turn, when the last handler has ended its call. */
+/* Closes everything; closed() follows in a later loop iteration, after the last handler has
+ * finished its call. */
 void linkserver_close(struct linkserver *s);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node call: one question to another node, and its answer or why there is none.
+/* One RPC to another node, with its answer or error.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -25,15 +25,15 @@ typedef void (*nodecall_done_fn)(const struct nodecall_answer *answer, void *arg
 
 struct nodecall; /* opaque */
 
-/* Prepares a question; path is static text. done is called exactly once: at the latest when
- * deadline_ms have passed since the start, or the connection ends. */
+/* Prepares a call; path is a static string. done is called exactly once, at the latest
+ * deadline_ms after the start or when the connection ends. */
 struct nodecall *nodecall_new(struct loop *loop, const char *path,
                               const ProtobufCMessage *request, uint32_t deadline_ms,
                               nodecall_done_fn done, void *arg);
 
-/* Asks over a connection that is open; NULL, or one that takes no more: UNAVAILABLE. done is
- * never called from inside of this. */
+/* Starts the call on an open connection. If client is NULL or accepts no more calls, the result
+ * is UNAVAILABLE. done is never called synchronously. */
 void nodecall_start(struct nodecall *c, struct nodeclient *client);
 
-/* In place of a start: ends it, now, as UNAVAILABLE. */
+/* Instead of starting the call, ends it now as UNAVAILABLE. */
 void nodecall_fail(struct nodecall *c, struct span message);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node certificate: the files DATA_DIR/cluster/{ca,node,key}.pem, by which a node proves to the
- * others who it is (authority.h).
+/* A node's credentials: the files DATA_DIR/cluster/{ca,node,key}.pem (authority.h).
  *
  * Blocking (nodefile.h); a few kilobytes, at a join and once a year. */
 #pragma once
@@ -14,7 +13,7 @@ struct nodecert {
     struct strbuf authority, certificate, key; /* PEM */
 };
 
-/* Returns 1; 0 when there are none yet; or what reading said, with a sentence in why. */
+/* Returns 1; 0 if there are none yet; or a read error, with a sentence in why. */
 int nodecert_load(const char *data_dir, struct nodecert *ret_cert, struct strbuf *why);
 
 /* The key is written first: a certificate is never there without its key. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node client: one outgoing connection to a node's port 7500: dial, TLS, HTTP/2, and signs
- * of life. It is opened once and ends once; who wants it to last opens another.
+/* One outgoing connection to a node's port 7500: TCP, TLS, HTTP/2 and keepalive. It does not
+ * reconnect; the owner opens a new one.
  *
- * A ping is sent every ping_ms; so many without a sign of life that silent_ms have passed end
- * the connection. Pings are counted, not time: a loop that was held up blames nobody else.
+ * A ping is sent every ping_ms, and the connection ends after silent_ms worth of pings without
+ * a response. It counts pings, not time, so a stalled local loop does not cause a timeout.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -26,11 +26,11 @@ enum {
 
 /* Borrowed until closed(). */
 struct nodeclient_events {
-    /* TLS trusts the peer. name: what its certificate says; NULL: it is not a node's. */
+    /* TLS verified the peer. name: from its certificate; NULL if that is not a node's. */
     void (*opened)(const struct peername *name, void *arg);
     void (*drained)(void *arg); /* what was written has left; may be NULL */
-    /* Gone; its calls have ended before. why: a sentence's end, for people. rc is
-     * UV_ECONNREFUSED only when the machine answers and nobody listens there. */
+    /* Closed; its calls have already ended. why is a human-readable phrase. rc is
+     * UV_ECONNREFUSED only if the host refused the connection. */
     void (*closed)(int rc, const char *why, void *arg);
 };
 
@@ -45,14 +45,14 @@ struct nodeclient_config {
     void *arg;
 };
 
-/* No event comes from inside of this. Returns 0 or ERR_INVALID (dial.h). */
+/* Calls no event synchronously. Returns 0 or ERR_INVALID (dial.h). */
 int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **ret_client);
 
-/* Begins a call, from opened() on. NULL: it takes no more, close it and open another.
- * message_max: bytes of an answer's message. */
+/* Starts a call, after opened(). NULL: the connection accepts no more calls; close it and open
+ * another. message_max: size limit of an answer in bytes. */
 struct rpc_client *nodeclient_call(struct nodeclient *n, const char *path, uint32_t timeout_ms,
                                    size_t message_max, const struct rpc_client_events *events,
                                    void *arg);
 
-/* Ends it now: its calls end first, on a later turn, then closed() comes with rc and why. */
+/* Closes it. In a later loop iteration its calls end, then closed() gets rc and why. */
 void nodeclient_close(struct nodeclient *n, int rc, const char *why);

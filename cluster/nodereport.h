@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node report: how a node is, as it tells the others (presenced.link.v1.Live). Pure. */
+/* Encoding of the health report that a node sends to the others (presenced.link.v1.Live).
+ * Pure. */
 #pragma once
 
 #include <stdint.h>
@@ -10,14 +11,14 @@
 struct cluster_report;
 struct replica_status;
 
-/* A report of what the replica says, and nothing else yet. */
+/* Initializes a report from the replica's status. */
 void nodereport_fill(const struct replica_status *status, const char *version,
                      struct cluster_report *ret_report);
 
 /* Adds the message; now_us: the node's wall clock. */
 void nodereport_pack(const struct cluster_report *report, uint64_t now_us, struct strbuf *out);
 
-/* What another node has told; texts that are too long are cut. ERR_PROTOCOL or ERR_TOO_BIG for
- * what is no report, or one of a later kind. */
+/* Decodes another node's report; long strings are truncated. ERR_PROTOCOL or ERR_TOO_BIG for an
+ * invalid report or one of a newer kind. */
 int nodereport_unpack(struct span message, struct cluster_report *ret_report,
                       uint64_t *ret_now_us);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Node view: all nodes as this one sees them: the node table, what its links say, and what
- * each node last said of itself. Makes of it the picture for other threads (struct
- * cluster_nodes), the peers of the links and the rows that voters.h looks at.
+/* This node's view of all nodes: the node table, link states and each node's last report. From
+ * these it builds the status for other threads (struct cluster_nodes), the list of nodes to
+ * connect to and the input of voters.h.
  *
- * Plain data of the cluster's thread; zeroed is ready. */
+ * Plain data of the cluster thread; zeroed is ready. */
 #pragma once
 
 #include "cluster/cluster_status.h"
@@ -15,7 +15,7 @@
 
 struct statedb_view;
 
-/* What is known of a node beside its row. */
+/* Observations of a node, in addition to its row. */
 struct nodeview_sighting {
     uint64_t id;
     bool is_up; /* our link to it */
@@ -37,8 +37,8 @@ struct nodeview {
 
 void nodeview_done(struct nodeview *v);
 
-/* Reads the node table anew: who lives, this node, and removed ones that the group still
- * counts. All others that ever were would be too many some day. */
+/* Reloads the node table: current nodes, this node, and removed nodes that are still in the
+ * Raft group. Other removed nodes are skipped, since their number is unbounded. */
 void nodeview_read(struct nodeview *v, const struct statedb_view *view,
                    const struct replica_group *group);
 const Store__NodeRow *nodeview_find(const struct nodeview *v, uint64_t id); /* NULL: none */
@@ -47,28 +47,28 @@ const Store__GroupRow *nodeview_group(const struct nodeview *v,
 /* Whether it was removed, and its vote is not needed any more. */
 bool nodeview_has_left(const struct nodeview *v, const struct statedb_view *view, uint64_t id);
 
-/* What a link says: true when that is news. */
+/* Records a link's state; true if it changed. */
 bool nodeview_link(struct nodeview *v, uint64_t id, bool is_up, const char *why);
 
-/* What a node says. */
+/* Records a node's report. */
 void nodeview_report(struct nodeview *v, uint64_t id, const struct cluster_report *report,
                      int64_t clock_ahead_ms, uint64_t now_ms);
 
-/* The last log entry that all other nodes of the table have applied, as they say; 0 while one
- * is silent, UINT64_MAX when there is none. */
+/* The last log entry that all other nodes report as applied; 0 while one is not reporting,
+ * UINT64_MAX if there are no others. */
 uint64_t nodeview_known_index(const struct nodeview *v);
 
 /* What was seen of a node; NULL: nothing. */
 const struct nodeview_sighting *nodeview_sighting(const struct nodeview *v, uint64_t id);
 
-/* What a node said last to be committed; 0: nothing. */
+/* The commit index that a node last reported; 0: none. */
 uint64_t nodeview_commit_index(const struct nodeview *v, uint64_t id);
 
-/* Whether it was given up for lost (ClusterRecover). */
+/* Whether it was declared lost (ClusterRecover). */
 bool nodeview_is_lost(const struct statedb_view *view, uint64_t id);
 
-/* Whom to dial: a removed node too, as long as it is a member of the group, for till then its
- * vote may be needed. Returns how many; borrowed from the view. */
+/* The nodes to connect to, including removed ones still in the Raft group, whose votes may be
+ * needed. Returns the count; borrowed from the view. */
 size_t nodeview_peers(const struct nodeview *v, struct links_peer ret_peers[CLUSTER_NODES_MAX]);
 
 /* The nodes that live messages concern, us included. */
@@ -80,10 +80,10 @@ size_t nodeview_reached(const struct nodeview *v, uint64_t ret_ids[CLUSTER_NODES
 size_t nodeview_voters(const struct nodeview *v,
                        struct voters_node ret_nodes[CLUSTER_NODES_MAX]);
 
-/* What the nodes say of their states. */
+/* The state hashes that the nodes report. */
 size_t nodeview_checks(const struct nodeview *v, const struct replica_group *group,
                        struct verdict_report ret_reports[CLUSTER_NODES_MAX]);
 
-/* A new picture, with one reference. */
+/* Builds a new status, with one reference. */
 struct cluster_nodes *nodeview_picture(const struct nodeview *v,
                                        const struct replica_group *group, uint64_t now_ms);

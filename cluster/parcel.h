@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parcel: many small messages as one, in the form of presenced.link.v1.Parcel, written and
- * read in place: no message is allocated or copied for its own sake. Pure. */
+/* A batch of small messages, encoded as presenced.link.v1.Parcel. Written and read in place,
+ * without per-message allocation or copying. Pure. */
 #pragma once
 
 #include "base/cursor.h"
 #include "base/strbuf.h"
 
-/* Whose a message is: the field's number. */
+/* The channel of a message: its field number. */
 enum parcel_channel {
     PARCEL_STORE = 1,  /* replication */
-    PARCEL_LIVE = 2,   /* presence and what else is never stored */
+    PARCEL_LIVE = 2,   /* presence and other transient data */
     PARCEL_STREAM = 3, /* frames of streams of live messages (liveframe.h) */
 };
 
@@ -22,6 +22,6 @@ enum {
 /* Adds a message of at most PARCEL_MESSAGE_MAX bytes. */
 void parcel_add(struct strbuf *parcel, enum parcel_channel channel, struct span message);
 
-/* Takes the next message: 1 and it, borrowed; 0 at the end; ERR_PROTOCOL for what is no
- * parcel. Channels that this version does not know are passed over. */
+/* Reads the next message: 1 and the message, borrowed; 0 at the end; ERR_PROTOCOL for an
+ * invalid parcel. Unknown channels are skipped. */
 int parcel_next(struct cursor *in, enum parcel_channel *ret_channel, struct span *ret_message);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Peer name: which node of which cluster a certificate was made for. Its subject says so:
- * UID = node id, 16 hex digits; O = cluster id, 32; CN = the node's name. Whether the
- * cluster's CA has signed it is TLS's to check. Pure. */
+/* Reads the node and cluster from a certificate's subject: UID = node id, 16 hex digits; O =
+ * cluster id, 32 digits; CN = node name. TLS, not this module, verifies the CA's signature.
+ * Pure. */
 #pragma once
 
 #include <openssl/types.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Peer service: what nodes serve each other on port 7500 beside the messages of their links
- * (links.h): one table of methods. Cluster's thread. */
+/* The table of RPC methods that nodes serve to each other on port 7500, besides link messages
+ * (links.h). Threads: the cluster thread. */
 #pragma once
 
 #include "proto/rpc/rpc_table.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* PEM in memory: certificates, requests and keys of OpenSSL's as text and back.
+/* Converts OpenSSL certificates, requests and keys to and from PEM in memory.
  *
- * Readers return NULL for what is no such text, an encrypted one too, and take the first of
- * several. Writers add to out and leave no copy of a key behind; out is released by
- * strbuf_wipe() when it holds one. Without memory: abort. Threads: any. */
+ * Readers return NULL for invalid or encrypted input and take the first of several objects.
+ * Writers append to out and leave no other copy of a key; release out with strbuf_wipe() if it
+ * holds one. Aborts without memory. Threads: any. */
 #pragma once
 
 #include <openssl/x509.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Placement: which node is the home of a user, and which one stands in for it. A preference,
- * not a rule: every node serves everybody. Each node comes to the same answer from the same
- * tables, and when a node comes or goes only its own users get another home.
+/* Assigns each user a home node and a backup node. This is a preference: any node can serve any
+ * user. All nodes compute the same result from the same tables, and adding or removing a node
+ * moves only its own users.
  *
- * A user belongs to a group, by a hash; within it to one of its nodes, as the group's
- * assignment says. As long as there is no group, all full nodes are one.
+ * A hash selects the user's redundancy group, and the group's assignment mode selects the node.
+ * Without groups, all full nodes form one.
  *
  * An administrator may assign a user to a node instead (EndUser.presence_server). */
 #pragma once
@@ -29,7 +29,7 @@ struct placement_node {
     uint64_t group;         /* hash of its name; 0: in none */
     bool is_first;          /* of its group: the active one */
     bool is_active_standby; /* its group */
-    bool is_by_hand;        /* nobody is assigned to its group by this */
+    bool is_by_hand;        /* its group gets no automatic assignments */
 };
 
 struct placement {
@@ -41,10 +41,10 @@ struct placement {
 
 struct placement_home {
     uint64_t home, backup; /* ids; 0: there is none */
-    uint64_t serving;      /* the one of them to turn to now; else any that serves; 0: none */
+    uint64_t serving;      /* the one to use now; else any serving node; 0: none */
 };
 
-/* Reads the tables; returns 0 or an error. Worth doing anew when the feed tells of a NODE. */
+/* Reads the tables; returns 0 or an error. Repeat it after a NODE feed row. */
 int placement_read(const struct statedb_view *view, struct placement *ret_placement);
 
 /* user: bare address, prepared. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Signpost: where a client is told to turn to. It joins the homes of the users (placement.h)
- * with the addresses at which the nodes serve clients. All of it is advice: a client that does
- * not take it is served where it comes.
+/* Chooses redirect targets for clients from the users' home nodes (placement.h) and the nodes'
+ * client addresses. Redirects are advisory: a client that ignores them is served where it
+ * connects.
  *
- *     before sign-in, on a node whose users are away:   signpost_detour()  see-other-host
- *     before sign-in, when the client says who it is:   signpost_homes()   home, then backup
- *     for the day when this node is gone:               signpost_refuge()  XEP-0198 location
+ *   before login, on a drained or failed-over node:   signpost_detour()   see-other-host
+ *   before login, when the client names its user:     signpost_homes()    home, then backup
+ *   failover target for when this node fails:         signpost_refuge()   XEP-0198 location
  *
  * Plain data; signpost_read() reads the store, the rest is pure. */
 #pragma once
@@ -37,8 +37,8 @@ struct signpost {
     size_t count;
 };
 
-/* self: the id of this node. Returns 0; or an error, and nothing has changed. Worth doing anew
- * when the feed tells of a NODE. */
+/* self: this node's id. Returns 0, or an error without changing anything. Repeat it after a
+ * NODE feed row. */
 int signpost_read(const struct statedb_view *view, uint64_t self,
                   struct signpost *ret_signpost);
 
@@ -47,18 +47,17 @@ int signpost_read(const struct statedb_view *view, uint64_t self,
  * even while it waits for the fallback. */
 bool signpost_is_away(const struct signpost *s);
 
-/* A node but this one that serves the user and has such a port; NULL when there is none. key:
- * the bare address, or, while nobody knows it, anything that differs between clients. */
+/* Another node that serves the user and has this kind of port, or NULL. key: the bare JID or,
+ * while that is unknown, any value that differs between clients. */
 const struct signpost_node *signpost_detour(const struct signpost *s, struct span key,
                                             bool is_direct_tls);
 
-/* Where to go when this node is gone: the home, from there the backup; the one that lives. Else
- * as above. */
+/* The failover target: the user's home, or the backup if this node is the home, whichever is
+ * alive. Otherwise as above. */
 const struct signpost_node *signpost_refuge(const struct signpost *s, struct span user,
                                             bool is_direct_tls);
 
-/* The node to turn to now and the one that stands in for it. Returns how many there are; none
- * where there is no choice. */
+/* The node to use now and its backup. Returns how many there are; 0 if there is no choice. */
 size_t signpost_homes(const struct signpost *s, struct span user,
                       const struct signpost_node *ret_nodes[2]);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Standings: the states of all nodes (failover.h). Where this node leads, it finds them anew
- * with each look and tells the log what has changed; every node shows what the log has.
+/* The failover states of all nodes (failover.h). The leader recomputes them at each check and
+ * logs the changes; every node shows the logged states.
  *
- * Plain data of the cluster's thread; zeroed is ready. */
+ * Plain data of the cluster thread; zeroed is ready. */
 #pragma once
 
 #include <stddef.h>
@@ -32,5 +32,5 @@ void standings_look(const struct nodeview *view, const struct liveness *liveness
                     const struct replica_group *group, struct replica *replica, uint64_t now_ms,
                     uint64_t now_us);
 
-/* For /metrics: one gauge a node and state, 1 for the one it is in. */
+/* For /metrics: one gauge per node and state, 1 for the current state. */
 void standings_show(struct standings *s, const struct cluster_nodes *nodes);

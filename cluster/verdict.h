@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verdict: whose state is wrong? Held against each other are the hashes that nodes report of
- * the same entry (replication/statecheck.h). */
+/* Finds a node whose state has diverged, by comparing the hashes that nodes report for the same
+ * log entry (replication/statecheck.h). */
 #pragma once
 
 #include <stdbool.h>
@@ -13,16 +13,16 @@ struct replica_group;
 
 struct verdict_report {
     uint64_t node, index, hash;
-    bool is_standby; /* it may be wrong, but shows nobody else to be */
+    bool is_standby; /* is checked, but does not count towards a majority */
 };
 
-/* The entry and hash that more than half of `voters` agree on while another node reports a
- * different one: true. Equal reports, too few of them, or none of one entry: false. */
+/* Returns true, with the entry and hash, if more than half of `voters` agree on a hash and
+ * another node reports a different one. False if the reports agree, are too few or are for
+ * different entries. */
 bool verdict_find(const struct verdict_report *reports, size_t count, size_t voters,
                   uint64_t *ret_index, uint64_t *ret_hash);
 
-/* Where this node leads, the log is told of a state that is not that of the others.
- * judged_index: 0 at first; it is the machine's memory. Should that be
- * lost, the reports lead to the next one. */
+/* On the leader: logs a detected divergence. judged_index is the state kept between calls,
+ * initially 0. If the entry is lost, later reports trigger another. */
 void verdict_look(uint64_t *judged_index, const struct nodeview *view,
                   const struct replica_group *group, struct replica *replica);

@@ -1,26 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Voter plan: which nodes of the cluster vote, and the next single step towards that.
+/* Decides which nodes vote, and the next single membership change towards that.
  *
- *   nodes      1  2  3  4  5  6  7        Odd numbers: another voter would cost an answer a
- *   voters     1  2  3  3  5  5  5        write and survive no more deaths. The others are
- *   standbys   0  0  0  1  0  1  2        standbys: they have everything and no vote.
+ *   nodes       1  2  3  4  5  6  7
+ *   voters      1  2  3  3  5  5  5
+ *   standbys    0  0  0  1  0  1  2
  *
- * - A voter that is dead for grace_ms gives its vote to a living standby. Without one it stays:
- *   it may come back any moment, and nobody gains by its leaving.
- * - A node that came back is a standby, and gets a vote only where one is wanted, after it has
- *   lived for settle_ms. So a node that comes and goes changes nothing.
- * - From five nodes up no redundancy group has a majority of the votes, if there are living
- *   nodes enough for that.
- * - A witness votes when there are too few full nodes. It has the log and not the state: it
- *   leads only until a full voter has all it has, and the last living full voter stays.
- * - No step takes the majority away from the living voters. Without a majority: nothing.
+ * An even voter count would cost one more acknowledgement per write without tolerating more
+ * failures. Standbys replicate everything but do not vote.
  *
- * The leader asks after each change of the table, of the group, of who is alive, and when a
- * time passes; it carries the step out by one event of replication/consensus.h, and asks again
- * when that is committed. Asking twice is harmless. Pure; threads: any.
+ * - A voter that is down for grace_ms is replaced by a live standby. Without one it stays,
+ *   since it may return and removing it gains nothing.
+ * - A returning node is a standby. It is promoted only if a voter is needed and it has been up
+ *   for settle_ms, so a flapping node changes nothing.
+ * - With five or more nodes no redundancy group has a majority of the votes, if enough nodes
+ *   are alive.
+ * - A witness votes when there are too few full nodes. It has the log but not the state, so it
+ *   leads only until a full voter has caught up, and the last live full voter is kept.
+ * - No step takes the majority away from the live voters. Without a quorum there is no step.
  *
- * A removed node is a voter until this plan takes it out: until then its messages of the Raft
- * group must be served, or removing one of three while another is dead would end writes. */
+ * The leader calls this after each change of the table, the group or liveness, and when a timer
+ * expires. It executes the step as one event of replication/consensus.h and calls again when
+ * that is committed. Repeated calls are harmless. Pure; threads: any.
+ *
+ * A removed node stays a voter until this plan removes it. Its Raft messages must be served
+ * until then, or removing one of three nodes while another is down would stop writes. */
 #pragma once
 
 #include <stdbool.h>
@@ -35,7 +38,7 @@ enum { VOTERPLAN_NODES_MAX = 32 };
 struct voterplan_node {
     uint64_t id;
     const char *group; /* redundancy group; "": none */
-    uint64_t since_ms; /* it died or came back then; 0: neither was ever seen */
+    uint64_t since_ms; /* when it went down or came back; 0: neither was seen */
     bool is_witness;
     bool is_removed; /* needed here only while it is a member */
     bool is_alive;
@@ -46,8 +49,8 @@ struct voterplan_node {
 struct voterplan {
     const struct voterplan_node *nodes; /* at most VOTERPLAN_NODES_MAX */
     size_t node_count;
-    const struct membership *members; /* of the Raft group; who has no node counts as dead */
-    uint64_t leader;                  /* who asks */
+    const struct membership *members; /* of the Raft group; one without a node counts as down */
+    uint64_t leader;                  /* the caller */
     bool is_changing;                 /* a change, a transfer or a catch-up is under way */
     uint64_t now_ms, grace_ms, settle_ms;
 };
