@@ -135,7 +135,7 @@ def full_disk():
     node, third = made.followers()
     restart(node, "freespace.full=1+0")
     says(node.ctl("user", "add", "early", "--password-stdin", stdin="x\n", may_fail=True), REFUSED,
-         "this node's disk is nearly full", "free space")
+         "this node's disk is nearly full", "free up disk space")
     third.ctl("user", "add", "one", "--password-stdin", stdin="x\n")
     wait_for("word of it", lambda: "disk is nearly full" in told(third))
     leader = made.leader()
