@@ -126,8 +126,7 @@ client certificate whose OU names a role. _COMMAND_ *--help* lists a command's o
 	List the sessions.
 
 *session end* _USER_[/_RESOURCE_] [--revoke] [--yes]
-	End a user's sessions. *--revoke* also revokes the user's FAST tokens, so that clients need
-	the password again.
+	End a user's sessions. *--revoke* also revokes the user's FAST tokens.
 
 # MESSAGES AND ROOMS
 

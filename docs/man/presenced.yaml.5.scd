@@ -26,7 +26,7 @@ that listener, the node starts without it.
 	Name of this node, unique in the cluster; required.
 
 *kind* (central, telephony)
-	Kind of the cluster that this node belongs to. A telephony node opens no xmpp, xmpps, web or
+	Kind of cluster that this node belongs to. A telephony node opens no xmpp, xmpps, web or
 	component listener. Default: central.
 
 *role* (full, witness)
@@ -42,7 +42,7 @@ that listener, the node starts without it.
 	Directory of admin.sock; default /run/presenced/NAME.
 
 *tls.cert* (text)
-	PEM file of the certificate that clients see, with its chain; required.
+	PEM file of the certificate presented to clients, with its chain; required.
 
 *tls.key* (text)
 	PEM file of the certificate's private key; required.
@@ -57,111 +57,113 @@ that listener, the node starts without it.
 	PEM file of the CA that signs administrators' certificates.
 
 *listeners.xmpp.enabled* (true, false)
-	Whether to listen for XMPP with STARTTLS. Default: true.
+	Enable the listener for XMPP with STARTTLS. Default: true.
 
 *listeners.xmpp.address* (text)
-	IP address of XMPP with STARTTLS; default the first of addresses.
+	Listen address for XMPP with STARTTLS; default the first entry of addresses.
 
 *listeners.xmpp.port* (0 to 65535)
-	Port of XMPP with STARTTLS; 0 lets the kernel choose. Default: 5222.
+	Listen port for XMPP with STARTTLS; 0 lets the kernel choose. Default: 5222.
 
 *listeners.xmpps.enabled* (true, false)
-	Whether to listen for XMPP with direct TLS. Default: true.
+	Enable the listener for XMPP with direct TLS. Default: true.
 
 *listeners.xmpps.address* (text)
-	IP address of XMPP with direct TLS; default the first of addresses.
+	Listen address for XMPP with direct TLS; default the first entry of addresses.
 
 *listeners.xmpps.port* (0 to 65535)
-	Port of XMPP with direct TLS; 0 lets the kernel choose. Default: 5223.
+	Listen port for XMPP with direct TLS; 0 lets the kernel choose. Default: 5223.
 
 *listeners.web.enabled* (true, false)
-	Whether to listen for HTTPS: WebSocket, BOSH, uploaded files. Default: true.
+	Enable the listener for HTTPS: WebSocket, BOSH, uploaded files. Default: true.
 
 *listeners.web.address* (text)
-	IP address of HTTPS: WebSocket, BOSH, uploaded files; default the first of addresses.
+	Listen address for HTTPS: WebSocket, BOSH, uploaded files; default the first entry of
+	addresses.
 
 *listeners.web.port* (0 to 65535)
-	Port of HTTPS: WebSocket, BOSH, uploaded files; 0 lets the kernel choose. Default: 5443.
+	Listen port for HTTPS: WebSocket, BOSH, uploaded files; 0 lets the kernel choose. Default:
+	5443.
 
 *listeners.component.enabled* (true, false)
-	Whether to listen for external components, in the clear. Default: true.
+	Enable the listener for external components (no TLS). Default: true.
 
 *listeners.component.address* (text)
-	IP address of external components, in the clear; default 127.0.0.1.
+	Listen address for external components (no TLS); default 127.0.0.1.
 
 *listeners.component.port* (0 to 65535)
-	Port of external components, in the clear; 0 lets the kernel choose. Default: 5275.
+	Listen port for external components (no TLS); 0 lets the kernel choose. Default: 5275.
 
 *listeners.admin.enabled* (true, false)
-	Whether to listen for administration, metrics and health. Default: true.
+	Enable the listener for administration, metrics and health. Default: true.
 
 *listeners.admin.address* (text)
-	IP address of administration, metrics and health; default 127.0.0.1.
+	Listen address for administration, metrics and health; default 127.0.0.1.
 
 *listeners.admin.port* (0 to 65535)
-	Port of administration, metrics and health; 0 lets the kernel choose. Default: 9443.
+	Listen port for administration, metrics and health; 0 lets the kernel choose. Default: 9443.
 
 *listeners.link.enabled* (true, false)
-	Whether to listen for links between nodes. Default: true.
+	Enable the listener for links between nodes. Default: true.
 
 *listeners.link.address* (text)
-	IP address of links between nodes; default the first of addresses.
+	Listen address for links between nodes; default the first entry of addresses.
 
 *listeners.link.port* (0 to 65535)
-	Port of links between nodes; 0 lets the kernel choose. Default: 7500.
+	Listen port for links between nodes; 0 lets the kernel choose. Default: 7500.
 
 *listeners.services.enabled* (true, false)
-	Whether to listen for HTTPS: AXL, UDS, OAuth, EPASSoap. Default: true.
+	Enable the listener for HTTPS: AXL, UDS, OAuth, EPASSoap. Default: true.
 
 *listeners.services.address* (text)
-	IP address of HTTPS: AXL, UDS, OAuth, EPASSoap; default the first of addresses.
+	Listen address for HTTPS: AXL, UDS, OAuth, EPASSoap; default the first entry of addresses.
 
 *listeners.services.port* (0 to 65535)
-	Port of HTTPS: AXL, UDS, OAuth, EPASSoap; 0 lets the kernel choose. Default: 8443.
+	Listen port for HTTPS: AXL, UDS, OAuth, EPASSoap; 0 lets the kernel choose. Default: 8443.
 
 *listeners.profiles.enabled* (true, false)
-	Whether to listen for service profiles over HTTPS. Default: true.
+	Enable the listener for service profiles over HTTPS. Default: true.
 
 *listeners.profiles.address* (text)
-	IP address of service profiles over HTTPS; default the first of addresses.
+	Listen address for service profiles over HTTPS; default the first entry of addresses.
 
 *listeners.profiles.port* (0 to 65535)
-	Port of service profiles over HTTPS; 0 lets the kernel choose. Default: 6972.
+	Listen port for service profiles over HTTPS; 0 lets the kernel choose. Default: 6972.
 
 *listeners.profiles\_http.enabled* (true, false)
-	Whether to listen for service profiles over plain HTTP. Default: false.
+	Enable the listener for service profiles over plain HTTP. Default: false.
 
 *listeners.profiles\_http.address* (text)
-	IP address of service profiles over plain HTTP; default the first of addresses.
+	Listen address for service profiles over plain HTTP; default the first entry of addresses.
 
 *listeners.profiles\_http.port* (0 to 65535)
-	Port of service profiles over plain HTTP; 0 lets the kernel choose. Default: 6970.
+	Listen port for service profiles over plain HTTP; 0 lets the kernel choose. Default: 6970.
 
 *log.level* (debug, info, warn, error)
-	The least that is logged. Default: info.
+	Minimum log level. Default: info.
 
 *log.format* (auto, logfmt, json)
 	auto: logfmt on a terminal, else JSON. Default: auto.
 
 *limits.workers* (0 to 256)
-	Worker threads; 0: one a core. Default: 0.
+	Worker threads; 0: one per core. Default: 0.
 
 *limits.connections\_max* (1 to 10000000)
-	Client connections at a time. Default: 100000.
+	Maximum concurrent client connections. Default: 100000.
 
 *limits.connections\_per\_address\_max* (0 to 10000000)
-	Client connections of one address at a time; 0: no limit. Default: 1000.
+	Maximum concurrent client connections per IP address; 0: no limit. Default: 1000.
 
 *limits.header\_seconds* (5 to 600)
-	Seconds from the connection to the end of sign-in. Default: 60.
+	Seconds that a new connection has to complete its login. Default: 60.
 
 *limits.log\_entries* (1000 to 100000000)
-	Changes kept for nodes that were away; one that missed more gets a copy of all. Default:
+	Raft log entries kept for lagging nodes; a node further behind receives a snapshot. Default:
 	100000.
 
 *probe.enabled* (true, false)
-	Whether everybody who reaches the admin listener may write test rows into the store: for
-	measurements. Default: false.
+	Whether anyone who can reach the admin listener may write test rows to the store; for
+	benchmarks and tests. Default: false.
 
 ; END
 # EXAMPLE
