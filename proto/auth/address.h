@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Address: local@domain/resource, prepared so that equal names are equal bytes.
+/* JID parsing and preparation: local@domain/resource, normalized so that equal JIDs have equal
+ * bytes.
  *
- * A prepared address is one run of bytes, "local@domain/resource", in storage that the caller
- * provides; its parts are spans into it. So the bare and the full form cost nothing, and two
- * addresses are the same person or resource exactly when their bytes are equal. The store
- * names a user by the bare form.
+ * A prepared JID is one contiguous string in storage that the caller provides; its parts are
+ * spans into it. The bare and full forms therefore need no copy and compare bytewise. The store
+ * identifies a user by the bare JID.
  *
- * Rules: RFC 6122 (Nodeprep, Nameprep with IDNA2003 and STD3 rules, Resourceprep; splitting
- * as RFC 7622, 3.1 words it). Each part has 1 to 1,023 bytes *after* preparation, for Unicode
- * mapping may enlarge a text elevenfold or delete all of it. Preparing a prepared address
- * gives the same bytes. A domain is a name (xn-- labels become Unicode, one final dot is
- * dropped), an IPv4 literal or an IPv6 literal in brackets. Plain ASCII, nearly every
- * address there is, takes a path without tables or allocation.
+ * Rules: RFC 6122 (Nodeprep, Nameprep with IDNA2003 and STD3 rules, Resourceprep), with the
+ * splitting of RFC 7622, 3.1. Each part has 1 to 1,023 bytes *after* preparation, since Unicode
+ * mapping may expand a string elevenfold or delete all of it. Preparation is idempotent. A
+ * domain is a name (xn-- labels become Unicode, one final dot is dropped), an IPv4 literal or
+ * an IPv6 literal in brackets. ASCII input takes a fast path without tables or allocation.
  *
- * Threads: any; no state. Errors: ERR_INVALID (malformed, empty part, forbidden character,
- * NUL, broken UTF-8), ERR_TOO_BIG. On failure storage is scratch and ret_ is untouched. */
+ * Threads: any; no state. Errors: ERR_INVALID (malformed, empty part, forbidden character, NUL,
+ * invalid UTF-8), ERR_TOO_BIG. On failure storage is undefined and ret_ is untouched. */
 #pragma once
 
 #include <stdbool.h>

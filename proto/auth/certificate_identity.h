@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Certificate identity: the addresses a client certificate names (XEP-0178, 2;
- * RFC 6120, 13.7.1.4): otherName id-on-xmppAddr in subjectAltName, and nothing else. A
- * common name or an e-mail address is never taken for one.
+/* Extracts the JIDs from a client certificate (XEP-0178, 2; RFC 6120, 13.7.1.4). Only otherName
+ * id-on-xmppAddr in subjectAltName counts, never a common name or an e-mail address.
  *
- * The certificate must have been verified by TLS already. Names that are not bare addresses
- * of a user are passed over. Borrow from the caller's arena. Pure. */
+ * TLS must already have verified the certificate. Names that are not a user's bare JID are
+ * skipped. Results live in the caller's arena. Pure. */
 #pragma once
 
 #include <openssl/x509.h>
@@ -13,7 +12,7 @@
 
 struct arena;
 
-#define CERTIFICATE_IDENTITY_MAX 8 /* further names are passed over */
+#define CERTIFICATE_IDENTITY_MAX 8 /* further names are ignored */
 
 struct certificate_identity {
     struct span users[CERTIFICATE_IDENTITY_MAX]; /* prepared bare addresses */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Channel bindings: values that both ends of one TLS connection can compute and nobody
- * between them can (RFC 5056).
+/* TLS channel bindings (RFC 5056).
  *
- * tls-exporter (RFC 9266) on TLS 1.3 only; tls-server-end-point (RFC 5929, 4) always;
- * tls-unique never: TLS 1.3 does not define it. XEP-0440 lists the types in the stream
- * features. Plain data; whoever holds the connection fills it, and the same values serve
- * every exchange on it. */
+ * tls-exporter (RFC 9266) is offered on TLS 1.3 only, tls-server-end-point (RFC 5929, 4)
+ * always, and tls-unique never, because TLS 1.3 does not define it. XEP-0440 lists the types in
+ * the stream features. Plain data, filled in by the connection's owner and used for every
+ * exchange on that connection. */
 #pragma once
 
 #include <openssl/x509.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a component proves that it knows its secret (XEP-0114, 3): the SHA-1 of the stream's id
- * and the secret, in hexadecimal digits. So the secret itself must be known here. Pure. */
+/* The component handshake (XEP-0114, 3): the hex SHA-1 of the stream id and the secret. The
+ * server therefore needs the secret in plain text. Pure. */
 #pragma once
 
 #include "base/span.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Hashed tokens: the SASL mechanisms HT-SHA-256-* (draft-schmaus-kitten-sasl-ht-08), with
- * which a client that once signed in proves to have the token it was given (XEP-0484).
+/* The SASL mechanisms HT-SHA-256-* (draft-schmaus-kitten-sasl-ht-08), with which a client
+ * proves possession of a FAST token (XEP-0484).
  *
  *     client: name NUL HMAC(token, "Initiator" binding)
  *     server: HMAC(token, "Responder" binding)
  *
- * HMAC takes a key longer than its block for the key's hash (RFC 2104, 2). Our tokens are that
- * long, so the hash alone checks and answers: the token itself is nowhere in the server. The
- * hash still is a secret, for who has it can answer as the client does.
+ * HMAC replaces a key longer than its block by the key's hash (RFC 2104, 2). Our tokens are
+ * that long, so the server needs and keeps only the hash. The hash is still secret: it is
+ * enough to authenticate as the client.
  *
  * Pure; any thread. */
 #pragma once

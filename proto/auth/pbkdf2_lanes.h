@@ -12,8 +12,8 @@
 
 #include "proto/auth/pbkdf2.h"
 
-/* One password on its way. The states after a block of padded key are the hash's chaining
- * words in the order and byte order of the machine. The caller wipes it. */
+/* The state of one password. inner and outer are the hash's chaining words after the padded key
+ * block, in native word and byte order. The caller wipes it. */
 struct pbkdf2_lane {
     uint8_t inner[PBKDF2_OUT_MAX];
     uint8_t outer[PBKDF2_OUT_MAX];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plain cache: remembers for an hour that a password was right, so that clients which only
- * know PLAIN do not cost milliseconds of PBKDF2 at every sign-in.
+/* Caches successful password checks for an hour, so that PLAIN-only clients do not cost
+ * milliseconds of PBKDF2 at every login.
  *
- * It keeps HMAC-SHA-256(key, user, password) under a key that never leaves the process:
- * worthless without it. An entry counts only for the credentials it was made with: a new
- * password has a new index. Bounded: the oldest makes room.
+ * It stores HMAC-SHA-256(key, user, password) under a key that never leaves the process. An
+ * entry is valid only for the credentials index it was made with, so a password change
+ * invalidates it. Bounded: the oldest entry is evicted.
  *
  * Single-threaded; pure: key and time are passed in. */
 #pragma once
@@ -31,7 +31,7 @@ void plain_cache_set_lifetime(struct plain_cache *c, uint64_t lifetime_ms);
 bool plain_cache_has(const struct plain_cache *c, struct span user, uint64_t credentials_index,
                      struct span password, uint64_t now_ms);
 
-/* A check has just shown it to be right. */
+/* Records a successful check. */
 void plain_cache_put(struct plain_cache *c, struct span user, uint64_t credentials_index,
                      struct span password, uint64_t now_ms);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SASL error conditions of XMPP (RFC 6120, 6.5): the one word a failed sign-in gets. */
+/* SASL failure conditions of XMPP (RFC 6120, 6.5). */
 #pragma once
 
 enum sasl_condition {

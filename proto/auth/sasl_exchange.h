@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SASL exchange: the server's side of sign-in on one stream (RFC 6120, 6; RFC 4422).
+/* Server side of SASL authentication on one stream (RFC 6120, 6; RFC 4422).
  *
  *     init(offer) -> mechanisms, bindings for the stream features
  *     begin(mechanism, initial) / respond(text) / abort -> action
@@ -7,19 +7,18 @@
  *     NEED_... -> the caller asks for credentials, however long that takes, then
  *     credentials(...), verdict(...) or token(...) -> action
  *
- * Each call returns what to do; what it takes stands in the struct until the next call:
- * `output` (base64, ready to be an element's text), `user`, `password`, `condition`, `why`.
- * Text from the peer is base64 as it stands in the element.
+ * Each call returns an action. Its arguments stay in the struct until the next call: `output`
+ * (base64, ready as element text), `user`, `password`, `condition`, `why`. Input from the
+ * client is the element's base64 text.
  *
- * Rules. A mechanism that was not offered is refused. Both identities are one: an authzid is
- * empty or the user's own bare address (CVEs of three servers say why). The name is a local
- * part, or the bare address in this domain. Many tries are normal (clients walk through
- * the list), so SASL_EXCHANGE_TRIES_MAX per stream; only is_guess failures are held
- * against anybody: a wrong password or proof. A question (NEED_...) carries a number, and an
- * answer to one that no longer stands is ignored.
+ * A mechanism that was not offered is refused. The authzid must be empty or the user's own bare
+ * JID (three other servers had CVEs here). The user name is a local part, or a bare JID in this
+ * domain. Clients try several mechanisms, so a stream gets SASL_EXCHANGE_TRIES_MAX attempts;
+ * only is_guess failures (a wrong password or proof) count as failed logins. Each request
+ * (NEED_...) has a number, and answers to outdated ones are ignored.
  *
- * Pure, single-threaded; it points into itself, so it is not copied or moved;
- * sasl_exchange_done() wipes and releases. */
+ * Pure, single-threaded. The struct points into itself, so do not copy or move it.
+ * sasl_exchange_done() wipes and releases it. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -51,7 +50,7 @@ enum sasl_exchange_action {
     SASL_EXCHANGE_NEED_CREDENTIALS, /* find user's verifier of `kind`: _credentials() */
     SASL_EXCHANGE_NEED_PLAIN_CHECK, /* check user's password: _verdict() */
     SASL_EXCHANGE_NEED_EXTERNAL,    /* is there such an account? _verdict() */
-    SASL_EXCHANGE_NEED_TOKEN,       /* whose token has this proof? _token() */
+    SASL_EXCHANGE_NEED_TOKEN,       /* find the token for this proof: _token() */
     SASL_EXCHANGE_NEED_BEARER,      /* verify the token in `password`: _bearer() */
     SASL_EXCHANGE_SUCCESS,          /* user signed in; send output, which may be empty */
     SASL_EXCHANGE_FAILURE,          /* send condition and why; see is_exhausted */
@@ -61,8 +60,8 @@ enum sasl_exchange_verdict {
     SASL_EXCHANGE_RIGHT,
     SASL_EXCHANGE_WRONG,       /* password, or no such user */
     SASL_EXCHANGE_DISABLED,    /* right, but the account is disabled */
-    SASL_EXCHANGE_UNAVAILABLE, /* cannot be told now */
-    SASL_EXCHANGE_EXPIRED,     /* right, but too old: of a token */
+    SASL_EXCHANGE_UNAVAILABLE, /* cannot be checked now */
+    SASL_EXCHANGE_EXPIRED,     /* a valid token that has expired */
 };
 
 enum sasl_exchange_state {
@@ -78,7 +77,7 @@ struct sasl_exchange {
     struct sasl_exchange_offer offer;
     const char *mechanisms[SASL_EXCHANGE_MECHANISMS_MAX]; /* offered, strongest first */
     size_t mechanism_count;
-    const char *tokens[HASHED_TOKEN_KINDS]; /* offered to who has a token, strongest first */
+    const char *tokens[HASHED_TOKEN_KINDS]; /* token mechanisms offered, strongest first */
     size_t token_count;
     const char *bindings[CHANNEL_BINDING_TYPES]; /* XEP-0440; none when no -PLUS is offered */
     size_t binding_count;
@@ -122,8 +121,8 @@ enum sasl_exchange_action sasl_exchange_begin(struct sasl_exchange *x, struct sp
 enum sasl_exchange_action sasl_exchange_begin_token(struct sasl_exchange *x,
                                                     struct span mechanism, struct span initial);
 
-/* Who the stream says it is from (XEP-0388, 2.1): nobody else may sign in. Empty: anybody.
- * Copied, for all tries from now on. */
+/* Sets the stream's `from` (XEP-0388, 2.1); only that user may then log in. Empty: any user.
+ * Copied; applies to all later attempts. */
 void sasl_exchange_expect(struct sasl_exchange *x, struct span from);
 
 /* <response/> */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SASLprep: one spelling for a password (RFC 4013), so that what a person types on one
- * keyboard matches what was stored from another.
+/* SASLprep (RFC 4013): normalizes a password so that it matches regardless of the keyboard it
+ * was typed on.
  *
- * Code points that Unicode 3.2 does not assign pass unchanged: a password with an emoji is
- * a good password, and clients hash it so. The text is at most SASLPREP_MAX bytes before
- * and after; RFC 4616 and 5802 allow no empty one and no NUL. */
+ * Code points unassigned in Unicode 3.2, such as emoji, pass unchanged, because clients hash
+ * them that way. The text has at most SASLPREP_MAX bytes before and after; RFC 4616 and 5802
+ * forbid an empty one and NUL. */
 #pragma once
 
 #include "base/span.h"

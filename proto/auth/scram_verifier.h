@@ -76,9 +76,9 @@ bool scram_verifier_matches(const struct scram_verifier *v, struct span password
 /* Whether numbers and sizes are in range; for records that come from elsewhere. */
 bool scram_verifier_is_sound(const struct scram_verifier *v);
 
-/* A verifier of no password for a user who does not exist: the same salt each time for the
- * same key, user, kind and iterations, so that asking tells nothing (RFC 5802, 9). key is a
- * secret that should outlive the process. */
+/* Makes a fake verifier for an unknown user. The salt is the same for the same key, user, kind
+ * and iterations, which prevents user enumeration (RFC 5802, 9). key is a secret that should
+ * outlive the process. */
 void scram_verifier_fake(enum scram_verifier_kind kind, struct span key, struct span user,
                          uint32_t iterations, struct scram_verifier *ret_verifier);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* STUN and TURN servers, through which clients call each other: how an administrator writes one
- * (RFC 7064, RFC 7065), and credentials that coturn and its like take for a limited time.
+/* STUN and TURN servers for calls: URI parsing (RFC 7064, RFC 7065) and time-limited
+ * credentials as accepted by coturn and similar servers.
  *
- * Pure. Texts are borrowed from what was parsed. */
+ * Pure. Strings are borrowed from the parsed input. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,15 +21,15 @@ struct turnserver {
  * address stands in brackets. Returns 0 or ERR_INVALID. */
 int turnserver_parse(struct span uri, struct turnserver *ret_server);
 
-/* Whether one needs credentials there. */
+/* Whether the server needs credentials. */
 bool turnserver_is_restricted(const struct turnserver *s);
 
 enum { TURNSERVER_NAME_SIZE = 48, TURNSERVER_PASSWORD_SIZE = 32 };
 struct turnserver_credentials {
-    char username[TURNSERVER_NAME_SIZE];     /* when they end, and whose they are, as a hash */
+    char username[TURNSERVER_NAME_SIZE];     /* expiry time and a hash of the user */
     char password[TURNSERVER_PASSWORD_SIZE]; /* HMAC-SHA-1 of the name */
     uint64_t expires_us;
 };
-/* secret: that the servers know, too. The caller wipes the credentials. */
+/* secret: shared with the TURN servers. The caller wipes the credentials. */
 void turnserver_make_credentials(struct span secret, struct span user, uint64_t expires_us,
                                  struct turnserver_credentials *ret_credentials);

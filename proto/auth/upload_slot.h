@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Upload slots (XEP-0363): addresses at which one file may be put, by whoever has them.
+/* Upload slots (XEP-0363): URLs that let their holder upload one file.
  *
- *     /upload/ID/NAME                     where the file is
- *     /upload/ID/NAME?until=TIME&key=KEY  where it may be put until then
+ *   /upload/ID/NAME                        download URL
+ *   /upload/ID/NAME?until=TIME&key=KEY     upload URL, valid until TIME
  *
- * The key vouches for id, time, size and type, so that nothing need be remembered of a slot,
- * and every node that knows the secret takes it. The name is for people: the file is found by
- * its id alone. Pure. */
+ * The key authenticates id, time, size and type, so slots need no stored state and every node
+ * with the secret accepts them. The name is only for display: the id alone identifies the file.
+ * Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -30,19 +30,20 @@ struct upload_slot {
     struct span type; /* as asked for; empty: any. Parameters do not count */
 };
 
-/* The key of this purpose out of a secret that serves others, too. */
+/* Derives the slot key from a secret that also has other uses. */
 void upload_slot_key(struct span secret, uint8_t ret_key[UPLOAD_SLOT_KEY_SIZE]);
 
 /* Adds the path: id and name, which is cut from the front when it is too long. */
 void upload_slot_path(struct span id, struct span name, struct strbuf *out);
 
-/* Adds the query that lets the file be put. */
+/* Appends the query that authorizes the upload. */
 void upload_slot_query(const struct upload_slot *slot, const uint8_t key[UPLOAD_SLOT_KEY_SIZE],
                        struct strbuf *out);
 
-/* The id in a path. Returns 0 or ERR_NOT_FOUND: there are no others. */
+/* Extracts the id from a path. Returns 0 or ERR_NOT_FOUND. */
 int upload_slot_parse(struct span path, struct span *ret_id);
 
-/* Whether the query is of this id, size and type, and in time; until_s is read from it. */
+/* Whether the query is valid for this id, size and type and has not expired. Sets until_s from
+ * it. */
 bool upload_slot_allows(struct span query, struct upload_slot *slot, uint64_t now_s,
                         const uint8_t key[UPLOAD_SLOT_KEY_SIZE]);

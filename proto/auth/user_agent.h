@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* User agent: which client of a user's this is, by the id that it keeps for itself and tells at
- * each sign-in (XEP-0388, 2.3: `<user-agent id=''/>`).
+/* Identifies a user's client by the id it sends at each login (XEP-0388, 2.3: `<user-agent
+ * id=''/>`).
  *
- * The id is told to nobody: the store names the client by a hash of it, and the resource that
- * is made for it (XEP-0386) holds a part of another. Both are the same on every node, so that
- * the same device comes back to the same place. Pure. */
+ * The id is never disclosed: the store uses one hash of it, and the generated resource
+ * (XEP-0386) contains part of another. Both are the same on every node, so a device keeps its
+ * identity. Pure. */
 #pragma once
 
 #include <stdint.h>

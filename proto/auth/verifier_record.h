@@ -31,7 +31,7 @@ void verifier_record_wipe(struct verifier_record_set *set);
 /* Fills a record whose bytes are borrowed from the verifier. */
 void verifier_record_fill(const struct scram_verifier *v, Store__Verifier *ret_record);
 
-/* ERR_CORRUPT when the record is none that we would write. */
+/* ERR_CORRUPT if the record is invalid. */
 int verifier_record_read(const Store__Verifier *record, struct scram_verifier *ret_verifier);
 
 /* The verifier of a kind among a user's records: 1 found, 0 there is none (or only one that

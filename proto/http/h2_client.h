@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Client side of one HTTP/2 connection: bytes in, bytes out (RFC 9113), over nghttp2.
+/* Client side of one HTTP/2 connection (RFC 9113), over nghttp2: bytes in, bytes out.
  *
- * Requests run side by side; body and answer of each go on as long as they like, both within
- * the flow control of HTTP/2. Beyond what the server allows at a time, requests wait.
+ * Requests run concurrently, and their bodies and responses stream without a length limit under
+ * HTTP/2 flow control. Requests beyond the server's concurrency limit wait.
  *
- * Single-threaded, no I/O, no clock. h2_client_free(), _receive() and _fetch() are not to be
- * called from within its events; all else is. */
+ * Single-threaded, no I/O, no clock. Event callbacks may call anything except h2_client_free(),
+ * _receive() and _fetch(). */
 #pragma once
 
 #include <stdbool.h>
@@ -30,12 +30,12 @@ struct h2_client_events {
     void *arg;
 };
 
-/* Filled in by who makes requests; borrowed until ended(). */
+/* Filled in by the requester; borrowed until ended(). */
 struct h2_request_events {
     void (*received)(struct h2_request *r, struct span bytes, void *arg); /* of its body */
-    /* Over; r is gone. rc 0: the answer is whole; its fields are those of the head, ":status"
-     * among them, and of the trailers; ERR_PROTOCOL: the server broke it off; ERR_CLOSED: the
-     * connection ended first. */
+    /* The request ended and r is freed. rc 0: the response is complete; its fields are the
+     * headers, including ":status", and the trailers. ERR_PROTOCOL: the server aborted it.
+     * ERR_CLOSED: the connection ended first. */
     void (*ended)(struct h2_request *r, const struct httpmsg *answer, int rc, void *arg);
 };
 
@@ -52,10 +52,10 @@ int h2_client_receive(struct h2_client *c, struct span bytes);
  * ERR_PROTOCOL. */
 int h2_client_fetch(struct h2_client *c, struct strbuf *out);
 
-/* Whether the server has said goodbye and all requests have ended: close. */
+/* Whether the server sent GOAWAY and all requests have ended; if so, close. */
 bool h2_client_is_done(const struct h2_client *c);
 
-/* Asks for a sign of life, answered by ponged(). */
+/* Sends a PING; ponged() reports the answer. */
 void h2_client_ping(struct h2_client *c);
 
 /* Begins a request; fields include ":method", ":scheme", ":path" and ":authority" (copied, at
@@ -70,5 +70,5 @@ void h2_client_finish(struct h2_request *r);
 /* Bytes of its body that were not fetched yet: the server or the wire is slow. */
 size_t h2_client_queued(const struct h2_request *r);
 
-/* Gives it up: ended() is not called any more, r is gone. */
+/* Cancels the request and frees r; ended() is not called. */
 void h2_client_cancel(struct h2_request *r);

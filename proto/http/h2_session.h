@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Server side of one HTTP/2 connection: bytes in, bytes out (RFC 9113), over nghttp2.
+/* Server side of one HTTP/2 connection (RFC 9113), over nghttp2: bytes in, bytes out.
  *
- * Against floods: streams at a time, the size of a request's head and body, bytes of all
- * bodies together, resets and CONTINUATION frames are limited; a peer beyond the limits
- * gets a stream error where that heals, else the connection ends.
+ * Flood protection limits concurrent streams, the size of each request's headers and body, the
+ * total size of all bodies, resets and CONTINUATION frames. Exceeding a limit is a stream error
+ * where that suffices; otherwise the connection ends.
  *
- * Single-threaded, no I/O. Nothing here may be called from within its own events but the
- * answering functions of httpmsg.h. */
+ * Single-threaded, no I/O. Event callbacks may call only the response functions of
+ * httpmsg.h. */
 #pragma once
 
 #include <stdbool.h>
@@ -36,7 +36,7 @@ int h2_session_receive(struct h2_session *s, struct span bytes);
  * out. Returns 0 or ERR_PROTOCOL. */
 int h2_session_fetch(struct h2_session *s, struct strbuf *out);
 
-/* Whether nothing is to come or go any more: close. */
+/* Whether there is no more input or output; if so, close. */
 bool h2_session_is_done(const struct h2_session *s);
 
 /* No new streams from now on (GOAWAY); open ones go on. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What both sides of HTTP/2 do alike: a body on its way out, fields, limits, the taking of
- * output. For h2_session.c and h2_client.c only. */
+/* Code shared by both sides of HTTP/2: outgoing bodies, fields, limits and output. Private to
+ * h2_session.c and h2_client.c. */
 #pragma once
 
 #include <nghttp2/nghttp2.h>

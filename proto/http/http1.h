@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Server side of one HTTP/1.1 connection: bytes in, bytes out (RFC 9112).
+/* Server side of one HTTP/1.1 connection (RFC 9112): bytes in, bytes out.
  *
- * llhttp parses, behind a pre-scan of the head and checks after it, because several forms
- * of request smuggling pass llhttp alone: bare CR or LF, folded lines, empty names, Host
- * missing or twice, odd versions, Transfer-Encoding other than exactly `chunked`.
+ * llhttp parses, with extra checks before and after it, because llhttp alone allows several
+ * forms of request smuggling: bare CR or LF, folded lines, empty names, a missing or repeated
+ * Host, odd versions, and a Transfer-Encoding other than exactly `chunked`.
  *
- * Requests are served one at a time: what is pipelined behind waits in the buffer until the
- * answer has ended. A broken request is answered with its status and the connection ends.
- * Trailers are dropped. Answers carry a Content-Length, but for 101: with that the connection
- * goes over to another protocol (http1_rest); who never answers so ignores upgrades.
+ * Requests are served one at a time; pipelined ones wait in the buffer. A malformed request
+ * gets an error status and ends the connection. Trailers are dropped. Responses have a
+ * Content-Length, except 101, which switches protocols (http1_rest). A handler that never
+ * answers 101 ignores upgrades.
  *
- * An answer whose handler names its Content-Length goes out piece by piece, and the handler
- * sees to it that the output is fetched; others are gathered first. */
+ * If the handler sets Content-Length, the response is streamed and the handler must have the
+ * output fetched; other responses are buffered first. */
 #pragma once
 
 #include <stdbool.h>
@@ -32,7 +32,7 @@ void http1_free(struct http1 *h);
  * send it and close. */
 int http1_receive(struct http1 *h, struct span bytes);
 
-/* Another limit for bodies; one that has begun keeps what it has. */
+/* Changes the body limit; a body in progress keeps the old one. */
 void http1_set_body_max(struct http1 *h, size_t body_max);
 
 /* Bytes of the request's body that have come. */
@@ -44,8 +44,8 @@ void http1_fetch(struct http1 *h, struct strbuf *out);
 /* Whether to close once the output has been sent. */
 bool http1_is_done(const struct http1 *h);
 
-/* After an answer of 101: what came behind its request, maybe nothing yet; all that follows is
- * the other protocol's, too. SPAN_NONE: it is still HTTP. */
+/* After a 101 response: the bytes received after its request, possibly none. All later input
+ * also belongs to the new protocol. SPAN_NONE: still HTTP. */
 struct span http1_rest(const struct http1 *h);
 
 /* Whether a request is being served; reading may pause meanwhile. */

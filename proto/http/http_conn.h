@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One HTTP connection of either version, server side: bytes in, bytes out.
+/* Server side of one HTTP/1.1 or HTTP/2 connection: bytes in, bytes out.
  *
- * ALPN decides where there is TLS; on plain connections the client preface of HTTP/2
- * ("PRI * HTTP/2.0…", RFC 9113, 3.4) does. Both faces call the same handler (httpmsg.h).
+ * ALPN selects the version under TLS; without TLS the HTTP/2 client preface does ("PRI *
+ * HTTP/2.0…", RFC 9113, 3.4). Both versions call the same handler (httpmsg.h).
  *
- * Single-threaded, no I/O. The owner feeds received bytes, and whenever `wrote` is called
- * or http_conn_receive() returned, or the transport has drained, fetches and sends. */
+ * Single-threaded, no I/O. The owner feeds received bytes. It fetches and sends output after
+ * `wrote`, after http_conn_receive() and when the transport has drained. */
 #pragma once
 
 #include <stdbool.h>
@@ -37,5 +37,5 @@ bool http_conn_is_done(const struct http_conn *c);
 /* Whether a request is being served; if not, an idle deadline may close. */
 bool http_conn_is_busy(const struct http_conn *c);
 
-/* Ends it politely: what is open is answered, nothing new is taken. */
+/* Graceful shutdown: open requests are answered, new ones are not accepted. */
 void http_conn_shut(struct http_conn *c);

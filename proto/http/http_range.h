@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A part of a representation, as a request asks for it (RFC 9110, 14.1.2). Pure. */
+/* Parses the Range header (RFC 9110, 14.1.2). Pure. */
 #pragma once
 
 #include <stdint.h>
@@ -7,7 +7,7 @@
 #include "base/span.h"
 
 enum http_range_outcome {
-    HTTP_RANGE_ALL,  /* no Range, one of another unit, several, or none at all: 200 */
+    HTTP_RANGE_ALL,  /* absent, another unit, several, or invalid: 200 */
     HTTP_RANGE_PART, /* 206 */
     HTTP_RANGE_NONE, /* it lies beyond the end: 416 */
 };

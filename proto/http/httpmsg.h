@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One HTTP request, whichever version carried it, and the exchange it opens.
+/* An HTTP request and its exchange, independent of the HTTP version.
  *
- * A request is handed over whole: head and body, both within limits; over HTTP/2 a handler
- * may take the body as it comes instead. The face that read it
- * (http1, h2_session) answers through the functions of the exchange, so that one handler
- * serves both. Single-threaded, no I/O. */
+ * A request is delivered complete, with headers and body within limits; over HTTP/2 a handler
+ * may stream the body instead. The transport (http1, h2_session) implements the exchange's
+ * functions, so one handler serves both. Single-threaded, no I/O. */
 #pragma once
 
 #include <stdbool.h>
@@ -65,7 +64,7 @@ const char *httpmsg_reason(int status);
 
 struct http_exchange;
 
-/* Filled in by the face. */
+/* Filled in by the transport. */
 struct http_exchange_ops {
     void (*head)(struct http_exchange *x, int status, const struct httpmsg_field *fields,
                  size_t count);
@@ -88,14 +87,14 @@ struct httpmsg_events {
     /* A request is there. The exchange lives until httpmsg_end(), httpmsg_abort() or
      * cancelled(), whichever comes first; answering may take any time. */
     void (*requested)(struct http_exchange *x, void *arg);
-    /* May be NULL: the head is there, a body will follow. True takes it as it comes, by
-     * received(); requested() is then not called. It may answer at once: over HTTP/1 the
-     * connection ends with an answer that comes before the body's end. */
+    /* May be NULL. The headers have arrived and a body follows. Return true to stream it
+     * through received(); requested() is then not called. It may respond at once; over HTTP/1 a
+     * response before the end of the body closes the connection. */
     bool (*opened)(struct http_exchange *x, void *arg);
-    /* A piece of such a body, SPAN_NONE at its end. The peer sends no more than a window full
-     * of what was not given back by httpmsg_consumed(). Not called after the answer's end.
-     * Over HTTP/1 it holds the peer itself, by not reading, and answers a piece on a later
-     * turn only, the end at any time. */
+    /* A chunk of a streamed body; SPAN_NONE at its end. The peer may send one window beyond
+     * what httpmsg_consumed() has released. Not called after the response has ended. Over
+     * HTTP/1 the handler applies backpressure itself by not reading, and may respond to a chunk
+     * only in a later loop iteration, but to the end at any time. */
     void (*received)(struct http_exchange *x, struct span bytes, void *arg);
     /* The peer gave up or the connection is gone: forget x. Not called after the end. */
     void (*cancelled)(struct http_exchange *x, void *arg);
@@ -113,7 +112,7 @@ void httpmsg_end(struct http_exchange *x, const struct httpmsg_field *trailers, 
 /* Ends without a proper answer: the stream is reset, an HTTP/1 connection closed. */
 void httpmsg_abort(struct http_exchange *x);
 
-/* So many bytes that received() brought are dealt with: the peer may send as many more. */
+/* Releases size bytes delivered by received(), so the peer may send as many more. */
 void httpmsg_consumed(struct http_exchange *x, size_t size);
 
 /* A whole answer at once. */

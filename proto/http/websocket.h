@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* WebSocket, the server's side of one connection (RFC 6455): bytes go in by websocket_feed(),
- * whole messages come out of websocket_next(), one at a time, so that a caller who stops asking
- * holds the peer back. Extensions are not agreed on, so nothing is ever compressed.
+/* Server side of one WebSocket connection (RFC 6455). websocket_feed() takes bytes and
+ * websocket_next() returns one complete message at a time, so a caller that stops calling
+ * applies backpressure. No extensions are negotiated, so there is no compression.
  *
- * Refused, with the code that the peer is to be told: frames without mask, reserved bits and
- * opcodes, lengths longer than they need be, pieces out of turn, control frames in pieces, a
- * message beyond message_max (before its bytes are awaited), binary data, text that is not
- * UTF-8.
+ * Refused, with a close code: unmasked frames, reserved bits and opcodes, non-minimal lengths,
+ * fragments out of order, fragmented control frames, a message over message_max (before its
+ * bytes are read), binary data, and invalid UTF-8.
  *
- * Plain data, ready when zeroed but for message_max. An idle one holds no memory. Pure and
+ * Plain data; zero it and set message_max. An idle one holds no memory. Pure and
  * single-threaded. */
 #pragma once
 
@@ -46,14 +45,14 @@ struct websocket_event {
 
 struct websocket {
     size_t message_max;    /* bytes of a message; may change at any time */
-    struct strbuf input;   /* frames not taken apart yet … */
-    size_t taken;          /* … behind so many bytes that are */
-    struct strbuf message; /* its pieces so far */
-    uint64_t left;         /* of the payload of a piece that has begun */
+    struct strbuf input;   /* received frames */
+    size_t taken;          /* bytes of input already parsed */
+    struct strbuf message; /* its fragments so far */
+    uint64_t left;         /* payload bytes left in the current frame */
     uint8_t mask[4];
     size_t mask_at;
     bool is_in_piece, is_last_piece;
-    bool is_in_message; /* another piece is to follow */
+    bool is_in_message; /* another fragment follows */
     bool is_message_out;
     bool is_over;
     char control[WEBSOCKET_CONTROL_MAX];

@@ -25,18 +25,18 @@ struct rpc_caller {
     enum rpc_role role;
     char name[RPC_CALL_NAME_SIZE]; /* for the log: "uid 0", "CN=ops" */
     uint64_t node_id;              /* where nodes of a cluster call; else 0 */
-    void *line;                    /* the host's: what the call came on */
+    void *line;                    /* the host's: the call's connection */
 };
 
-/* Who serves; borrowed as long as calls are open. */
+/* The server; borrowed as long as calls are open. */
 struct rpc_host {
     const struct rpc_table *table;
     void *context; /* the handlers' */
     /* Around each call that reaches a handler; may be NULL. ended() is the last use. */
     void (*began)(struct rpc_call *call, void *arg);
     void (*ended)(struct rpc_call *call, enum rpc_status status, void *arg);
-    /* Whether a call that has begun waits for something before its handler gets it: then
-     * rpc_call_go_on() follows. Not asked about a client's stream. May be NULL. */
+    /* Returns true to delay a call before its handler runs; rpc_call_go_on() then resumes it.
+     * Not called for client streams. May be NULL. */
     bool (*holds)(struct rpc_call *call, void *arg);
     void *arg;
 };
@@ -46,16 +46,16 @@ struct rpc_call {
     const struct rpc_host *host;
     const struct rpc_method *method;
     struct rpc_caller caller;
-    struct http_exchange *exchange;  /* NULL: nobody listens any more */
-    uint64_t timeout_ms;             /* as the client wished; 0: none */
+    struct http_exchange *exchange;  /* NULL: the client is gone */
+    uint64_t timeout_ms;             /* requested by the client; 0: none */
     enum rpc_status status;          /* answered with */
     struct arena arena;              /* dies with the call */
     const ProtobufCMessage *request; /* in it; NULL for a client's stream */
     void *user;                      /* the handler's */
     void *host_data;                 /* the host's */
     struct rpc_frame_reader reader;  /* of a client's stream */
-    bool is_reading, is_over;        /* over while reading: freed behind that */
-    /* Set by handlers that wait for more than an answer: nobody listens any more. */
+    bool is_reading, is_over;        /* ended while reading: freed afterwards */
+    /* Set by long-running handlers; called when the client is gone. */
     void (*gone)(struct rpc_call *call);
 };
 
@@ -63,11 +63,11 @@ struct rpc_call {
 void rpc_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
                     struct http_exchange *x);
 
-/* What the host held the call for is there. */
+/* Resumes a call that the host delayed. */
 void rpc_call_go_on(struct rpc_call *call);
 
-/* From httpmsg_events.opened: begins a call whose messages come one by one, and returns true;
- * false: it is none, rpc_call_begin() follows when the request is whole. */
+/* From httpmsg_events.opened: starts a client-streaming call and returns true. For other calls
+ * it returns false, and rpc_call_begin() follows when the request is complete. */
 bool rpc_call_open(const struct rpc_host *host, const struct rpc_caller *caller,
                    struct http_exchange *x);
 

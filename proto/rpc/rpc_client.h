@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One gRPC call from the caller's side, on an HTTP/2 connection (gRPC over HTTP/2).
+/* Client side of one gRPC call on an HTTP/2 connection.
  *
- * Any number of messages may go each way: a unary call is one and one. Single-threaded, no
- * I/O, no clock: who gave a deadline says when it has passed (rpc_client_expire()). */
+ * Either side may send any number of messages; a unary call has one each way. Single-threaded,
+ * no I/O, no clock: the caller signals its deadline with rpc_client_expire(). */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -17,7 +17,7 @@ struct rpc_client; /* a call; opaque */
 
 /* How it ended. Texts are borrowed for the call of ended(). */
 struct rpc_client_outcome {
-    enum rpc_status status; /* what went wrong on the way is UNAVAILABLE */
+    enum rpc_status status; /* transport failures are UNAVAILABLE */
     struct span message;    /* a sentence, never SPAN_NONE */
     struct span hint;       /* the next step; SPAN_NONE without one */
 };
@@ -61,5 +61,5 @@ size_t rpc_client_queued(const struct rpc_client *c);
 /* The deadline has passed: ends it with DEADLINE_EXCEEDED. */
 void rpc_client_expire(struct rpc_client *c);
 
-/* Gives it up: no event follows. */
+/* Cancels the call; no event follows. */
 void rpc_client_cancel(struct rpc_client *c);

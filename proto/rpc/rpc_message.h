@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Protobuf messages from strangers: unpacked into an arena, within limits.
+/* Unpacks untrusted protobuf messages into an arena, within limits.
  *
- * protobuf-c alone takes invalid UTF-8, cuts strings at a NUL byte, recurses without bound
- * and turns a megabyte of empty entries into 58. So the bytes are walked along their
- * descriptor first, and what unpacking allocates is counted. Pure. */
+ * protobuf-c alone accepts invalid UTF-8, truncates strings at NUL, recurses without bound and
+ * expands 1 MB of empty entries to 58 MB. So the bytes are first validated against their
+ * descriptor, and allocations are counted. Pure. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -19,13 +19,12 @@ enum {
     RPC_MESSAGE_DEPTH_MAX = 16
 };
 
-/* Unpacks a message; it and all it points to live in the arena and need no freeing.
- * ERR_PROTOCOL for what is no such message (strings that are not UTF-8 or hold a NUL,
- * nested too deeply), ERR_TOO_BIG beyond the limits. */
+/* Unpacks a message entirely into the arena. ERR_PROTOCOL for invalid input (including strings
+ * with invalid UTF-8 or NUL, and excessive nesting); ERR_TOO_BIG beyond the limits. */
 int rpc_message_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
                        struct arena *arena, ProtobufCMessage **ret_message);
 
-/* The same with another limit than RPC_MESSAGE_SIZE_MAX: for peers that are known. */
+/* The same with another limit than RPC_MESSAGE_SIZE_MAX, for authenticated senders. */
 int rpc_message_unpack_large(const ProtobufCMessageDescriptor *type, struct span bytes,
                              size_t size_max, struct arena *arena,
                              ProtobufCMessage **ret_message);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The canonical status codes of gRPC, their names and their HTTP twins. */
+/* The canonical gRPC status codes, their names and their HTTP equivalents. */
 #pragma once
 
 #include "base/span.h"
@@ -32,7 +32,7 @@ const char *rpc_status_name(int status);
 /* 404 and so on (google.rpc.Code). */
 int rpc_status_http(int status);
 
-/* What a client takes a missing grpc-status for, by the HTTP status. */
+/* The status that a client assumes from the HTTP status when grpc-status is missing. */
 enum rpc_status rpc_status_of_http(int http);
 
 /* Of an error code of base/err.h. */

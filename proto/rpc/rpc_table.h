@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The methods that a server knows, as a table. protoc-c drops what is streamed and all
- * method options, so kind and role stand here; no method without a role compiles into one
- * that anybody may call (RPC_ROLE_UNSET is refused). */
+/* A server's method table. protoc-c drops streaming and method options, so kind and role are
+ * declared here. A method without a role is refused (RPC_ROLE_UNSET), so none is public by
+ * accident. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -14,7 +14,7 @@ struct rpc_call;
 
 enum rpc_kind { RPC_KIND_UNARY, RPC_KIND_SERVER_STREAM, RPC_KIND_CLIENT_STREAM };
 
-/* Each may do what those before it may. */
+/* Each role includes the permissions of those before it. */
 enum rpc_role {
     RPC_ROLE_UNSET,
     RPC_ROLE_ANYONE, /* no certificate needed */
@@ -31,14 +31,14 @@ struct rpc_method {
     const ProtobufCMessageDescriptor *in, *out;
     enum rpc_kind kind;
     enum rpc_role role; /* needed */
-    bool is_consistent; /* held until the handler sees all that was acknowledged before */
-    bool is_piece;      /* one of many calls for one thing, which is not told of each */
+    bool is_consistent; /* delayed until the handler sees all acknowledged writes */
+    bool is_piece;      /* one of many calls of a transfer, not reported singly */
     /* Called with a request of type `in`, which lives as long as the call; a client's stream
      * begins with NULL. It ends the call once, then or later, by rpc_call_finish() or
      * rpc_call_fail(). */
     void (*handle)(struct rpc_call *call, const ProtobufCMessage *request);
-    /* RPC_KIND_CLIENT_STREAM: one message, packed, borrowed for the call of this function;
-     * SPAN_NONE: no more will come. Whoever goes without that word, rpc_call.gone tells. */
+    /* RPC_KIND_CLIENT_STREAM: one packed message, borrowed for this callback; SPAN_NONE ends
+     * the stream. If the client leaves without that, rpc_call.gone is called. */
     void (*received)(struct rpc_call *call, struct span message);
     size_t message_max; /* bytes of such a message; 0: RPC_MESSAGE_SIZE_MAX */
     const void *data;   /* for a handler that serves several methods */

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads one XML stream: a root element whose children come one by one, for ever
- * (RFC 6120, 4 and 11; expat underneath).
+/* Pull parser for one XML stream: a root element with an unbounded sequence of children (RFC
+ * 6120, 4 and 11), over expat.
  *
- * Bytes go in through xml_reader_feed(), events come out of xml_reader_next(), one at a
- * time: the reader stands still behind each event until it is asked again. So what a peer
- * sent behind an element is known (STARTTLS), and a caller that stops asking holds the
- * peer back. Whitespace between elements is ignored. Comments, processing instructions,
- * document types and entities are refused, as are all encodings but UTF-8.
+ * xml_reader_feed() takes bytes and xml_reader_next() returns one event at a time. Parsing
+ * pauses after each event, so the bytes after an element are known (STARTTLS) and a caller that
+ * stops calling applies backpressure. Whitespace between elements is ignored. Comments,
+ * processing instructions, document types, entities and encodings other than UTF-8 are refused.
  *
- * An idle reader is parked: the parser is freed, its header and the bytes of an unfinished
- * element are kept, and it is made again when bytes come. That also gives back the name
- * tables, which a parser never shrinks; besides, a parser is renewed between two elements
- * after `renew_size` bytes.
+ * An idle reader is parked: the parser is freed, the stream header and any unfinished element
+ * are kept, and the parser is recreated when bytes arrive. That also frees expat's name tables,
+ * which never shrink. For the same reason the parser is renewed between elements after
+ * `renew_size` bytes.
  *
  * Pure: no clock, no socket. Single-threaded. */
 #pragma once
@@ -33,8 +32,8 @@ struct xml_reader_limits {
 
 /* 10,000 bytes, 16 KiB a tag, 64 deep, 128 attributes, 16,384 nodes, renewed each 64 KiB. */
 extern const struct xml_reader_limits xml_reader_limits_standard;
-/* The same for who has not proved who he is: 128 nodes, for 9 bytes of the wire hold 300 of
- * memory. SASL2 needs 20. */
+/* The same for unauthenticated clients, with 128 nodes: 9 bytes of input can take 300 bytes of
+ * memory. SASL2 needs 20 nodes. */
 extern const struct xml_reader_limits xml_reader_limits_stranger;
 
 enum xml_reader_kind {
@@ -63,8 +62,8 @@ struct xml_reader_event {
     size_t size;            /* of ELEMENT: its bytes on the wire */
 };
 
-/* hash_salt: from the system's random source, against chosen names; 0: expat takes its
- * own. Limits are copied. */
+/* hash_salt: from the system's random source, against hash flooding; 0: expat chooses one.
+ * Limits are copied. */
 struct xml_reader *xml_reader_new(const struct xml_reader_limits *limits,
                                   unsigned long hash_salt);
 void xml_reader_free(struct xml_reader *r);
@@ -78,8 +77,7 @@ void xml_reader_feed(struct xml_reader *r, struct span bytes);
 /* Returns 1 and the next event, or 0 when more bytes are needed. */
 int xml_reader_next(struct xml_reader *r, struct xml_reader_event *ret_event);
 
-/* Bytes that were fed and stand behind the last event (those of an unfinished element
- * included). */
+/* Bytes fed after the last event, including those of an unfinished element. */
 size_t xml_reader_unread(const struct xml_reader *r);
 
 /* Expects a new stream. The unread bytes are dropped, or kept as its beginning. Not to be

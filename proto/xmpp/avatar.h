@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Avatars in their three forms: published data and metadata (XEP-0084), the photo of a vCard
- * and its hash in presence (XEP-0153). What is published counts; the others are made of it
- * (XEP-0398). */
+/* Avatars as PEP data and metadata (XEP-0084), as a vCard photo, and as its hash in presence
+ * (XEP-0153). The PEP items are authoritative; the others are derived from them (XEP-0398). */
 #pragma once
 
 #include "base/strbuf.h"
@@ -19,18 +18,19 @@ struct avatar {
     size_t size;      /* bytes of the image; of a photo */
 };
 
-/* The image that a `<metadata/>` names and the server has: not one at a URL. False: none. */
+/* Finds the image in a `<metadata/>` that is stored on the server, not at a URL. False:
+ * none. */
 bool avatar_named(const struct xml_node *metadata, struct avatar *ret_avatar);
-/* The `<metadata/>` that names it; NULL: that there is none any more. */
+/* Builds the `<metadata/>` for an avatar; NULL means no avatar. */
 struct xml_node *avatar_metadata(struct arena *arena, const struct avatar *avatar);
 struct xml_node *avatar_data(struct arena *arena, const struct avatar *avatar);
 
-/* The photo that a vCard holds, whose hash is found out. False: none, or no image of ours. */
+/* Extracts a vCard's photo and computes its hash. False: none, or not a supported image. */
 bool avatar_photo(const struct xml_node *vcard, struct arena *arena, struct avatar *ret_avatar);
-/* Takes it out, and puts another one in: type and data. */
+/* Remove the photo, and add one from type and data. */
 void avatar_remove_photo(struct xml_node *vcard);
 void avatar_add_photo(struct arena *arena, struct xml_node *vcard, const struct avatar *avatar);
 
-/* Has a presence say the hash; empty: that there is no avatar. A client that says so of itself
- * is left alone (XEP-0398, 5). Returns whether that changes the presence. */
+/* Adds the hash to a presence; empty means no avatar. A presence in which the client itself
+ * says so is left alone (XEP-0398, 5). Returns whether the presence changed. */
 bool avatar_mark(struct arena *arena, struct xml_node *presence, struct span hash);

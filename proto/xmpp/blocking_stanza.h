@@ -29,5 +29,5 @@ int blocking_stanza_parse(const struct xml_node *payload, bool is_set, struct ar
 struct xml_node *blocking_stanza_new(struct arena *arena, enum blocking_stanza_kind kind,
                                      const struct span *items, size_t item_count);
 
-/* The error of who writes to someone they block: not-acceptable with `<blocked/>`. */
+/* The error for a stanza to a JID that the sender blocks: not-acceptable with `<blocked/>`. */
 struct xml_node *blocking_stanza_error(struct arena *arena);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bookmarks of rooms: one element for all of them (XEP-0048, in private data) and one item a
- * room (XEP-0402), made of each other. */
+/* Converts room bookmarks between one element for all rooms (XEP-0048, private XML) and one
+ * item per room (XEP-0402). */
 #pragma once
 
 #include "proto/xml/xml_node.h"
@@ -12,10 +12,10 @@
 void bookmarks_add(struct arena *arena, struct xml_node *storage, struct span jid,
                    const struct xml_node *item);
 
-/* The item of a `<conference/>` of a `<storage/>`. former: the item it takes the place of,
- * whose extensions an old client does not know; or NULL. */
+/* Converts a `<conference/>` of a `<storage/>` to an item. former: the item it replaces, whose
+ * extensions a legacy client does not know; or NULL. */
 struct xml_node *bookmarks_item(struct arena *arena, const struct xml_node *conference,
                                 const struct xml_node *former);
 
-/* Whether both say the same of a room. */
+/* Whether two bookmarks are equivalent. */
 bool bookmarks_equal(struct arena *arena, const struct xml_node *a, const struct xml_node *b);

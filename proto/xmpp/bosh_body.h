@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The <body/> of BOSH: what a request asks and what answers it (XEP-0124, XEP-0206). Pure. */
+/* Parses and writes the BOSH <body/> (XEP-0124, XEP-0206). Pure. */
 #pragma once
 
 #include <stdint.h>
@@ -13,32 +13,33 @@ struct bosh_body { /* of a request; all in its arena */
     struct span sid; /* SPAN_NONE: a new session */
     uint64_t rid;
     struct span to, from, lang; /* of a stream's header, or SPAN_NONE */
-    uint32_t wait_s, hold;      /* as asked; UINT32_MAX: nothing was */
+    uint32_t wait_s, hold;      /* as requested; UINT32_MAX: absent */
     bool is_restart;            /* the stream begins anew */
     bool is_terminate;
     struct xml_node *node; /* its child elements are the stream's */
 };
 
-/* element_max: bytes. Returns 0 and a body that bosh_body_done() releases; ERR_TOO_BIG, or
- * ERR_PROTOCOL for what is none, or holds what a stream must not (RFC 6120, 11.1). */
+/* element_max: bytes. Returns 0 and a body to release with bosh_body_done(); ERR_TOO_BIG; or
+ * ERR_PROTOCOL for an invalid body or restricted XML (RFC 6120, 11.1). */
 int bosh_body_parse(struct span text, size_t element_max, struct bosh_body *ret_body);
 void bosh_body_done(struct bosh_body *b);
 
-/* Adds what the request says in the words of a stream on TCP. domain: of the session, for a
- * header without `to`. */
+/* Appends the request's content as TCP stream data. domain: the session's, for a header without
+ * `to`. */
 void bosh_body_stream(const struct bosh_body *b, struct span domain, struct strbuf *out);
 
-/* What a new session is told. */
+/* Parameters of the session creation response. */
 struct bosh_body_terms {
     struct span sid, domain;
     uint32_t wait_s, hold, inactivity_s;
 };
 
-/* Answers. elements: each stands for itself (xmpp_framing_next()). terms may be NULL. */
+/* Writes a response. elements must be self-contained (xmpp_framing_next()). terms may be
+ * NULL. */
 void bosh_body_answer(struct strbuf *out, const struct bosh_body_terms *terms,
                       struct span elements);
 
-/* The same as the last one of a session. condition: of XEP-0124, 17.2; NULL: an orderly end. */
+/* Writes a session's last response. condition: of XEP-0124, 17.2; NULL: a normal end. */
 void bosh_body_end(struct strbuf *out, const char *condition, struct span elements);
 
 /* To a request that came again over another connection (XEP-0124, 17.3). */

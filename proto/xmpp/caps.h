@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Capabilities of clients (XEP-0115): what a presence says about them, the question what is
- * behind it, and whether the answer is the truth.
+/* Entity capabilities of clients (XEP-0115): parses them from presence, builds the disco#info
+ * request and verifies the response.
  *
- * The question's id says what was asked, so that whoever gets the answer need not remember. */
+ * The request's id encodes what was asked, so handling the response needs no state. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -12,7 +12,7 @@
 enum { CAPS_TEXT_MAX = 256 }; /* bytes of each */
 
 struct caps {
-    struct span hash; /* name of the hash; SPAN_NONE: of a client from before there was one */
+    struct span hash; /* hash name; SPAN_NONE: legacy format */
     struct span node, ver;
 };
 
@@ -22,19 +22,18 @@ bool caps_find(const struct xml_node *presence, struct caps *ret_caps);
 /* The request that asks a client for it. */
 struct xml_node *caps_question(struct arena *arena, const struct caps *caps, struct span from,
                                struct span to);
-/* Whether an IQ result or error answers such a request: *ret_caps as asked, without node, and
- * its
- * `<query/>`; NULL: the client does not say. */
+/* Whether an IQ result or error answers such a request. Returns the requested caps without
+ * node, and the `<query/>`, or NULL if the client gave none. */
 bool caps_answer(const struct stanza *iq, struct caps *ret_caps,
                  const struct xml_node **ret_query);
 
 /* Appends the hash ("sha-1", ...) of the identities, features and forms of a `<query/>` (5.1).
- * False, and nothing is appended: the hash is unknown, or the query can be read in two ways. */
+ * Returns false and appends nothing if the hash is unknown or the query is ambiguous. */
 bool caps_ver(const struct xml_node *query, struct span hash, struct arena *arena,
               struct strbuf *out);
-/* Whether the identities, features and forms of the query have that hash (5.4): only then may
- * others be told that `ver` stands for them. */
+/* Whether the query has that hash (5.4). Only then may the result be used for other clients
+ * with this `ver`. */
 bool caps_verify(const struct xml_node *query, const struct caps *caps, struct arena *arena);
 
-/* Appends the names of the nodes whose events are wished ("NODE+notify"), each with a NUL. */
+/* Appends the node names of the +notify interests ("NODE+notify"), each NUL-terminated. */
 void caps_wishes(const struct xml_node *query, struct strbuf *out);

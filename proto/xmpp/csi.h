@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Client state indication (XEP-0352): what may wait while nobody looks at the screen. */
+/* Client state indication (XEP-0352): which stanzas may be delayed for an inactive client. */
 #pragma once
 
 #include "proto/xmpp/stanza.h"
@@ -11,7 +11,7 @@ enum csi_state {
 };
 
 enum csi_weight {
-    CSI_SEND,    /* now, behind all that was held */
+    CSI_SEND,    /* now, after all held stanzas */
     CSI_HOLD,    /* until the client is active, or something is sent */
     CSI_REPLACE, /* likewise, instead of an earlier one of the same sender */
 };

@@ -17,7 +17,7 @@ struct span dataform_value(const struct xml_node *field, struct arena *arena);
 /* Values of a field; the caller walks them with xml_node_child() and xml_node_next() of
  * "value". */
 size_t dataform_value_count(const struct xml_node *field);
-/* What a boolean's value says (3.3). False for text that is none; then ret_ is untouched. */
+/* Parses a boolean value (3.3). Returns false for invalid text and leaves ret_ untouched. */
 bool dataform_bool(struct span value, bool *ret_is_true);
 /* Position of the value in words; count when it is none of them. */
 unsigned dataform_choice(struct span value, const char *const *words, unsigned count);

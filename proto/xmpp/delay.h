@@ -9,7 +9,7 @@
 /* Appends `<delay from='…' stamp='…'/>`; from may be SPAN_NONE and is borrowed. */
 void delay_add(struct arena *arena, struct xml_node *n, struct span from, uint64_t stamp_us);
 
-/* Takes out those that claim to be from a domain that serves() knows as ours, for only we
- * may say that. Returns how many. */
+/* Removes delay elements that claim to be from a domain for which serves() is true, since only
+ * the server may add those. Returns how many. */
 size_t delay_strip(struct xml_node *n, bool (*serves)(struct span domain, void *arg),
                    void *arg);

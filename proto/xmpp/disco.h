@@ -9,7 +9,7 @@ struct disco_identity {
     const char *category, *type, *name; /* name may be NULL */
 };
 
-/* A thing that can be asked what it is. Features in any order. */
+/* A discoverable entity. Features in any order. */
 struct disco_entity {
     const struct disco_identity *identities;
     size_t identity_count;
@@ -19,7 +19,7 @@ struct disco_entity {
 
 extern const struct disco_entity disco_server;  /* the domain */
 extern const struct disco_entity disco_account; /* a bare address, to its owner */
-/* A bare address, to others who may ask: only that it is an account. */
+/* A bare JID, to other authorized users: shows only that it is an account. */
 extern const struct disco_entity disco_stranger;
 /* A node to which a user publishes. */
 extern const struct disco_entity disco_leaf;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Small questions that any entity answers: software version (XEP-0092), ping (XEP-0199),
- * time (XEP-0202); and the legacy session (RFC 3921, 3), which means nothing any more. */
+/* Simple queries: software version (XEP-0092), ping (XEP-0199), time (XEP-0202), and legacy
+ * session establishment (RFC 3921, 3), which has no effect. */
 #pragma once
 
 #include <stdint.h>
@@ -24,5 +24,5 @@ struct xml_node *entity_query_version(struct arena *arena, const char *name,
 /* In UTC. */
 struct xml_node *entity_query_time(struct arena *arena, uint64_t now_us);
 
-/* `<ping/>` of a question of ours. */
+/* `<ping/>` for an outgoing request. */
 struct xml_node *entity_query_ping(struct arena *arena);

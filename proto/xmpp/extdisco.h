@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Discovery of services beside the XMPP server that clients need for calls (XEP-0215): what is
- * asked, and the answer. Pure. */
+/* External service discovery (XEP-0215), for the services that clients need for calls. Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,8 +9,8 @@
 
 enum extdisco_request { EXTDISCO_NONE, EXTDISCO_SERVICES, EXTDISCO_CREDENTIALS };
 
-/* What the payload of an IQ get asks for. *ret_wanted: what it names of a service; a text that
- * is SPAN_NONE and a port 0 mean any. NONE also for credentials of no particular service. */
+/* Parses the payload of an IQ get. *ret_wanted is the service filter; SPAN_NONE and port 0
+ * match any. Also returns NONE for a credentials request that names no service. */
 enum extdisco_request extdisco_parse(const struct xml_node *payload,
                                      struct turnserver *ret_wanted);
 bool extdisco_is_wanted(const struct turnserver *s, const struct turnserver *wanted);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Host metadata: where a web page finds its way into XMPP (XEP-0156), as XRD (RFC 6415) or
+/* Host metadata for discovering WebSocket and BOSH endpoints (XEP-0156), as XRD (RFC 6415) or
  * JSON. Pure. */
 #pragma once
 

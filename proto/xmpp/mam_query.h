@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Message archive management (XEP-0313, urn:xmpp:mam:2 with #extended): what a query asks
- * for, and the shape of its answer. What an id means is the archive's business. */
+/* Message archive management (XEP-0313, urn:xmpp:mam:2 with #extended): parses queries and
+ * builds responses. Ids are opaque here. */
 #pragma once
 
 #include <stdint.h>
@@ -32,7 +32,8 @@ int mam_query_parse(const struct xml_node *query, struct arena *arena,
 /* `<query/>` with the empty form, for an IQ get. */
 struct xml_node *mam_query_form(struct arena *arena);
 
-/* `<result/>` of one message, to stand in a message to the asker. message has no parent. */
+/* `<result/>` for one message, to embed in a message to the requester. message has no
+ * parent. */
 struct xml_node *mam_query_result(struct arena *arena, const struct mam_query *query,
                                   struct span id, uint64_t stamp_us, struct xml_node *message);
 

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What kind of text a message is: whether it is archived, queued or just passed on, who
- * gets carbon copies, and whether it is worth waking a silent client.
+/* Classifies a message: whether it is archived, queued or transient, who gets carbon copies,
+ * and whether it should wake an inactive client.
  *
- * The type decides first (error, groupchat and headline are never kept), then the sender's
- * hints (XEP-0334), then the content. Carbons by urn:xmpp:carbons:rules:0 (XEP-0280, 6.1). */
+ * The type decides first (error, groupchat and headline are never stored), then the sender's
+ * hints (XEP-0334), then the content. Carbons follow urn:xmpp:carbons:rules:0 (XEP-0280,
+ * 6.1). */
 #pragma once
 
 #include "proto/xmpp/stanza.h"
 
 enum message_class_kind {
-    MESSAGE_CLASS_PASS,  /* live only: no trace in the store */
-    MESSAGE_CLASS_QUEUE, /* kept until somebody has it; not archived */
-    MESSAGE_CLASS_KEEP,  /* archived, and kept until somebody has it */
+    MESSAGE_CLASS_PASS,  /* transient: not stored */
+    MESSAGE_CLASS_QUEUE, /* stored until delivered; not archived */
+    MESSAGE_CLASS_KEEP,  /* archived, and queued until delivered */
 };
 
 struct message_class {

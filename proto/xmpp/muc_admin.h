@@ -16,8 +16,8 @@ struct muc_admin_item {
     struct span reason;  /* SPAN_NONE */
 };
 
-/* Of a get: one item, whose affiliation or role is that of the wanted list. Of a set: what
- * becomes of whom; an affiliation is for an address or a nick, a role for a nick. */
+/* In a get: one item with the affiliation or role to list. In a set: the changes; an
+ * affiliation applies to a JID or a nick, a role to a nick. */
 struct muc_admin {
     struct muc_admin_item *items;
     size_t item_count;
@@ -27,7 +27,7 @@ struct muc_admin {
 int muc_admin_parse(const struct xml_node *payload, bool is_set, struct arena *arena,
                     struct muc_admin *ret_admin, enum stanza_error_condition *ret_condition);
 
-/* An empty `<query/>`, and one item more. */
+/* Create an empty `<query/>`; add an item. */
 struct xml_node *muc_admin_list(struct arena *arena);
 void muc_admin_add(struct arena *arena, struct xml_node *query,
                    const struct muc_admin_item *item);

@@ -6,7 +6,7 @@
 
 #include "proto/xmpp/muc.h"
 
-enum muc_config_privacy { /* who may write to one occupant alone */
+enum muc_config_privacy { /* who may send private messages */
                           MUC_CONFIG_ANYONE,
                           MUC_CONFIG_PARTICIPANTS,
                           MUC_CONFIG_MODERATORS,
@@ -18,7 +18,7 @@ enum {
     MUC_CONFIG_PEOPLE_MAX = 100, /* owners or admins in a form */
 };
 
-/* Bits of muc_config.fields: what a form says. */
+/* Bits of muc_config.fields: the fields present in a form. */
 enum muc_config_field {
     MUC_CONFIG_HAS_NAME = 1 << 0,
     MUC_CONFIG_HAS_DESCRIPTION = 1 << 1,
@@ -45,13 +45,13 @@ struct muc_config_people {
 };
 
 struct muc_config {
-    unsigned fields; /* enum muc_config_field, or-ed: those that were said */
+    unsigned fields; /* enum muc_config_field flags: those present */
     struct span name, description, lang;
     struct span password; /* empty: none; the caller wipes what it copies */
     bool is_protected;    /* by that password: false takes it away */
     bool is_public;       /* in the list of rooms */
-    bool is_persistent;   /* stays when nobody is inside */
-    bool is_moderated;    /* who comes is a visitor until given voice */
+    bool is_persistent;   /* kept when the room is empty */
+    bool is_moderated;    /* new occupants are visitors until granted voice */
     bool is_members_only;
     bool shows_addresses; /* to everybody, not to moderators alone */
     bool is_archived;
@@ -62,8 +62,8 @@ struct muc_config {
     struct muc_config_people admins, owners;
 };
 
-/* Reads a submitted form; a field that it lacks leaves its bit of fields unset. Returns 0; or
- * ERR_PROTOCOL for a value that cannot be, or a form of another type: not-acceptable. */
+/* Parses a submitted form; an absent field leaves its bit unset. Returns 0; or ERR_PROTOCOL
+ * (not-acceptable) for an invalid value or another form type. */
 int muc_config_parse(const struct xml_node *form, struct arena *arena,
                      struct muc_config *ret_config);
 

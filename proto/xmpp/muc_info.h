@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the service of rooms and each room say that they are (XEP-0045, 6 and 7.12). */
+/* disco#info of the MUC service and its rooms (XEP-0045, 6 and 7.12). */
 #pragma once
 
 #include <stdint.h>
@@ -16,8 +16,8 @@ struct muc_info {
     const struct muc_config *config;
     struct span name; /* never empty, or profanity 0.13 crashes: if need be, the address's */
     uint64_t occupant_count;
-    uint32_t history_max; /* messages for who comes in */
-    struct span subject;  /* SPAN_NONE: hidden from who asks */
+    uint32_t history_max; /* history messages for a new occupant */
+    struct span subject;  /* SPAN_NONE: hidden from the requester */
 };
 
 /* `<query/>` of disco#info of a room, with the form muc#roominfo. */

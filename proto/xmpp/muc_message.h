@@ -19,7 +19,7 @@ enum muc_message_kind {
 enum { MUC_MESSAGE_PEOPLE_MAX = 100 }; /* invited at once */
 
 struct muc_message_person {
-    struct address address; /* prepared; who is invited, or who had invited */
+    struct address address; /* prepared; the invitee or the inviter */
     struct span reason;     /* SPAN_NONE */
     bool is_continued;      /* of an invitation: a chat of two becomes a room (7.9) */
     struct span thread;     /* of that chat; SPAN_NONE */
@@ -38,8 +38,8 @@ int muc_message_parse(const struct stanza *message, struct arena *arena,
                       struct muc_message *ret_message,
                       enum stanza_error_condition *ret_condition);
 
-/* What a room writes to who is invited: from the room, about the inviter; person says why and
- * how. password SPAN_NONE: none is needed. Understood by clients of XEP-0249, too. */
+/* Builds a mediated invitation from the room, naming the inviter; person has the reason and
+ * continuation. password SPAN_NONE: none is needed. Also understood by XEP-0249 clients. */
 void muc_message_add_invite(struct arena *arena, struct xml_node *message, struct span room,
                             struct span inviter, const struct muc_message_person *person,
                             struct span password);
@@ -51,8 +51,8 @@ void muc_message_add_decline(struct arena *arena, struct xml_node *message, stru
 void muc_message_add_voice(struct arena *arena, struct xml_node *message, struct span nick,
                            struct span address);
 
-/* `<x><status/></x>` alone: to all, what has changed of the room (10.2.1), and to a person who
- * is not inside what they are now (9.3, note). */
+/* Adds only `<x><status/></x>`: a configuration change for all occupants (10.2.1), or an
+ * affiliation change for a non-occupant (9.3, note). */
 void muc_message_add_status(struct arena *arena, struct xml_node *message, unsigned status);
 
 /* `<subject/>`, and no `<body/>`. */

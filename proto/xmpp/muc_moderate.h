@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Moderators take messages back (XEP-0425, 0.3, with XEP-0424). */
+/* Moderated message retraction (XEP-0425, 0.3, with XEP-0424). */
 #pragma once
 
 #include <stdint.h>
@@ -15,16 +15,16 @@ struct muc_moderate {
 int muc_moderate_parse(const struct xml_node *payload, struct arena *arena,
                        struct muc_moderate *ret_moderate);
 
-/* Who did it: room/nick and their occupant id; both SPAN_NONE: an administrator. */
+/* The moderator: room/nick and occupant id; both SPAN_NONE for an administrator. */
 struct muc_moderate_by {
     struct span address, occupant_id;
 };
 
-/* Into a message of the room to everybody: this one is taken back. */
+/* Adds the retraction notice to a groupchat message from the room. */
 void muc_moderate_add(struct arena *arena, struct xml_node *message,
                       const struct muc_moderate *moderate, const struct muc_moderate_by *by);
 
-/* What the archive has in the place of its content. */
+/* Adds the tombstone that replaces the content in the archive. */
 void muc_moderate_add_tombstone(struct arena *arena, struct xml_node *message,
                                 const struct muc_moderate *moderate,
                                 const struct muc_moderate_by *by, uint64_t stamp_us);

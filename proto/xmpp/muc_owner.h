@@ -8,7 +8,7 @@
 enum muc_owner_kind {
     MUC_OWNER_FORM,      /* get: the options are asked for */
     MUC_OWNER_CONFIGURE, /* they are set; an empty form opens a new room as it is (10.1.2) */
-    MUC_OWNER_CANCEL,    /* a new room is given up (10.1.3); otherwise nothing */
+    MUC_OWNER_CANCEL,    /* cancels a new room (10.1.3); otherwise no effect */
     MUC_OWNER_DESTROY,
 };
 

@@ -7,11 +7,11 @@
 #include "proto/xmpp/muc.h"
 #include "proto/xmpp/stanza.h"
 
-/* How much of what was said somebody wants to hear (XEP-0045, 7.2.14): the least of all. */
+/* Limits on the discussion history (XEP-0045, 7.2.14); the strictest applies. */
 struct muc_presence_history {
-    uint32_t stanzas;  /* UINT32_MAX: not said */
+    uint32_t stanzas;  /* UINT32_MAX: absent */
     uint32_t chars;    /* of whole stanzas; the same */
-    uint64_t since_us; /* 0: not said; `seconds` has become this */
+    uint64_t since_us; /* 0: absent; `seconds` is converted to this */
 };
 
 struct muc_presence_join {
@@ -20,22 +20,22 @@ struct muc_presence_join {
     struct muc_presence_history history;
 };
 
-/* Reads an available presence to room/nick. Returns 0; or ERR_PROTOCOL for numbers or times
- * that are none: bad-request. */
+/* Parses an available presence to room/nick. Returns 0; or ERR_PROTOCOL (bad-request) for an
+ * invalid number or time. */
 int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint64_t now_us,
                        struct muc_presence_join *ret_join);
 
-/* Takes out what only a room may say, and what was meant for the room alone: `<x/>` of both
- * kinds and `<occupant-id/>`. Of messages, too. Returns how many. */
+/* Removes elements that only a room may send or that were meant only for the room: both kinds
+ * of `<x/>` and `<occupant-id/>`. Also for messages. Returns how many. */
 size_t muc_presence_strip(struct xml_node *stanza);
 
-/* What a room says of an occupant to one who is told. */
+/* An occupant as shown to one recipient. */
 struct muc_presence_item {
     enum muc_affiliation affiliation;
     enum muc_role role;
     struct span address; /* the real one; SPAN_NONE where it is hidden */
     struct span nick;    /* the new one (303), or the reserved one; SPAN_NONE */
-    struct span actor;   /* nick of who did it; SPAN_NONE */
+    struct span actor;   /* nick of the actor; SPAN_NONE */
     struct span reason;  /* SPAN_NONE */
     unsigned status;     /* enum muc_status, or-ed */
 };
@@ -44,14 +44,13 @@ struct muc_presence_item {
 struct xml_node *muc_presence_add(struct arena *arena, struct xml_node *stanza,
                                   const struct muc_presence_item *item);
 
-/* The room is no more (10.9): into that `<x/>`, where to go, and why; both may be SPAN_NONE. */
+/* Adds `<destroy/>` (10.9) to that `<x/>`; the alternate room and reason may be SPAN_NONE. */
 void muc_presence_add_destroy(struct arena *arena, struct xml_node *x, struct span alternate,
                               struct span reason);
 
 /* Appends `<occupant-id/>`; the id is borrowed. */
 void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct span occupant_id);
 
-/* The id of the person with that bare address in the room whose secret this is, in the arena.
- */
+/* Computes a bare JID's occupant id from the room's secret, in the arena. */
 struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
                                      struct span address);

@@ -23,5 +23,5 @@ int muc_register_parse(const struct xml_node *payload, bool is_set, struct arena
                        struct muc_register *ret_register,
                        enum stanza_error_condition *ret_condition);
 
-/* The answer to a get; nick SPAN_NONE: who asks is not registered. */
+/* The answer to a get; nick SPAN_NONE: the requester is not registered. */
 struct xml_node *muc_register_form(struct arena *arena, struct span nick);

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Personal eventing: requests to an account's nodes, their answers, and events (XEP-0060 as far
- * as XEP-0163 needs it).
+/* PEP requests, responses and events (XEP-0060 as far as XEP-0163 needs it).
  *
- * A payload travels as bytes that stand for themselves in whatever element they are put into.
- */
+ * A payload is passed as self-contained XML that is valid inside any element. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -33,7 +31,7 @@ enum pubsub_stanza_access {
     PUBSUB_STANZA_WHITELIST,
 };
 
-enum pubsub_stanza_last { /* who is told the last item */
+enum pubsub_stanza_last { /* when the last item is sent */
                           PUBSUB_STANZA_LAST_ON_PRESENCE,
                           PUBSUB_STANZA_LAST_NEVER,
                           PUBSUB_STANZA_LAST_ON_SUBSCRIBE,
@@ -59,7 +57,7 @@ enum pubsub_stanza_field {
     PUBSUB_STANZA_HAS_TYPE = 512,
 };
 struct pubsub_stanza_options {
-    unsigned fields; /* enum pubsub_stanza_field, or-ed: those that were said */
+    unsigned fields; /* enum pubsub_stanza_field flags: those present */
     enum pubsub_stanza_access access;
     enum pubsub_stanza_last last;
     uint32_t items_max; /* 0: one; UINT32_MAX: as many as are allowed */
@@ -116,7 +114,7 @@ void pubsub_stanza_add_item(struct arena *arena, struct xml_node *pubsub, struct
 /* `<pubsub><publish node=''><item id=''/></publish></pubsub>`: it was published. */
 struct xml_node *pubsub_stanza_published(struct arena *arena, struct span node, struct span id);
 
-/* `<pubsub><subscription/></pubsub>`: whether somebody hears of the node. */
+/* `<pubsub><subscription/></pubsub>`: the state of a subscription. */
 struct xml_node *pubsub_stanza_subscription(struct arena *arena, struct span node,
                                             struct span subscriber, bool is_subscribed);
 

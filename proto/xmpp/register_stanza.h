@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* jabber:iq:register (XEP-0077) of somebody who is signed in: another password, or no account
- * any more; and of strangers who want an account, whom their stream answers (xmpp_stream.h). */
+/* In-band registration (XEP-0077): password change and account removal for authenticated users,
+ * and account creation for unauthenticated clients, which xmpp_stream.h handles. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -26,11 +26,11 @@ void register_stanza_parse(const struct xml_node *query, struct arena *arena,
 /* `<query/>` that answers an IQ get of the signed-in user with this local part. */
 struct xml_node *register_stanza_form(struct arena *arena, struct span username);
 
-/* ---- Strangers, before they sign in ----------------------------------------------------- */
+/* ---- Before authentication ------------------------------------------------------------- */
 
 enum register_stanza_kind {
     REGISTER_STANZA_OTHER,    /* no request of this protocol */
-    REGISTER_STANZA_QUESTION, /* what an account takes */
+    REGISTER_STANZA_QUESTION, /* requests the registration fields */
     REGISTER_STANZA_INCOMPLETE,
     REGISTER_STANZA_ACCOUNT, /* with both texts, borrowed from the element */
 };
@@ -38,8 +38,8 @@ enum register_stanza_kind register_stanza_read(const struct xml_node *iq,
                                                struct span *ret_username,
                                                struct span *ret_password);
 
-/* The answers to a request with this id: what an account takes; the account is there; why it is
- * not, with a text or NULL. */
+/* Responses to the request with this id: the required fields; success; an error, with a text or
+ * NULL. */
 void register_stanza_offer(struct strbuf *out, struct span id);
 void register_stanza_accept(struct strbuf *out, struct span id);
 void register_stanza_refuse(struct strbuf *out, struct span id,

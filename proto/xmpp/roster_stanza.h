@@ -36,7 +36,7 @@ int roster_stanza_parse(const struct xml_node *query, struct arena *arena,
                         struct roster_stanza_item *ret_item,
                         enum stanza_error_condition *ret_condition);
 
-/* Version that an IQ get knows: SPAN_NONE when it knows none; empty: it has no roster yet. */
+/* The roster version in an IQ get. SPAN_NONE: absent; empty: the client has no roster yet. */
 struct span roster_stanza_version(const struct xml_node *query);
 
 /* `<query/>` without items; ver SPAN_NONE: no versions. */

@@ -16,8 +16,8 @@ struct rsm {
     uint32_t index;
 };
 
-/* Reads the `<set/>` inside parent. Returns 0, also when there is none; ERR_PROTOCOL for
- * numbers that are none. */
+/* Parses the `<set/>` inside parent. Returns 0, also if there is none; ERR_PROTOCOL for an
+ * invalid number. */
 int rsm_parse(const struct xml_node *parent, struct arena *arena, struct rsm *ret_rsm);
 
 /* What was found, for the answer's `<set/>`. first and last: SPAN_NONE for an empty page. */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The elements of SASL, in the old profile (RFC 6120, 6) and in SASL2 (XEP-0388), and what
- * stands inside the latter's: a resource with its features (Bind 2, XEP-0386), a stream to be
- * taken up again (XEP-0198, "SASL2"), tokens (XEP-0484).
+/* SASL elements of RFC 6120, 6 and of SASL2 (XEP-0388), with SASL2's inline features: Bind 2
+ * (XEP-0386), stream resumption (XEP-0198, "SASL2") and FAST tokens (XEP-0484).
  *
- * What a client sends is read whole before anything is done; what is unknown inside is
- * ignored, as the XEPs ask. Pure. */
+ * A request is parsed completely before it is acted on; unknown children are ignored, as the
+ * XEPs require. Pure. */
 #pragma once
 
 #include <stdbool.h>

@@ -21,7 +21,7 @@ enum sm_stanza_kind {
 struct sm_stanza {
     enum sm_stanza_kind kind;
     bool wants_resume;  /* of ENABLE */
-    uint32_t max;       /* seconds asked for by ENABLE; 0: not said */
+    uint32_t max;       /* seconds requested by ENABLE; 0: absent */
     uint32_t h;         /* of RESUME and ACK */
     struct span previd; /* of RESUME; borrowed */
 };
@@ -33,7 +33,7 @@ void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm);
  * fewer than before. */
 int sm_stanza_count(uint32_t h, uint64_t acked, uint64_t sent, uint64_t *ret_count);
 
-/* id empty: not resumable. location empty: not told. */
+/* id empty: not resumable. location empty: omitted. */
 void sm_stanza_enabled(struct strbuf *out, struct span id, uint32_t max_s,
                        struct span location);
 void sm_stanza_resumed(struct strbuf *out, struct span previd, uint32_t h);

@@ -50,7 +50,7 @@ const char *stanza_error_type_name(enum stanza_error_type type);
 struct xml_node *stanza_error_node(struct arena *arena, enum stanza_error_condition condition,
                                    const char *text);
 
-/* What a parser returns for a payload that is answered so: ERR_PROTOCOL. */
+/* For parsers: sets *ret_condition and returns ERR_PROTOCOL. */
 int stanza_error_refuse(enum stanza_error_condition condition,
                         enum stanza_error_condition *ret_condition);
 

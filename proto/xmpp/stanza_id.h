@@ -7,8 +7,8 @@
 /* Appends `<stanza-id by='…' id='…'/>`; both are borrowed. */
 void stanza_id_add(struct arena *arena, struct xml_node *n, struct span by, struct span id);
 
-/* Takes out every one that claims to be by an address in a domain that serves() knows as
- * ours, whatever its spelling, and those by nobody (XEP-0359, 3.1 and 5). Returns how many. */
+/* Removes every stanza-id whose `by` is missing or, in any spelling, in a domain for which
+ * serves() is true (XEP-0359, 3.1 and 5). Returns how many. */
 size_t stanza_id_strip(struct xml_node *n, bool (*serves)(struct span domain, void *arg),
                        void *arg);
 

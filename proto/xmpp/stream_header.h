@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stream header of a client, `<stream:stream …>`: what ours says, and what theirs must say
- * whoever it is for (RFC 6120, 4.7). Pure. */
+/* The client stream header, `<stream:stream …>`: writes ours and validates the
+ * domain-independent parts of the client's (RFC 6120, 4.7). Pure. */
 #pragma once
 
 #include "base/strbuf.h"
@@ -23,9 +23,8 @@ struct stream_header_fault stream_header_check_version(struct span version);
 /* The header to a component (XEP-0114): from is the component's own domain. */
 void stream_header_component(struct strbuf *out, struct span from, struct span id);
 
-/* The stream's two tags, or the elements in their place on a framed one (xmpp_framing.h). to
- * and id: SPAN_NONE leaves them out. other: where a framed stream's peer had better go, or
- * SPAN_NONE. */
+/* Write the stream's opening and closing tags, or their framed equivalents (xmpp_framing.h). to
+ * and id: SPAN_NONE omits them. other: redirect target of a framed stream, or SPAN_NONE. */
 void stream_header_format(struct strbuf *out, bool is_framed, struct span from, struct span to,
                           struct span id);
 void stream_header_end(struct strbuf *out, bool is_framed, struct span other);

@@ -23,7 +23,7 @@ struct xml_node *upload_stanza_slot(struct arena *arena, struct span put, struct
 
 /* `<error/>` for a file that is larger than size_max. */
 struct xml_node *upload_stanza_too_large(struct arena *arena, uint64_t size_max);
-/* `<error/>` for who has uploaded too much, until then. */
+/* `<error/>` for an exceeded quota, with the time to retry. */
 struct xml_node *upload_stanza_retry(struct arena *arena, uint64_t at_us);
 
 extern const struct disco_entity upload_stanza_service;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a vCard (XEP-0054) says of how its owner is called, and the words by which others find
- * people. All in the arena, or borrowed from the element. */
+/* Extracts names and search words from a vCard (XEP-0054). Results are in the arena or borrowed
+ * from the element. */
 #pragma once
 
 #include "proto/auth/search_words.h"

@@ -17,6 +17,6 @@ void xmpp_features_sign_in(struct strbuf *out, const struct xmpp_stream_config *
  * pre-approval, limits, own capabilities. */
 void xmpp_features_signed_in(struct strbuf *out, const struct xmpp_stream_config *config);
 
-/* Behind a success of SASL2 that has a resource already: what still can be asked for. */
+/* After a SASL2 success that bound a resource: the remaining features. */
 void xmpp_features_bound(struct strbuf *out, const struct xmpp_stream_config *config,
                          bool can_enable_acks);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Framing: an XMPP stream as messages of a WebSocket (RFC 7395). Each is one whole element that
- * stands for itself; <open/> and <close/> take the place of the stream's two tags.
+/* XMPP over WebSocket framing (RFC 7395). Each message is one self-contained element; <open/>
+ * and <close/> replace the stream's tags.
  *
- * The rest of the server speaks of a stream all the same: messages become the events of a
- * reader of streams, under the very same limits and bans, and what would go to TCP is cut into
- * messages.
+ * The rest of the server still sees a stream: messages become xml_reader events, with the same
+ * limits and restrictions, and stream output is split into messages.
  *
  * Pure. */
 #pragma once
@@ -23,11 +22,11 @@ void xmpp_framing_begin(struct xml_reader *reader);
 void xmpp_framing_read(struct xml_reader *reader, struct span message,
                        struct xml_reader_event *ret_event);
 
-/* Takes the first element off what the server wrote for a stream, and adds it to out as it
- * stands for itself. Returns false when no whole one is left. */
+/* Removes the first element from the stream output and appends it to out in self-contained
+ * form. Returns false if no complete element is left. */
 bool xmpp_framing_next(struct span *written, struct strbuf *out);
 
-/* The stream's two ends. to and id: SPAN_NONE leaves them out. other: where the peer had better
- * go, a URI, or SPAN_NONE. */
+/* Write <open/> and <close/>. to and id: SPAN_NONE omits them. other: a redirect URI, or
+ * SPAN_NONE. */
 void xmpp_framing_open(struct strbuf *out, struct span from, struct span to, struct span id);
 void xmpp_framing_close(struct strbuf *out, struct span other);

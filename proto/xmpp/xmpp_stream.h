@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Negotiation of a client's stream, the server's side, without input or output
- * (RFC 6120, 4 to 7; XEP-0198 resumption; XEP-0386; XEP-0388; XEP-0440; XEP-0478).
+/* Server side of client stream negotiation, without I/O (RFC 6120, 4 to 7; XEP-0198 resumption;
+ * XEP-0386; XEP-0388; XEP-0440; XEP-0478).
  *
  *     AWAIT_HEADER -> PLAIN -(starttls)-> AWAIT_TLS -(secured)-> AWAIT_HEADER
  *                  -> SIGN_IN -(success)-> AWAIT_HEADER -> BIND -(bound, resumed)-> READY
  *
- * Where it is offered, SIGN_IN takes registrations, too, and stays what it is.
+ * If registration is offered, SIGN_IN also accepts it, without changing state.
  *
- * By SASL2 the client says at once what it wants after its sign-in; the owner is asked for that
- * before the success goes out, which tells it all: SIGN_IN -> READY, in one round trip.
+ * With SASL2 the client sends its bind or resume request inline. The owner handles it before
+ * the success is sent, which carries all results: SIGN_IN -> READY in one round trip.
  *
- * Events go in, bytes to send come out in `out`, and the returned action says what the
- * owner has to do once it has queued these bytes. Until it has answered an AUTH, BIND or
- * RESUME it hands in no further element. Rules kept here: nothing but STARTTLS before TLS;
- * who has signed in to one domain cannot go on in another; no stanza before a resource is
- * bound. Mechanisms, tries and payloads are proto/auth's: texts pass through as they stand.
+ * Each call takes an event, appends bytes to `out` and returns the action that the owner takes
+ * after queuing them. The owner passes no further element until it has answered an AUTH, BIND
+ * or RESUME. Enforced here: only STARTTLS before TLS, no change of domain after authentication,
+ * and no stanza before resource binding. Mechanisms, attempts and payloads belong to proto/auth
+ * and pass through unchanged.
  *
- * Pure and single-threaded: time limits (30 s until signed in) are the owner's. */
+ * Pure and single-threaded; the owner enforces timeouts (30 s to log in). */
 #pragma once
 
 #include "base/strbuf.h"
@@ -37,8 +37,8 @@ struct xmpp_stream_offer {
     size_t binding_count;
     const char *const *tokens; /* mechanisms of XEP-0484 */
     size_t token_count;
-    bool has_registration; /* strangers may make accounts (XEP-0077) */
-    const char *homes[2];  /* hosts of who says who it is: the home, then its backup */
+    bool has_registration; /* in-band registration (XEP-0077) */
+    const char *homes[2];  /* the claimed user's home host, then its backup */
     size_t home_count;
 };
 
@@ -48,20 +48,20 @@ struct xmpp_stream_hooks {
     bool (*serves)(struct span domain, void *arg);
     /* Mechanisms for the domain on this connection. */
     void (*offer)(struct span domain, struct xmpp_stream_offer *ret_offer, void *arg);
-    /* Whether the peer had better turn to another host (see-other-host): adds host:port, or on
-     * a framed stream a URI. Asked at each header before sign-in. NULL: never. */
+    /* Whether to redirect the client (see-other-host): appends host:port, or a URI on a framed
+     * stream. Called for each header before login. NULL: never. */
     bool (*detour)(struct strbuf *ret_host, void *arg);
 };
 
 struct xmpp_stream_config {
     const struct xmpp_stream_hooks *hooks;
     void *arg;             /* of the hooks */
-    struct span domain;    /* `from` of an error to a peer who named no domain of ours */
+    struct span domain;    /* `from` of an error if the client named no local domain */
     bool is_secured;       /* direct TLS */
     bool is_framed;        /* its two ends are the elements of xmpp_framing.h */
     size_t sign_in_max;    /* XEP-0478 max-bytes before sign-in … */
     size_t stanza_max;     /* … and after */
-    uint32_t idle_seconds; /* XEP-0478, 0: not told */
+    uint32_t idle_seconds; /* XEP-0478, 0: omitted */
     struct span caps_ver;  /* XEP-0115 of the server, or SPAN_NONE */
     struct span caps_node;
 };
@@ -113,7 +113,7 @@ void xmpp_stream_secured(struct xmpp_stream *s);
 void xmpp_stream_challenge(struct xmpp_stream *s, struct span payload, struct strbuf *out);
 /* By SASL2 only, before the next call: the client gets a token. */
 void xmpp_stream_grant(struct xmpp_stream *s, struct span token, uint64_t expires_us);
-/* user: prepared bare address of who signed in (copied). payload: empty when there is none. */
+/* user: prepared bare JID of the authenticated user (copied). payload: empty if none. */
 enum xmpp_stream_action xmpp_stream_authenticated(struct xmpp_stream *s, struct span user,
                                                   struct span payload, struct strbuf *out);
 /* text may be NULL. The peer may try again, unless is_exhausted: then the stream ends. */
@@ -121,8 +121,8 @@ enum xmpp_stream_action xmpp_stream_refused(struct xmpp_stream *s,
                                             enum sasl_condition condition, const char *text,
                                             bool is_exhausted, struct strbuf *out);
 
-/* Answers REGISTER: STANZA_ERROR_CONDITIONS: the account is there; else why not, with a text or
- * NULL. */
+/* Answers REGISTER. refusal: STANZA_ERROR_CONDITIONS for success, else the error, with a text
+ * or NULL. */
 enum xmpp_stream_action xmpp_stream_registered(struct xmpp_stream *s,
                                                enum stanza_error_condition refusal,
                                                const char *text, struct strbuf *out);
@@ -136,8 +136,8 @@ enum xmpp_stream_action xmpp_stream_bind_refused(struct xmpp_stream *s,
 /* Answers <resume/>; full_address is the session's. */
 void xmpp_stream_resumed(struct xmpp_stream *s, struct span full_address, struct span previd,
                          uint32_t h, struct strbuf *out);
-/* has_h: the session is over, but how much of it arrived is known. The peer may bind, or has
- * asked for it already. */
+/* has_h: the session has ended, but its count of received stanzas is known. The client may then
+ * bind, or has already requested that. */
 enum xmpp_stream_action xmpp_stream_resume_refused(struct xmpp_stream *s,
                                                    enum stanza_error_condition condition,
                                                    bool has_h, uint32_t h, struct strbuf *out);
@@ -159,7 +159,7 @@ bool xmpp_stream_is_ready(const struct xmpp_stream *s);
 bool xmpp_stream_is_secured(const struct xmpp_stream *s);
 bool xmpp_stream_is_authenticated(const struct xmpp_stream *s);
 bool xmpp_stream_is_closed(const struct xmpp_stream *s);
-/* Who the peer says it is, as its last header has it; nobody has checked that. */
+/* The `from` of the client's last header; not authenticated. */
 struct span xmpp_stream_from(const struct xmpp_stream *s);
 /* SPAN_NONE while unknown. */
 struct span xmpp_stream_domain(const struct xmpp_stream *s);

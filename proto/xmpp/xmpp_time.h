@@ -11,6 +11,6 @@
 /* In UTC; the fraction is left out when it is zero. us is before the year 10000. */
 void xmpp_time_format(uint64_t us, char ret_text[XMPP_TIME_SIZE]);
 
-/* Digits of the fraction beyond the sixth are dropped; what lies before 1970 is 0. Returns
- * ERR_INVALID for what is no such time. */
+/* Drops fraction digits beyond the sixth; times before 1970 become 0. Returns ERR_INVALID for
+ * invalid input. */
 int xmpp_time_parse(struct span text, uint64_t *ret_us);
