@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Allocator: what we ask of jemalloc, where a program is linked with it; nothing elsewhere
- * (sanitizers bring their own allocator). */
+/* jemalloc tuning. Does nothing in programs linked without it (sanitizers bring their own
+ * allocator). */
 #pragma once
 
 #include <stdbool.h>
 
 enum { ALLOCATOR_DECAY_MS = 1000 };
 
-/* Freed pages go back to the kernel ALLOCATOR_DECAY_MS later, by a thread of jemalloc's, also
- * when nobody allocates any more. Once, before other threads begin. False: another allocator.
- */
+/* Starts jemalloc's background thread, which returns freed pages to the kernel after
+ * ALLOCATOR_DECAY_MS even without further allocations. Call once, before other threads start.
+ * False: another allocator is in use. */
 bool allocator_tune(void);
 
-/* Gives all free pages back to the kernel. For quiet moments: it takes milliseconds, and who
- * allocates meanwhile may wait. */
+/* Returns all free pages to the kernel. Call it when idle: it takes milliseconds and may block
+ * allocations. */
 void allocator_trim(void);

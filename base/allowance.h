@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Allowance: how much somebody may take before he must wait (a token bucket): bytes that a peer
- * sends, or people whom it tells something. Pure. */
+/* Token bucket, for example for the bytes that a client sends or the recipients that it
+ * addresses. Pure. */
 #pragma once
 
 #include <stddef.h>
@@ -11,8 +11,8 @@ struct allowance {
     uint64_t at_ms;
 };
 
-/* Takes size off. rate: a second in the long run, > 0; burst: how much one may be ahead of
- * that. Returns for how many ms to wait, mostly 0. */
+/* Charges size tokens. rate: tokens per second, > 0; burst: the bucket's size. Returns the time
+ * to wait in ms, usually 0. */
 static inline uint64_t allowance_charge(struct allowance *a, uint32_t rate, uint32_t burst,
                                         size_t size, uint64_t now_ms)
 {

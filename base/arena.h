@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Arena: many small allocations that die together (one stanza, one request).
+/* Arena: many small allocations that are freed together (one stanza, one request).
  *
- * Single-threaded. Everything taken from an arena lives until arena_reset() or
- * arena_done(). A limit bounds what strangers can make us take: a caller that feeds it
- * from outside checks arena_size() against its own maximum. */
+ * Single-threaded. Allocations live until arena_reset() or arena_done(). A caller that fills it
+ * from untrusted input must check arena_size() against its own limit. */
 #pragma once
 
 #include <stddef.h>
@@ -20,7 +19,7 @@ struct arena {
 /* An arena is ready when zeroed. */
 void arena_done(struct arena *a);
 
-/* The same, and what was in it is overwritten: passwords were. */
+/* The same, and overwrites the contents; for passwords. */
 void arena_wipe(struct arena *a);
 
 /* Forgets all allocations; keeps one block for the next round. */

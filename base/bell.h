@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bell: wakes a loop from any thread; many rings before the loop turns are one.
+/* Wakes a loop from any thread; signals (rings) before its next iteration are coalesced.
  *
- * A thread that runs a loop rings at the end of its turn: whom it wakes then finds all that
- * the turn had for it, and does not take the core from a turn half done.
+ * A loop thread defers its rings to the end of its iteration, so the woken loop finds all the
+ * work at once and does not preempt a half-done iteration.
  *
- * An eventfd that the loop polls. libuv's own uv_async_t does the same, but a loop that is
- * woken while the sender is still in the call spins for it, about a thousand pauses long;
- * where both share a core, that is what happens each time.
+ * It is an eventfd that the loop polls. libuv's uv_async_t does the same, but a loop woken
+ * while the sender is still in the call spins for about a thousand pauses, which happens every
+ * time if both share a core.
  *
- * Embedded by mailbox and wakeup, which say who may call what. */
+ * Embedded by mailbox and wakeup, which define the thread rules. */
 #pragma once
 
 #include <stdatomic.h>
@@ -29,20 +29,20 @@ int bell_open(struct bell *b, uv_loop_t *loop, void (*rung)(void *arg), void *ar
 /* Any thread, from bell_open() to bell_done(). */
 void bell_ring(struct bell *b);
 
-/* The same in two parts, for who holds a lock that keeps the bell until the first part is
- * done: bell_done() then waits for the second, which is due when the first returns true. */
+/* The same in two steps, for a caller whose lock keeps the bell alive only during the first. If
+ * the first returns true, the second must follow; bell_done() waits for it. */
 bool bell_begin_ring(struct bell *b);
 void bell_end_ring(struct bell *b);
 
-/* On the loop's thread: rung() is not called any more; closed(arg), which may be NULL, is, when
- * the loop has let go. */
+/* On the loop's thread. rung() is no longer called; closed(arg), which may be NULL, is called
+ * when the loop has released the handle. */
 void bell_close(struct bell *b, uv_close_cb closed);
 
-/* When the loop has let go and nobody rings any more; waits for those who are about to. */
+/* Call after the handle is released and no new rings can start; waits for those in progress. */
 void bell_done(struct bell *b);
 
-/* The calling thread keeps its rings from now on, and makes them when told so; with false it
- * rings at once again. */
+/* With true, the calling thread defers its rings until bell_make_rings(); with false it rings
+ * at once again. */
 void bell_hold_rings(bool is_held);
 void bell_make_rings(void);
 

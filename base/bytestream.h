@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Byte stream: one TCP or unix connection on a loop, plain or TLS, either side of it.
+/* One TCP or unix connection on a loop, plain or TLS, client or server.
  *
- * Reading: bytes are handed over as they come, borrowed for the call. Writing: bytes are
- * copied, gathered, and sent when the loop's turn ends, so that many small writes make one
- * TLS record and one packet. The loop's connections share one set of I/O buffers: an idle
- * connection holds none (a TLS session idles at about 14 KB, nearly all of it OpenSSL's).
- * The output queue is bounded: a peer that does not read is cut off (ERR_FULL).
+ * Received bytes are delivered as they arrive, borrowed for the call. Written bytes are copied
+ * and sent at the end of the loop iteration, so small writes share one TLS record and one
+ * packet. A loop's connections share their I/O buffers, so an idle one holds none (an idle TLS
+ * session takes about 14 KB, nearly all in OpenSSL). The output queue is bounded: a peer that
+ * does not read is disconnected (ERR_FULL).
  *
- * Life: open, (start_tls,) writes, then close or abort; or the peer ends it. Either way
- * closed() is called exactly once, on a later turn, and the stream is gone after that. No
- * other event follows a close or abort. When sending fails, what the peer had sent before
- * is still read and handed over first: it may hold acknowledgements.
+ * Lifecycle: open, optionally start_tls, writes, then close or abort, or the peer closes.
+ * closed() is called exactly once, in a later iteration, and the stream is then freed. No other
+ * event follows a close or abort. After a send error, input already received is still delivered
+ * first, because it may contain acknowledgements.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -50,9 +50,9 @@ struct bytestream_events {
 int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *events,
                     void *arg, struct bytestream **ret_stream);
 
-/* Begins TLS, on the side that the context is made for. Output queued before goes out plain
- * first; plain input not read yet is not taken for input of the TLS session's user. Writes
- * made from now on wait for the handshake. */
+/* Starts TLS as client or server, according to the context. Output already queued is sent in
+ * plain text first; unread plain input is never delivered as TLS data. Later writes wait for
+ * the handshake. */
 int bytestream_start_tls(struct bytestream *b, struct tlsctx *ctx);
 
 /* Never fails: trouble is reported by closed(). Ignored after close or abort. */
@@ -99,6 +99,5 @@ int bytestream_endpoint_hash(const struct bytestream *b, uint8_t *out);
  * one. The caller frees it with X509_free(). */
 X509 *bytestream_peer_certificate(const struct bytestream *b);
 
-/* What is wrong with the peer's certificate, as a text for people; NULL: nothing, as far as
- * is known. */
+/* A human-readable problem with the peer's certificate; NULL if none is known. */
 const char *bytestream_peer_trouble(const struct bytestream *b);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Cell: one number that a thread sets and any thread reads, with all that the writer did
- * before it set it; or one that several threads add to and subtract from. Plain data; zeroed
- * is 0. */
+/* An atomic 64-bit number: either set by one thread and read by others (release and acquire),
+ * or a counter that several threads change. Plain data; zeroed is 0. */
 #pragma once
 
 #include <stdatomic.h>

@@ -40,7 +40,7 @@ static inline int decimal_u32(struct span text, uint32_t *ret_number)
 
 enum { DECIMAL_SIZE = 20 }; /* digits of the largest number */
 
-/* Writes a number behind which there is no NUL; returns where it stands in the digits. */
+/* Writes a number without a NUL; returns its span within digits. */
 static inline struct span decimal_write(uint64_t number, char digits[DECIMAL_SIZE])
 {
     size_t first = DECIMAL_SIZE;

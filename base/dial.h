@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Dial: an outgoing TCP connection to the first address that answers.
+/* Opens a TCP connection to the first address that answers.
  *
- * Addresses are IP literals or names; a name may stand for several. They are tried in turn,
- * each with an equal share of the time that is left. Who watches over other machines needs to
- * know what silence means: "refused" is reported only when every address said so, for then
- * the machine lives and nobody listens there; one that did not answer makes it a timeout.
+ * Addresses are IP literals or names, which may resolve to several. They are tried in order,
+ * each with an equal share of the remaining time. For failure detection, "refused" is reported
+ * only if every address refused, which means the host is up and nothing listens. If any address
+ * does not answer, the result is a timeout.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -31,5 +31,5 @@ typedef void (*dial_done_fn)(int result, void *arg);
 int dial_start(struct loop *loop, const char *const *addresses, size_t count, uint16_t port,
                uint32_t deadline_ms, dial_done_fn done, void *arg, struct dial **ret_dial);
 
-/* Gives up; done is not called any more. NULL is fine. */
+/* Cancels the attempt; done is not called. NULL is fine. */
 void dial_cancel(struct dial *d);

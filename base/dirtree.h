@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Directories as a whole. They block on the disk. Threads: any. */
+/* Directory operations. They block on the disk. Threads: any. */
 #pragma once
 
 /* Removes a directory (or file) with all that is in it; links are not followed. Returns 0, also

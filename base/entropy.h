@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Randomness fit for secrets, from the kernel. Threads: any. */
+/* Cryptographic randomness from the kernel. Threads: any. */
 #pragma once
 
 #include <stddef.h>
 
-/* Fills size bytes. Aborts when the kernel has none to give: nothing can go on safely. */
+/* Fills size bytes. Aborts if the kernel cannot provide them. */
 void entropy_fill(void *bytes, size_t size);

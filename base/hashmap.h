@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Hash map from bytes to a pointer, safe against chosen keys (SipHash-1-3 with a
- * process-wide random key).
+/* Hash map from bytes to a pointer, safe against hash flooding (SipHash-1-3 with a random
+ * per-process key).
  *
- * The map copies its keys and borrows its values. Open addressing, grows as needed: who
- * fills it from outside holds hashmap_count() against a limit. Single-threaded. */
+ * The map copies its keys and borrows its values. It uses open addressing and grows without
+ * limit, so check hashmap_count() when filling it from untrusted input. Single-threaded. */
 #pragma once
 
 #include <stdint.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Listener: accepts connections on a loop, at a pace the loop can bear.
+/* Accepts connections on a loop, with rate limits.
  *
- * TCP listeners set SO_REUSEPORT, so that each worker opens its own on the same port and
- * the kernel spreads the connections. At the connection limit, newcomers are accepted and
- * reset at once: a client that knows waits less than one that hangs. Out of descriptors, the
- * listener rests a moment instead of spinning.
+ * TCP listeners set SO_REUSEPORT, so each worker opens its own on the same port and the kernel
+ * distributes the connections. At the connection limit, new connections are accepted and reset
+ * at once, so clients fail fast. When descriptors run out, the listener pauses briefly instead
+ * of spinning.
  *
  * Threads: the loop's own thread (or before it runs). */
 #pragma once
@@ -47,13 +47,13 @@ int listener_open_unix(struct loop *loop, const char *path, mode_t mode,
                        const struct listener_limits *limits, listener_accepted_fn accepted,
                        void *arg, struct listener **ret_listener);
 
-/* Whether the port is free: SO_REUSEPORT would let a second server of this user join in
- * silence. Returns 0 or why not. Threads: any. */
+/* Checks that the port is free: SO_REUSEPORT would silently let a second server of the same
+ * user share it. Returns 0 or an error. Threads: any. */
 int listener_probe(const char *address, uint16_t port);
 
 uint16_t listener_port(const struct listener *l); /* 0 for unix sockets */
 
-/* Accepts nobody for LISTENER_REST_MS: who comes waits in the kernel's queue. */
+/* Stops accepting for LISTENER_REST_MS; new connections wait in the kernel's backlog. */
 void listener_pause(struct listener *l);
 
 /* An accepted connection has ended: makes room under connections_max. Where that is set,

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Structured logging: a constant sentence, then typed fields.
+/* Structured logging: a constant message, then typed fields.
  *
  *     log_warn("failover: peer silent, taking over its users",
  *              LOG_STR("peer", name), LOG_MS("silent", silent_ms));
  *
- * The sentence never varies, so it can be grepped and counted; what varies goes into
- * fields. The word before its colon is the module (`component` in the line), whose level
- * can be set at run time. Floors below admin/ and node/ return errors instead and log at
- * debug level at most. Text from outside goes into a field, where it is escaped: it can
- * neither forge a line nor steer a terminal. Never a password, token or message body.
+ * The message never varies, so it can be grepped and counted; variable data goes into fields.
+ * The word before its colon is the module (`component` in the line), whose level can be set at
+ * run time. Layers below admin/ and node/ return errors instead and log only at debug level.
+ * Untrusted text goes into a field, where it is escaped, so it cannot forge a line or control a
+ * terminal. Never log a password, token or message body.
  *
- * Threads: any; a line is written whole. */
+ * Threads: any; a line is written atomically. */
 #pragma once
 
 #include <stdbool.h>
@@ -66,7 +66,7 @@ struct log_field {
 /* Whether a line would be written: the level of the sentence's module, else the general. */
 bool log_is_on(enum log_level level, const char *sentence);
 
-/* Writes one line to the sink, standard error unless set otherwise. Asks no level. */
+/* Writes one line to the sink (by default standard error) without checking the level. */
 void log_line(enum log_level level, const char *sentence, const struct log_field *fields);
 
 /* Appends one line, newline included; wall_us stamps it. */

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Loop: a thread's event loop: a libuv loop, a mailbox, a timer wheel and a local queue.
+/* A thread's event loop: a libuv loop, a mailbox, a timer wheel and a local queue.
  *
- * Objects belong to the loop they live on and are touched on its thread only. Other threads
- * reach them by messages. A turn of the loop is: timers, I/O callbacks, then what these put
- * into the local queue, then what they asked for at the end of the turn (flushing output).
+ * Objects belong to one loop and are accessed only on its thread; other threads send messages.
+ * One iteration (turn) runs timers, I/O callbacks, the local queue, and then the end-of-turn
+ * work (flushing output).
  *
- * Life: loop_new, loop_set_owner, loop_start (or loop_run on a thread one has), loop_stop,
- * loop_join, loop_free. Stopping drops nothing that was accepted before: messages posted
- * before loop_stop() are delivered, later ones refused. After that the loop (its wheel too)
- * goes on until every handle that its objects opened is closed.
+ * Lifecycle: loop_new, loop_set_owner, loop_start (or loop_run on an existing thread),
+ * loop_stop, loop_join, loop_free. Messages posted before loop_stop() are delivered and later
+ * ones refused. The loop and its wheel then keep running until all its handles are closed.
  *
- * Threads: each function says which; "own thread" is the one that runs the loop, and before
- * the loop runs whoever sets it up. */
+ * Threads: stated per function. "Own thread" is the one that runs the loop or, before that, the
+ * one that sets it up. */
 #pragma once
 
 #include <stdbool.h>
@@ -28,7 +27,7 @@ struct loop; /* opaque */
  * Returns 0 and a loop that the caller frees, or a negative error. */
 int loop_new(const char *name, size_t mailbox_capacity, struct loop **ret_loop);
 
-/* Whom deliver() is handed; borrowed; before the loop runs. */
+/* Sets the owner passed to deliver(); borrowed. Call before the loop runs. */
 void loop_set_owner(struct loop *loop, void *owner);
 void *loop_owner(const struct loop *loop);
 const char *loop_name(const struct loop *loop);
@@ -65,8 +64,8 @@ struct loop *loop_current(void);
  * still does. From the own thread it takes no lock and runs after the current callback. */
 int loop_post(struct loop *loop, struct message *m);
 
-/* Any thread, never refused: for answers to what was counted when it was accepted. A loop
- * that is stopped discards it. */
+/* Any thread; never refused. For answers to requests that were counted when accepted. A stopped
+ * loop discards it. */
 void loop_reply(struct loop *loop, struct message *m);
 
 /* Own thread: runs m after the current callback; unbounded, works until the loop ends. */
@@ -75,8 +74,8 @@ void loop_later(struct loop *loop, struct message *m);
 /* Own thread: runs m when the local queue is empty, before the loop sleeps or polls. */
 void loop_at_turn_end(struct loop *loop, struct message *m);
 
-/* Own thread, at the end of a turn: delivers what other threads have posted so far. Who
- * reads shared state next has then seen every message that was sent before it became so. */
+/* Own thread, at the end of a turn: delivers what other threads have posted so far. Any message
+ * sent before a change to shared state that is read next has then been seen. */
 void loop_drain(struct loop *loop);
 
 /* Any thread: a counter that moves at least once a second while the loop is healthy. */

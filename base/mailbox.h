@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Mailbox: the one way from thread to thread.
+/* Bounded message queue between threads.
  *
- * Each loop owns one mailbox (loop.h wraps it; other code posts to loops). Any thread
- * posts; only the owning loop receives, in posting order per sender. A mailbox is bounded:
- * when it is full the post is refused and the sender keeps the message, so that load is
- * shed where it arises instead of piling up. An answer is never refused: what it answers
- * was counted when it was accepted.
+ * Each loop owns one mailbox (loop.h wraps it; other code posts to loops). Any thread posts;
+ * only the owning loop receives, in order per sender. When the mailbox is full the post is
+ * refused and the sender keeps the message, so load is shed at its source. Replies are never
+ * refused, because their requests were counted when accepted.
  *
  * Threads: mailbox_post() and mailbox_reply() from any; the rest on the owning loop only. */
 #pragma once
@@ -27,7 +26,7 @@ struct message {
  * that the caller closes, then frees; or a negative error. */
 int mailbox_open(uv_loop_t *loop, size_t capacity, struct mailbox **ret_mailbox);
 
-/* Whom every deliver() is handed; borrowed. Set it before the loop runs. */
+/* Sets the owner passed to deliver(); borrowed. Call before the loop runs. */
 void mailbox_set_owner(struct mailbox *mailbox, void *owner);
 
 /* Posts a message. Returns 0, and the mailbox owns it; or ERR_FULL or ERR_CLOSED, and the
@@ -48,5 +47,6 @@ void mailbox_close(struct mailbox *mailbox);
 /* True from mailbox_close() on. */
 bool mailbox_is_closed(const struct mailbox *mailbox);
 
-/* After the loop ran once more behind the close, when no sender is left. NULL is fine. */
+/* Call after one more loop iteration following the close, when no sender is left. NULL is
+ * fine. */
 void mailbox_free(struct mailbox *mailbox);

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The two clocks. Code below the loop gets time handed in; this is where it comes from.
+/* The monotonic and wall clocks. Code below the loop is passed the time, which comes from here.
  * Threads: any. */
 #pragma once
 
 #include <stdint.h>
 
-/* CLOCK_BOOTTIME: goes on while the machine sleeps, never back, and means nothing on
- * another machine. */
+/* CLOCK_BOOTTIME: monotonic, counts suspended time, and is not comparable between machines. */
 uint64_t monoclock_ms(void);
 uint64_t monoclock_us(void);
 

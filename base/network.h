@@ -16,7 +16,7 @@ enum { NETWORK_ADDRESS_SIZE = 16 };
 
 struct network {
     uint8_t bytes[NETWORK_ADDRESS_SIZE];
-    unsigned bits; /* leading ones that count */
+    unsigned bits; /* prefix length */
 };
 
 /* Returns 0 or ERR_INVALID. */
@@ -24,11 +24,11 @@ int network_parse(struct span text, struct network *ret_network);
 
 bool network_has(const struct network *n, const uint8_t address[NETWORK_ADDRESS_SIZE]);
 
-/* Where a peer is; all zero for one without an IP address (unix). */
+/* A peer's IP address; all zero for a unix socket. */
 void network_address(const struct sockaddr_storage *peer,
                      uint8_t ret_address[NETWORK_ADDRESS_SIZE]);
 
-/* Leaves of an address what is dealt out to one customer: of an IPv6 one the network. */
+/* Masks an address to what one subscriber is assigned: for IPv6, the network prefix. */
 void network_customer(uint8_t address[NETWORK_ADDRESS_SIZE]);
 
 /* The next of a list separated by spaces and commas, taken off its front; SPAN_NONE at the

@@ -12,5 +12,5 @@ struct prng {
 void prng_seed(struct prng *p, uint64_t seed);
 uint64_t prng_next(struct prng *p);
 
-/* Even over 0 .. bound - 1; bound > 0. */
+/* Uniform over 0 .. bound - 1; bound > 0. */
 uint64_t prng_below(struct prng *p, uint64_t bound);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Readers: how many look at a thing right now, so that its owner can tell when it may go.
+/* Counts the active readers of an object, so that its owner knows when to free it.
  *
- * Whoever hands the thing out (under a lock of his own, behind which no new reader finds it)
- * lets them enter; they leave from any thread. Plain data; zeroed: nobody. */
+ * Readers enter under the owner's lock, which also guards their access to the object, and leave
+ * from any thread. Plain data; zeroed means none. */
 #pragma once
 
 #include <stdatomic.h>
@@ -22,7 +22,7 @@ static inline void readers_leave(struct readers *r)
     atomic_fetch_sub_explicit(&r->count, 1, memory_order_release);
 }
 
-/* Once true it stays true, if nobody can enter any more; all that they did came before. */
+/* Once true it stays true if no reader can enter; all their accesses happened before. */
 static inline bool readers_are_gone(struct readers *r)
 {
     return atomic_load_explicit(&r->count, memory_order_acquire) == 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reader-writer lock: for what one thread changes in short moments and others look at. A
- * waiting writer goes before new readers. Hold it briefly and never twice. */
+/* Reader-writer lock for data that one thread changes briefly. A waiting writer has priority
+ * over new readers. Hold it briefly; it is not recursive. */
 #pragma once
 
 #include <pthread.h>

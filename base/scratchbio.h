@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scratch BIO: the I/O buffers that all TLS connections of one loop share.
+/* I/O buffers shared by all TLS connections of one loop.
  *
- * OpenSSL reads the bytes that input points to and writes to output; neither belongs to a
- * connection longer than one step of it. So whoever steps a connection sets input before,
- * and takes output away after. An idle connection then holds no buffer at all, where a
- * memory BIO would keep its largest for ever.
+ * OpenSSL reads from input and writes to output, and a connection uses them for one step only:
+ * the caller sets input before the step and takes output after it. An idle connection thus
+ * holds no buffer, whereas a memory BIO would keep its peak size.
  *
  * Threads: the loop's own only. */
 #pragma once
@@ -33,5 +32,5 @@ struct scratchbio *scratchbio_of(struct loop *loop);
 /* A BIO over the shared buffers, for one connection, whose SSL_free() frees it. */
 BIO *scratchbio_new(struct scratchbio *scratch);
 
-/* Empties output, and keeps no more of its memory than is wanted all the time. */
+/* Empties output and releases it if it has grown too large. */
 void scratchbio_clear(struct scratchbio *scratch);

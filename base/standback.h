@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Standback: threads whose work nobody waits for leave the processors to the others. What they
- * give way by counts from the server's own nice value, that of its main thread: beside other
- * busy programs a server that was given more would else starve by its own helpers.
- * Threads: any. */
+/* Lowers the priority of background threads. The increment is relative to the nice value of the
+ * server's main thread; otherwise, on a busy machine, a server with another nice value could be
+ * starved by its own helpers. Threads: any. */
 #pragma once
 
 #include <stdbool.h>
 
-/* The calling thread gives way. by: of nice, 1 to 19. */
+/* Raises the calling thread's nice value by 1 to 19. */
 void standback_thread(int by);
 
-/* Calls start() on a thread that gives way and ends with it; threads that are made in there
- * give way, too. Returns when it is done. Once in a process: `is_started` (static, false) is
- * for this function alone, and any later call with it returns at once. */
+/* Runs start() on a temporary low-priority thread and waits for it; threads created there
+ * inherit the priority. Runs once per process: `is_started` (static, initially false) is
+ * private to this function, and later calls with it return at once. */
 void standback_start(bool *is_started, int by, void (*start)(void *arg), void *arg);

@@ -18,7 +18,7 @@ struct strbuf {
 
 void strbuf_done(struct strbuf *b);
 
-/* The same, and what was in it is overwritten: passwords were. */
+/* The same, and overwrites the contents; for passwords. */
 void strbuf_wipe(struct strbuf *b);
 
 /* Makes it empty; keeps the memory. */

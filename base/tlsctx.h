@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* TLS context: certificate, key and rules of one kind of listener, or of one kind of outgoing
- * connection, replaceable while in use.
+/* TLS context: certificate, key and options for one kind of listener or outgoing connection,
+ * replaceable while in use.
  *
- * TLS 1.2 and later, no compression, no renegotiation. Connections keep the context they
- * began with; a reload changes only new ones, and a reload that fails changes nothing.
- * Tickets: stateless, encrypted with keys that all nodes of a cluster share; a ticket is
- * taken up only where key and session id context are the same, so each kind of listener has
- * a context string of its own, or a ticket of one would speak on another. Until
- * tlsctx_tickets_set() a random key serves.
+ * TLS 1.2 and later, no compression, no renegotiation. A reload affects only new connections,
+ * and a failed reload changes nothing. Session tickets are stateless and encrypted with keys
+ * shared by all nodes. A ticket is accepted only with the same key and session id context, so
+ * each kind of listener needs its own context string, or its tickets would be valid on another.
+ * A random key is used until tlsctx_tickets_set().
  *
- * Threads: any, for every function; a context outlives the connections made with it only
- * where its owner wants so (they hold what they need). */
+ * Threads: any, for every function. Connections hold what they need, so the context need not
+ * outlive them. */
 #pragma once
 
 #include <openssl/ssl.h>
@@ -33,13 +32,14 @@ struct tlsctx_config {
     const char *client_ca_file;        /* NULL: no client certificate is asked for */
     const char *sni_directory;         /* tlssni.h; NULL or empty: none */
     const struct tlspem *pem;          /* in place of the files */
-    const char *alpn[TLSCTX_ALPN_MAX]; /* in our order of liking; NULL ends */
+    const char *alpn[TLSCTX_ALPN_MAX]; /* in order of preference; NULL-terminated */
     const char *session_id_context;    /* 1..32 bytes, one a kind of listener */
     bool is_alpn_required; /* a client that offers ALPN, but none of ours, is refused */
-    /* Where both ends are ours. No tickets either: they would outlive a certificate or a CA. */
+    /* For connections between our own programs. Also disables tickets, which would outlive a
+     * certificate or a CA. */
     bool is_tls13_only;
-    /* A client (pem only) refuses a server whose chain does not lead to the CA that pem
-     * names. Names of hosts are not looked at: who the peer is, its certificate says. */
+    /* A client (pem only) refuses a server whose chain does not lead to pem's CA. Host names
+     * are not checked: the certificate identifies the peer. */
     enum tlsctx_side side;
 };
 
@@ -62,21 +62,20 @@ int tlsctx_replace(struct tlsctx *t, const struct tlspem *pem, struct strbuf *re
  * bad: a broken file is reported once, not at every look. */
 bool tlsctx_files_changed(struct tlsctx *t);
 
-/* Tickets are made with current and taken up with either; previous may be NULL. */
+/* Tickets are issued with current and accepted with either; previous may be NULL. */
 void tlsctx_tickets_set(struct tlsctx *t, const struct tlsctx_ticket_key *current,
                         const struct tlsctx_ticket_key *previous);
 
-/* When the certificate in force ends: seconds since 1970; 0 for a client without one. */
+/* Expiry of the current certificate in seconds since 1970; 0 for a client without one. */
 int64_t tlsctx_not_after(struct tlsctx *t);
 
 /* A new connection object of the context's side, the caller's. NULL only when memory is
  * out. */
 SSL *tlsctx_ssl(struct tlsctx *t);
 
-/* tls-server-end-point (RFC 5929, 4.1): hash of the server's certificate as the client of this
- * server's connection knows it. In a session that was taken up again that is the one it was
- * shown when the session began, on another node perhaps: the ticket says. Returns its size in
- * bytes, or ERR_TLS. out has room for TLSCTX_ENDPOINT_HASH_MAX. */
+/* tls-server-end-point (RFC 5929, 4.1): the hash of the server certificate that the client saw.
+ * For a resumed session the ticket supplies that of the original handshake, possibly on another
+ * node. Returns its size in bytes, or ERR_TLS. out has room for TLSCTX_ENDPOINT_HASH_MAX. */
 int tlsctx_endpoint_hash(const SSL *ssl, uint8_t *out);
 
 /* The reasons in OpenSSL's error queue of this thread, appended as text; empties it. */

@@ -17,19 +17,20 @@ enum { TLSPEM_FINGERPRINT_SIZE = 32 }; /* SHA-256 of a certificate's DER form */
 struct tlspem {
     struct span cert; /* leaf first, then its chain; a client may have none */
     struct span key;
-    struct span ca; /* whom the peer's certificate must come from; several are fine */
+    struct span ca; /* CAs trusted for the peer's certificate */
     /* A client that has no CA yet: the CA in the server's chain has this fingerprint, and the
      * server's certificate comes from it. NULL: ca counts. */
     const uint8_t *ca_fingerprint;
 };
 
-/* Puts them into a context. A server with a ca asks for a certificate; it lets clients in
- * that have none, or a bad one, and bytestream_peer_certificate() has none to show then. It
- * sends its CA along, so that the fingerprint can be checked. Returns 0 or ERR_TLS and why. */
+/* Loads the credentials into a context. A server with a ca requests a client certificate but
+ * accepts clients without a valid one; bytestream_peer_certificate() then returns NULL. It
+ * sends its CA in the chain, so that the fingerprint can be checked. Returns 0, or ERR_TLS and
+ * why. */
 int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct strbuf *ret_why);
 
-/* For SSL_CTX_set_verify(): lets a client in whatever its certificate is worth; who asks for
- * the certificate later gets none, and a password still works. */
+/* Callback for SSL_CTX_set_verify() that accepts any client. An invalid certificate is later
+ * reported as absent, so password login still works. */
 int tlspem_client_checked(int is_good, X509_STORE_CTX *store);
 
 /* Loads a certificate chain and its key from files. Returns 0, or ERR_TLS and a sentence that

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Wake-up: a hint from any thread to a loop that carries one growing number.
+/* Cross-thread notification to a loop that carries one increasing number.
  *
- * Many sends before the loop turns become one call with the largest value. It is how a
- * change feed says "applied is now i": no queue, so it can neither fill up nor lose
- * anything; the receiver reads the truth elsewhere.
+ * Sends before the loop's next iteration are coalesced into one call with the largest value.
+ * The change feed uses it to signal the applied index. There is no queue to overflow or lose
+ * data; the receiver reads the data elsewhere.
  *
  * Threads: wakeup_send(), wakeup_ref() and wakeup_unref() from any; open and close on the
- * loop's own thread (or before it runs). The opener holds one reference, given back by
- * wakeup_close(); a sender that may outlive it takes one of its own. */
+ * loop's own thread (or before it runs). The opener holds one reference, which wakeup_close()
+ * releases; a sender that may outlive it takes its own. */
 #pragma once
 
 #include <stdint.h>
