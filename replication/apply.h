@@ -73,7 +73,7 @@ struct apply_list {
     size_t count;
 };
 
-/* The rows with a->key <= key < upper, at most max of them. */
+/* The rows with a->key <= key < upper, at most max. */
 struct apply_list apply_list_range(struct apply *a, enum keyspace_cf cf, struct span upper,
                                    size_t max);
 /* The same from the highest key down. */
@@ -81,8 +81,8 @@ struct apply_list apply_list_last(struct apply *a, enum keyspace_cf cf, struct s
                                   size_t max);
 /* The rows whose keys begin with a->key, at most max of them. */
 struct apply_list apply_list_prefix(struct apply *a, enum keyspace_cf cf, size_t max);
-/* Whether a key begins with a->key. Looks from the end, because rows are removed from the
- * beginning. */
+/* Whether any key starts with a->key. Searches from the end, because rows are removed from the
+ * start. */
 bool apply_has_prefix(struct apply *a, enum keyspace_cf cf);
 void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, struct span bytes);
 void apply_delete_key(struct apply *a, enum keyspace_cf cf, struct span key);
@@ -113,7 +113,7 @@ bool apply_has_user(struct apply *a, struct span user);
 
 /* Never NULL; zeroed if there is no row. Read once per command while it stays cached. */
 Store__CountersRow *apply_counters(struct apply *a, struct span user);
-/* The row, as apply_counters() gave it, was changed: it is written when the command ends. */
+/* Marks a row from apply_counters() as changed; it is written when the command ends. */
 void apply_counters_put(struct apply *a, struct span user, Store__CountersRow *row);
 void apply_counters_write(struct apply *a);
 void apply_counters_delete(struct apply *a, struct span user);

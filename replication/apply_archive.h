@@ -26,6 +26,6 @@ bool apply_archive_holds(struct apply *a, struct span user, uint64_t index);
 /* Removes a message from the archive of a user, if it is there. */
 void apply_archive_remove(struct apply *a, struct span user, struct span with, uint64_t index);
 
-/* Removes every archive row that names the user, but for those on hold, and the user's
- * preferences. */
+/* Removes the user's preferences and all archive rows that name the user, except those on
+ * hold. */
 void apply_archive_forget(struct apply *a, struct span user);

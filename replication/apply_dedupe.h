@@ -26,7 +26,7 @@ enum {
  * resumption may fail too. */
 bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c);
 
-/* Remembers the id of the entry's message, which its sender's archive does not hold. */
+/* Records the origin id of the entry's message, which is not in its sender's archive. */
 void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c);
 
 /* On the session's first failed resumption: records the origin ids of the messages it sent that

@@ -15,7 +15,7 @@ struct apply;
 
 /* The row that marks are being added to; ready when zeroed. */
 struct apply_mark_row {
-    struct span id; /* of the session; SPAN_NONE before the first */
+    struct span id; /* of the session; SPAN_NONE before the first mark */
     uint64_t first; /* stanza number that the row begins with */
     Store__MarkRow row;
     bool is_new; /* not in the store yet */

@@ -38,10 +38,10 @@ void apply_message_taken(struct apply *a, struct span domain, uint64_t last);
  * records the session in the message. */
 void apply_message_had_early(struct apply *a, const Store__SessionRow *session, uint64_t index);
 
-/* The message left the archive of a user, in whose inbox it may still wait. */
+/* Called when a message leaves a user's archive; it may still be in the inbox. */
 void apply_message_unarchived(struct apply *a, struct span user, uint64_t index);
 
-/* Removes the bounces that only this session of the user was to be shown. */
+/* Removes the bounces addressed only to this session of the user. */
 void apply_message_drop_bounces(struct apply *a, struct span user, struct span session_id);
 
 /* Removes the message when nothing refers to it. Returns whether it is gone. */

@@ -83,5 +83,5 @@ void apply_roomrow_forget(struct apply *a, struct span user);
  * affected (read_archive.h). */
 void apply_roomrow_trim(struct apply *a);
 
-/* Whether the room's archive has the message; not what a former room of its name left. */
+/* Whether the room's archive has the message, ignoring an earlier room of the same name. */
 bool apply_roomrow_has_message(struct apply *a, struct span room, uint64_t index);

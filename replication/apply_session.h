@@ -31,7 +31,7 @@ char *apply_session_address(struct apply *a);
  * outcome STALE, DUPLICATE, GAP or MALFORMED; the command must then do nothing. */
 bool apply_session_origin(struct apply *a, const Store__Origin *origin);
 
-/* Ends all sessions of a user but one (SPAN_NONE: all): they cannot be resumed. */
+/* Ends all sessions of a user except keep_id (SPAN_NONE: all); they cannot be resumed. */
 void apply_session_end_all(struct apply *a, struct span user, struct span keep_id);
 
 /* The largest number of unacknowledged messages of any active session of the user: its window
@@ -40,7 +40,7 @@ size_t apply_session_sent(struct apply *a, struct span user);
 /* Whether the user has an active session. */
 bool apply_session_is_there(struct apply *a, struct span user);
 
-/* Removes every row of a session; of all sessions of a user, ended ones too. */
+/* Remove all rows of one session; or of all sessions of a user, including ended ones. */
 void apply_session_erase(struct apply *a, const Store__SessionRow *row);
 void apply_session_forget(struct apply *a, struct span user);
 

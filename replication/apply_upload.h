@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Uploads: how much each user may still upload on a day. The files themselves are not in the
- * store (cluster/fileshelf.h). */
+/* Daily upload quotas per user. The files themselves are not in the store
+ * (cluster/fileshelf.h). */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

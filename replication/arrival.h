@@ -26,7 +26,7 @@ struct statebase;
 int arrival_open(const char *data_dir, struct span manifest, uint64_t free_min,
                  struct arrival **ret_arrival);
 
-/* What was received stays. NULL is fine. */
+/* Keeps what was received. NULL is fine. */
 void arrival_close(struct arrival *in);
 
 const Store__Checkpoint *arrival_checkpoint(const struct arrival *in);
@@ -34,7 +34,7 @@ const Store__Checkpoint *arrival_checkpoint(const struct arrival *in);
 Store__Checkpoint *arrival_take_checkpoint(struct arrival *in);
 uint64_t arrival_received(const struct arrival *in); /* bytes, of checkpoint_size() */
 
-/* The chunk that must come next; false: all is there. */
+/* The next chunk to request; false if all have arrived. */
 bool arrival_next(const struct arrival *in, uint32_t *ret_file, uint64_t *ret_offset);
 
 /* Stores that chunk. ERR_CORRUPT if the chunk or its file fails its checksum: request again

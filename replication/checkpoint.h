@@ -22,7 +22,7 @@ enum {
     CHECKPOINT_HASH_SIZE = 32,
 };
 
-/* Writes the manifest of the files in a directory; about has all the rest, and no files. */
+/* Writes the manifest of the files in a directory. about has all other fields and no files. */
 int checkpoint_describe(const char *dir, const Store__Checkpoint *about,
                         struct strbuf *ret_manifest);
 

@@ -95,16 +95,17 @@ struct consensus_message {
 /* ---- Events --------------------------------------------------------------------------- */
 
 enum consensus_event_type {
-    CONSENSUS_RECEIVED,       /* message */
-    CONSENSUS_DURABLE,        /* generation, index: the log up to index is on disk */
-    CONSENSUS_PULLED,         /* snapshot: fetched and verified, may be installed */
-    CONSENSUS_INSTALLED,      /* snapshot: it is the state now, durably */
-    CONSENSUS_CHANGED,        /* index, payload: this CHANGE entry is being applied */
-    CONSENSUS_COMPACTED,      /* snapshot, trailing: state at snapshot.index is durable */
-    CONSENSUS_TICK,           /* ignored before consensus_wake_at_ms() */
-    CONSENSUS_PROPOSED,       /* block, payloads: COMMAND entries */
-    CONSENSUS_MEMBER_SET,     /* member, role: add it, or change its role. A STANDBY becomes
-                               * VOTER only after CONSENSUS_CATCH_UP has finished */
+    CONSENSUS_RECEIVED,  /* message */
+    CONSENSUS_DURABLE,   /* generation, index: the log up to index is on disk */
+    CONSENSUS_PULLED,    /* snapshot: fetched and verified, may be installed */
+    CONSENSUS_INSTALLED, /* snapshot: it is the state now, durably */
+    CONSENSUS_CHANGED,   /* index, payload: this CHANGE entry is being applied */
+    CONSENSUS_COMPACTED, /* snapshot, trailing: state at snapshot.index is durable */
+    CONSENSUS_TICK,      /* ignored before consensus_wake_at_ms() */
+    CONSENSUS_PROPOSED,  /* block, payloads: COMMAND entries */
+    /* member, role: add it or change its role. STANDBY becomes VOTER only after
+     * CONSENSUS_CATCH_UP has finished. */
+    CONSENSUS_MEMBER_SET,
     CONSENSUS_MEMBER_REMOVED, /* member */
     CONSENSUS_CATCH_UP,       /* member: bring it up to date before it may vote */
     CONSENSUS_TRANSFER,       /* member (0: the best): make it the leader */
@@ -166,8 +167,8 @@ struct consensus_boot {
     uint64_t applied; /* by the state database: all up to it is known to be committed */
 };
 
-/* Starts the core; its first update is to be carried out like any other. ERR_CORRUPT when
- * the boot image breaks a rule. */
+/* Starts the core; execute its first update like any other. ERR_CORRUPT if the boot image is
+ * inconsistent. */
 int consensus_new(const struct consensus_config *config, const struct consensus_boot *boot,
                   uint64_t now_ms, struct consensus **ret_consensus,
                   struct consensus_update *ret_update);
@@ -196,8 +197,8 @@ uint64_t consensus_last(const struct consensus *c);
 uint64_t consensus_wake_at_ms(const struct consensus *c);
 /* As a leader: the first entry of its own term; else 0. */
 uint64_t consensus_own_index(const struct consensus *c);
-/* Leader that has committed an entry of its own term: proposals may be acknowledged,
- * members changed. */
+/* Whether this node is the leader and has committed an entry of its term, so that it may
+ * acknowledge proposals and change members. */
 bool consensus_is_settled(const struct consensus *c);
 const struct membership *consensus_membership(const struct consensus *c);
 /* As a leader: CONSENSUS_CATCH_UP has finished, the member may become a voter. */

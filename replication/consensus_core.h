@@ -46,7 +46,7 @@ struct consensus {
     struct consensus_core_told told[MEMBERSHIP_MAX];
     struct consensus_snapshot snapshot;
     struct strbuf snapshot_configuration;
-    uint64_t heard_ms; /* when the leader last sent something */
+    uint64_t heard_ms; /* time of the last message from the leader */
     bool is_installing;
     struct raft_snapshot_metadata installing; /* its configuration is ours till fed back */
     bool is_broken;
@@ -59,23 +59,23 @@ int consensus_core_break(struct consensus *c);
 int consensus_core_fetch(struct consensus *c, uint64_t index,
                          struct consensus_entry *ret_entry);
 
-/* Adds an AppendEntries message of the core to the update, split into parts (workarounds i and,
- * for the sender, a). The parts carry all its entries; a CHANGE appears only first in a
- * part. */
+/* Adds an AppendEntries message of the core to the update, split into parts (libraft
+ * workarounds: fence i, and fence a on the sending side). The parts carry all its entries; a
+ * CHANGE appears only first in a part. */
 int consensus_core_append(struct consensus *c, uint64_t to,
                           const struct raft_append_entries *in);
 
-/* Workaround n: a libraft standby never forgets its leader. Here a leader expires after an
- * election timeout without a message (Raft dissertation, 4.2.3). */
+/* Fence n (a libraft workaround): a standby never forgets its leader. Here a leader expires
+ * after an election timeout without a message (Raft dissertation, 4.2.3). */
 bool consensus_core_is_led(const struct consensus *c);
 
-/* What a member was told of the commit index; NULL when there are too many. */
+/* The commit index sent to a member; NULL if there are too many members. */
 uint64_t *consensus_core_told(struct consensus *c, uint64_t member);
 
 struct raft_event consensus_core_event(const struct consensus *c, enum raft_event_type type);
 
-/* One step of the core; its answers are added to the update. Returns 0, an ordinary
- * refusal, or ERR_CORRUPT. */
+/* Runs one step of the core and adds its output to the update. Returns 0, an ordinary refusal,
+ * or ERR_CORRUPT. */
 int consensus_core_step(struct consensus *c, struct raft_event *event);
 
 /* Submits entries that share the block of the first, which passes to the core. */
@@ -84,10 +84,11 @@ int consensus_core_submit(struct consensus *c, struct raft_entry *entries, size_
 /* Submits a barrier: an entry of this term that does nothing. Returns 0 or ERR_CORRUPT. */
 int consensus_core_barrier(struct consensus *c);
 
-/* A membership as the core wants it, checked first: the core's decoder does not. ERR_PROTOCOL
- * or ERR_TOO_BIG as membership_parse(). */
+/* Validates a membership, which libraft's decoder does not, and converts it. ERR_PROTOCOL or
+ * ERR_TOO_BIG as membership_parse(). */
 int consensus_core_configuration(struct span bytes, struct raft_configuration *ret_conf);
 
-/* Workaround k: libraft sends a new commit index only with the next entry or heartbeat. This
- * sends it as soon as a member has the entries, unless a message of this step already does. */
+/* Fence k (a libraft workaround): a new commit index is sent only with the next entry or
+ * heartbeat. This sends it as soon as a member has the entries, unless a message of this step
+ * already does. */
 int consensus_core_spread(struct consensus *c);

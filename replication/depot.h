@@ -60,7 +60,7 @@ struct depot *depot_new(const struct depot_config *config);
 void depot_ask(struct depot *d, struct depot_question *q);
 /* Answers pending requests. Call before the state writer is closed. */
 void depot_close(struct depot *d);
-/* When the pool is gone. NULL is fine. */
+/* Call after the pool is freed. NULL is fine. */
 void depot_free(struct depot *d);
 
 /* Returns a request to its originating loop. Any thread. */

@@ -230,7 +230,7 @@ void keyspace_archive_with(struct strbuf *key, uint32_t group, struct span user,
 
 void keyspace_origin_id(struct strbuf *key, uint32_t group, uint64_t bucket, struct span sender,
                         struct span recipient, struct span origin_id);
-/* The prefix of a sender's rows in a bucket. */
+/* The key prefix of a sender's rows in a bucket. */
 void keyspace_origin_ids_of(struct strbuf *key, uint32_t group, uint64_t bucket,
                             struct span sender);
 /* Moves the key to another bucket. */

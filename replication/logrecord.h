@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The form in which log entries and their companions lie in the log database.
+/* Record formats of the log database: entries and metadata.
  *
- *   log       be32 group, be64 index     be64 term, u8 type, be32 crc, payload
- *   vote      be32 group, 'v'            be64 term, be64 voted for, be32 crc
- *   snapshot  be32 group, 's'            be64 index, term, configuration index, first index
- *                                        of the log, highest stamp (us); be32 crc,
- *                                        configuration (membership.h)
- *   aside     be32 group, 'a'            be64 index of the state that lies aside
- *                                        (stateplace.h), be32 crc
- *   condemned be32 group, 'c'            be64 index of the entry whose state was not that of
- *                                        the others (statecheck.h), be32 crc
- *   identity  be32 group, 'i'            u8 format 1, be64 node id, be32 crc, node name
+ *   log        be32 group, be64 index   be64 term, u8 type, be32 crc, payload
+ *   vote       be32 group, 'v'          be64 term, be64 voted for, be32 crc
+ *   snapshot   be32 group, 's'          be64 index, term, configuration index, first index
+ *                                       of the log, highest stamp (us); be32 crc,
+ *                                       configuration (membership.h)
+ *   aside      be32 group, 'a'          be64 index of the staged state (stateplace.h),
+ *                                       be32 crc
+ *   condemned  be32 group, 'c'          be64 index at which the state diverged
+ *                                       (statecheck.h), be32 crc
+ *   identity   be32 group, 'i'          u8 format 1, be64 node id, be32 crc, node name
  *
- * A crc is CRC-32C over the key and all of the value but the crc itself, so a value that
- * strays to another key is found too. Pure. Parsed spans point into the input. */
+ * Each crc is CRC-32C over the key and the rest of the value, so a value under the wrong key is
+ * detected too. Pure. Parsed spans point into the input. */
 #pragma once
 
 #include <stdint.h>
@@ -51,7 +51,7 @@ struct logrecord_identity {
 void logrecord_key(char key[LOGRECORD_KEY_SIZE], uint32_t group, uint64_t index);
 /* Returns the index, or 0 when the key is not one of the group. */
 uint64_t logrecord_parse_key(struct span key, uint32_t group);
-/* Clears key and makes it that of a companion: 'v', 's', 'a', 'c' or 'i'. */
+/* Clears key and sets it to a metadata key: 'v', 's', 'a', 'c' or 'i'. */
 void logrecord_meta_key(struct strbuf *key, uint32_t group, char what);
 
 /* Clear value and fill it. */
@@ -60,7 +60,7 @@ void logrecord_format_vote(struct strbuf *value, struct span key,
                            const struct logrecord_vote *v);
 void logrecord_format_snapshot(struct strbuf *value, struct span key,
                                const struct logrecord_snapshot *s);
-/* Aside and condemned: a place in the log. */
+/* For the aside and condemned records: a log index. */
 void logrecord_format_place(struct strbuf *value, struct span key, uint64_t index);
 void logrecord_format_identity(struct strbuf *value, struct span key,
                                const struct logrecord_identity *i);

@@ -16,8 +16,8 @@ struct logwriter;
 struct loop;
 struct raftdb;
 
-/* On the home loop, handed its owner: the log is on disk up to index, as the request of
- * this generation wrote it (rc 0); or the disk has refused (ERR_STORAGE, ERR_CORRUPT). */
+/* Called on the home loop with its owner. rc 0: the log is durable up to index, as written by
+ * the request of this generation. Otherwise the write failed (ERR_STORAGE, ERR_CORRUPT). */
 typedef void (*logwriter_written_fn)(int rc, uint64_t generation, uint64_t index, void *owner);
 
 /* Starts the thread. raftdb is borrowed and its batch is the writer's until it is freed. */
@@ -44,6 +44,6 @@ void logwriter_request_free(struct logwriter_request *request);
 /* Queues the request. Never refuses: the caller bounds what is in flight. */
 void logwriter_append(struct logwriter *w, struct logwriter_request *request);
 
-/* Writes what is queued, then ends the thread; waits for it. What it reported and was not
- * delivered before its home loop stopped is discarded. NULL is fine. */
+/* Writes what is queued, then joins the thread. Reports not delivered before the home loop
+ * stopped are discarded. NULL is fine. */
 void logwriter_close(struct logwriter *w);

@@ -44,6 +44,6 @@ int membership_set(struct membership *m, uint64_t id, enum membership_role role)
 /* ERR_NOT_FOUND when it is not there. */
 int membership_remove(struct membership *m, uint64_t id);
 
-/* Whether exactly one member was added, removed or given another role, the order of the
- * others kept: the only step that keeps a majority of each in common. */
+/* Whether exactly one member was added, removed or given another role, with the order of the
+ * others kept. Only such a step guarantees overlapping majorities. */
 bool membership_is_one_step(const struct membership *from, const struct membership *to);

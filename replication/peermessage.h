@@ -34,6 +34,6 @@ struct peermessage {
 /* Adds the message to out. */
 void peermessage_format(const struct peermessage *m, struct strbuf *out);
 
-/* Returns 0 and the message, which points into the arena; ERR_TOO_BIG, or ERR_PROTOCOL for
- * what is no message. Values are checked where they are used (consensus.h). */
+/* Returns 0 and the message, which points into the arena; ERR_TOO_BIG; or ERR_PROTOCOL for
+ * invalid input. Values are checked where they are used (consensus.h). */
 int peermessage_parse(struct span bytes, struct arena *arena, struct peermessage *ret_message);

@@ -21,10 +21,10 @@ struct proposal {
     struct loop *home;      /* where the answer is delivered; not NULL */
     /* Called on home with its owner. The proposal is the caller's again. */
     void (*answered)(struct proposal *p, void *owner);
-    /* 0: committed and applied, result is set. Refused, never entered the log:
-     * ERR_NOT_LEADER, ERR_FULL, ERR_NO_SPACE, ERR_CLOSED, ERR_TOO_BIG, ERR_DENIED (by a
-     * witness). ERR_UNKNOWN: it may
-     * or may not have been committed; never to be reported as done or as refused. */
+    /* 0: committed and applied; result is set. Refused without entering the log:
+     * ERR_NOT_LEADER, ERR_FULL, ERR_NO_SPACE, ERR_CLOSED, ERR_TOO_BIG, ERR_DENIED (on a
+     * witness). ERR_UNKNOWN: it may or may not be committed; never report it as done or as
+     * refused. */
     int rc;
     Store__Result *result; /* until proposal_release() */
     struct strbuf command; /* header and packed command: proposal_fill() */

@@ -84,8 +84,8 @@ void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
 void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
 /* Empties the log and starts it after this snapshot, whose state is staged. */
 void raftdb_batch_install(struct raftdb *db, const struct logrecord_snapshot *snapshot);
-/* Writes what the batch holds and empties it. Returns when it is on disk. After a failure
- * every further write fails: what the disk holds is not known any more. */
+/* Writes the batch, syncs it and empties it. After a failure all later writes fail, because the
+ * disk's contents are unknown. */
 int raftdb_batch_commit(struct raftdb *db);
 
 /* Releases cache memory. Any thread; blocks. */

@@ -62,7 +62,7 @@ int read_sessions_of(const struct statedb_view *view, struct span user, read_ses
                      void *arg);
 int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg);
 
-/* Send marks in the order of seq, but for those that an earlier build has left. */
+/* Send marks in seq order, except those left by an earlier build. */
 typedef bool (*read_mark_fn)(uint64_t seq, uint64_t message, void *arg);
 int read_marks(const struct statedb_view *view, struct span session_id, read_mark_fn each,
                void *arg);
@@ -75,16 +75,16 @@ typedef bool (*read_inbox_fn)(uint64_t index, const Store__InboxRow *row, void *
 int read_inbox(const struct statedb_view *view, struct span user, uint64_t after,
                read_inbox_fn each, void *arg);
 
-/* Whether a message waits for the user, or is on its way. Returns 1, 0 or an error. */
+/* Whether a message is in the user's inbox (queued or in flight). Returns 1, 0 or an error. */
 int read_inbox_has(const struct statedb_view *view, struct span user, uint64_t index);
 
 /* The tokens of one client. agent: KEYSPACE_AGENT_SIZE bytes. */
 int read_token(const struct statedb_view *view, struct span user, struct span agent,
                Store__TokenRow **ret_row);
 
-/* How many users have a password of how many iterations; the fewest iterations first. */
+/* The number of users per password iteration count, in ascending order of iterations. */
 typedef bool (*read_iterations_fn)(uint64_t iterations, uint64_t users, void *arg);
 int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg);
 
-/* What the keys of TLS tickets are made from. */
+/* The secret from which TLS ticket keys are derived. */
 int read_ticket_key(const struct statedb_view *view, Store__TicketKeyRow **ret_row);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pages of a user's message archive (XEP-0313 by way of neutral fields). A row is named by
- * the log index of its message; indexes and stamps grow together, so a time bound is found
- * by bisection and a page costs what it shows, however large the archive is. Rooms have an
- * archive, too, under their name; it holds nothing of a former room of that name.
+/* Reads pages of a user's message archive (XEP-0313, with protocol-neutral fields). A row is
+ * identified by its message's log index. Indexes and timestamps increase together, so time
+ * bounds use binary search and a page's cost depends on its size, not the archive's. A room's
+ * archive is under its name and excludes earlier rooms of that name.
  *
  * Threads: any. */
 #pragma once
@@ -22,7 +22,7 @@ struct read_archive_query {
     uint64_t end_us;   /* stamp ≤ it; 0: no bound */
     uint64_t after;    /* index > it; 0: no bound */
     uint64_t before;   /* index < it; 0: no bound */
-    uint32_t max;      /* rows of the page; 0: none, only is_complete is told */
+    uint32_t max;      /* page size; 0: only is_complete is returned */
     bool is_backwards; /* the last page within the bounds instead of the first */
 };
 

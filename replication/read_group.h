@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Redundancy groups and what happened to their nodes, as the store has it. Threads, ownership
- * of rows and errors as in read.h, where read_group() is. */
+/* Reads redundancy groups and their nodes' events. Threads, ownership of rows and errors as in
+ * read.h, which declares read_group(). */
 #pragma once
 
 #include <stdbool.h>

@@ -67,10 +67,10 @@ bool readindex_ask(struct readindex *r);
 /* Treats the outstanding request as lost. */
 void readindex_again(struct readindex *r);
 
-/* The leader's answer; it is as good for reads that were asked for before that round. */
+/* The leader's answer, which also covers reads from earlier rounds. */
 void readindex_answered(struct readindex *r, uint64_t round, uint64_t index);
 
-/* Takes the next read that may go on, now that this index is applied; NULL: none. */
+/* Takes the next read that is ready at this applied index; NULL: none. */
 struct readindex_read *readindex_pop(struct readindex *r, uint64_t applied);
 
 /* Takes the next read, whatever it waits for; NULL: none. */
@@ -78,7 +78,7 @@ struct readindex_read *readindex_drop(struct readindex *r);
 
 /* ---- The leader's side ------------------------------------------------------------------ */
 
-/* A node asks. ERR_FULL beyond as many as there can be members. */
+/* Records a node's request. ERR_FULL beyond the maximum number of members. */
 int readindex_asked(struct readindex *r, uint64_t node, uint64_t round);
 
 /* Starts a round if requests are pending and none is running. If true, ask the voters for their

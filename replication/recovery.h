@@ -29,8 +29,8 @@ struct recovery_report {
     uint64_t stamp_us;              /* nothing in it is later */
 };
 
-/* Opens what is in config's data_dir, with its node's id and name. On failure a sentence is
- * added to why: as replica_open(); ERR_INVALID: there is nothing to recover here. */
+/* Opens the store in config's data_dir, with its node id and name. On failure a sentence is
+ * added to why. Errors as replica_open(), and ERR_INVALID if there is nothing to recover. */
 int recovery_open(const struct replica_config *config, struct recovery **ret_recovery,
                   struct strbuf *why);
 void recovery_close(struct recovery *r); /* NULL is fine */

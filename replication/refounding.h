@@ -22,9 +22,9 @@ struct statebase;
 /* Log entries: more than a cluster makes in ten years. */
 #define REFOUNDING_ERA UINT64_C(1000000000000)
 
-/* founding: a ClusterInit with its stamp, as a log entry (command.h), for the domain that the
- * state is of. base is closed; its files, and about, become those of the new cluster. Returns 0
- * and the database that is to be used; or ERR_PROTOCOL (not for this state), ERR_CORRUPT,
- * ERR_STORAGE and why: nothing of it is worth keeping. */
+/* founding: a ClusterInit for the state's domain, with its timestamp, as a log entry
+ * (command.h). Closes base; its files, and about, become the new cluster's. Returns 0 and the
+ * database to use; or ERR_PROTOCOL (founding does not match the state), ERR_CORRUPT or
+ * ERR_STORAGE, and why. After an error the files are unusable. */
 int refounding_run(const char *data_dir, struct span founding, struct statebase *base,
                    Store__Checkpoint *about, struct statebase **ret_base, struct strbuf *why);

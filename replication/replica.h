@@ -30,8 +30,8 @@ struct wakeup;
 
 enum {
     REPLICA_NAME_MAX = 63, /* bytes of a node name */
-    /* Bytes of messages from other members that may wait for a slow disk: several times what
-     * a link holds back for a peer. */
+    /* Bytes of incoming Raft messages that may queue behind a slow disk: several times a link's
+     * send queue. */
     REPLICA_MAIL_SIZE_MAX = 64 << 20,
 };
 
@@ -89,8 +89,8 @@ int replica_open(const struct replica_config *config, const struct replica_event
 /* Refuses new proposals, answers what was accepted, then calls events.closed. */
 void replica_close(struct replica *r);
 
-/* Waits for the threads (closing first if need be) and frees everything; from the thread
- * that opened it. Views, and wake-ups that listen, are not used any more. NULL is fine. */
+/* Joins the threads (closing first if needed) and frees everything; call it on the thread that
+ * opened the replica. Views and listening wake-ups are no longer used. NULL is fine. */
 void replica_free(struct replica *r);
 
 /* Bootstraps a new cluster with this node as its only member. Does nothing if a log exists. */
@@ -116,10 +116,9 @@ int replica_take(struct replica *r, struct taker_piece *p);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
 
-/* On any node: the leader puts it into the log. Returns 0 and the proposal is the replica's
- * until answered; or ERR_FULL, ERR_CLOSED or
- * ERR_TOO_BIG, and the caller keeps it. One thread's proposals enter the log in the order of
- * its calls. Never blocks. */
+/* Proposes on any node; the leader appends it to the log. Returns 0, and the replica owns the
+ * proposal until it is answered; or ERR_FULL, ERR_CLOSED or ERR_TOO_BIG, and the caller keeps
+ * it. One thread's proposals enter the log in call order. Never blocks. */
 int replica_propose(struct replica *r, struct proposal *p);
 
 /* Appends a command without a proposer, such as node up or down. Leader only. It may be lost
@@ -164,14 +163,14 @@ struct replica_group {
     void (*told)(struct replica_group *group, void *owner); /* on home */
     uint64_t term, leader;
     bool is_leader;
-    bool is_changing; /* a leader takes no change of members now */
+    bool is_changing; /* the leader accepts no membership change now */
     size_t member_count;
     struct replica_member members[MEMBERSHIP_MAX];
 };
 void replica_look(struct replica *r, struct replica_group *group);
 
-/* One of CONSENSUS_MEMBER_SET, _MEMBER_REMOVED, _CATCH_UP or _TRANSFER. Only a leader can, one
- * at a time; whether it was done, replica_look() shows. */
+/* type: CONSENSUS_MEMBER_SET, _MEMBER_REMOVED, _CATCH_UP or _TRANSFER. Leader only, one at a
+ * time; replica_look() shows whether it was done. */
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
                     enum membership_role role);
 

@@ -72,9 +72,9 @@ struct replicator_world {
     void *arg;
 };
 
-/* config with its defaults filled in; it and the databases are borrowed. boot_id: drawn anew
- * for each life of the process, not 0. Checks the log against the state. ERR_CORRUPT,
- * ERR_STORAGE with a sentence added to why. */
+/* config has its defaults filled in; it and the databases are borrowed. boot_id: random for
+ * each process start, not 0. Checks the log against the state. ERR_CORRUPT or ERR_STORAGE, with
+ * a sentence added to why. */
 int replicator_new(const struct replica_config *config, const struct replicator_world *world,
                    uint64_t boot_id, struct raftdb *raftdb, struct statedb *statedb,
                    struct replicator_shared *shared, struct replicator **ret_replicator,
@@ -108,20 +108,20 @@ void replicator_flushed(struct replicator *r, int rc);
  * Takes ownership. */
 void replicator_fetched(struct replicator *r, Store__Checkpoint *about, struct statebase *base);
 
-/* The state that a new cluster begins with, this node being its only member; taken likewise.
- * Nothing happens where there is a log. */
+/* Delivers the initial state of a restored single-node cluster; takes ownership. Does nothing
+ * if a log exists. */
 void replicator_refound(struct replicator *r, Store__Checkpoint *about, struct statebase *base);
 
-/* A message from an authenticated member; anything may be in it. */
+/* A message from an authenticated member; its content is not trusted. */
 void replicator_received(struct replicator *r, uint64_t from, struct span message);
 
-/* ---- The state for another node --------------------------------------------------------- */
+/* ---- Snapshots for other nodes --------------------------------------------------------- */
 
 /* Describes the state as it is, for the manifest of a checkpoint (checkpoint.h): no files. Its
  * strings are borrowed until the next call. */
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about);
-/* Keeps the log from behind this index on, as far as REPLICATOR_PINNED_MAX allows, until it is
- * called again; UINT64_MAX: no more. */
+/* Retains the log after this index, within REPLICATOR_PINNED_MAX, until the next call.
+ * UINT64_MAX releases it. */
 void replicator_pin(struct replicator *r, uint64_t index);
 
 /* ---- Requests -------------------------------------------------------------------------- */

@@ -38,12 +38,12 @@ struct replicator {
     bool is_up;           /* the state has this boot_id */
     uint64_t up_asked_ms; /* last proposal of that */
 
-    uint64_t sent_leader, sent_term; /* to whom all in flight was sent */
+    uint64_t sent_leader, sent_term; /* the leader that was sent everything in flight */
     bool is_sent_taken;              /* it had committed an entry of its term by then */
     uint64_t moved_ms;               /* when a proposal was last sent anew or answered */
-    uint64_t patience_ms;            /* until it is sent again */
+    uint64_t patience_ms;            /* resend timeout */
     uint64_t leader_seen_ms;         /* when there was a leader */
-    uint64_t asked_leader, asked_ms; /* whom and when we last asked for the sake of reads */
+    uint64_t asked_leader, asked_ms; /* node and time of the last ReadIndex request */
 
     uint64_t wake_ms, close_by_ms;
     bool is_turn_asked;
@@ -68,24 +68,24 @@ void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc
 
 /* Starts from the disk, or bootstraps a cluster. On failure a sentence is added to why. */
 int replicator_boot(struct replicator *r, struct strbuf *why);
-/* The blank log gets its first entry, and the core begins anew with it. */
+/* Writes the first entry to an empty log and restarts the core with it. */
 int replicator_boot_found(struct replicator *r, struct strbuf *why);
-/* The same behind a state that is there already; takes the base. */
+/* The same, starting after an existing state; takes ownership of base. */
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
                            struct statebase *base, struct strbuf *why);
 
 /* ---- replicator_submit.c: proposals on their way to the log ----------------------------- */
 
-/* Sends what can be sent, to the own core or to the leader; refuses what waited too long. */
+/* Sends proposals to the local core or the leader; refuses those that waited too long. */
 void replicator_submit_turn(struct replicator *r);
 /* Next deadline of replicator_submit_turn(); UINT64_MAX: none. */
 uint64_t replicator_submit_wake_ms(const struct replicator *r);
-/* Entries that a node sends: into the log, if this node leads. */
+/* Appends another node's proposals to the log, if this node is the leader. */
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
                             size_t count);
-/* Proposals of ours were answered: what is still in flight is not lost. */
+/* Records that some of our proposals were answered, so those in flight are not lost. */
 void replicator_submit_moved(struct replicator *r);
-/* After an apply: is the node up now? */
+/* After applying entries: checks whether this node is now up. */
 void replicator_submit_look_up(struct replicator *r);
 
 /* ---- replicator_peer.c: messages, reads ------------------------------------------------- */
@@ -99,7 +99,7 @@ void replicator_peer_turn(struct replicator *r);
 uint64_t replicator_peer_wake_ms(const struct replicator *r);
 void replicator_peer_refuse_reads(struct replicator *r, int rc);
 
-/* ---- replicator_install.c: the state of another node ------------------------------------ */
+/* ---- replicator_install.c: snapshot installation --------------------------------------- */
 
 /* The core accepted the snapshot: restarts the log after it. */
 void replicator_install_log(struct replicator *r, const struct consensus_update *u);

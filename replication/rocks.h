@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What both of our databases need of RocksDB: opening with options tuned for a small node,
- * and its errors in our numbers. Threads: any; no state. */
+/* RocksDB helpers for both databases: opening with options tuned for a small node, and error
+ * translation. Threads: any; no state. */
 #pragma once
 
 #include <rocksdb/c.h>
@@ -37,8 +37,8 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
 /* A zeroed one is fine. */
 void rocks_close(struct rocks *r);
 
-/* Gives memory back: writes what has not been written, if it is much, and forgets what is
- * cached. Errors show at the next write. Any thread; blocks. */
+/* Releases memory: flushes the memtables if they are large and drops the caches. Errors appear
+ * at the next write. Any thread; blocks. */
 void rocks_cool(const struct rocks *r);
 
 /* Translates and frees an error text: 0 for NULL. why may be NULL. */

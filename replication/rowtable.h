@@ -28,7 +28,7 @@ struct rowtable_row {
     uint32_t key_size;
     uint8_t family;
     bool is_fresh;
-    bool is_dropped; /* no row any more; its order still points here */
+    bool is_dropped; /* removed, but still referenced by the order */
     char key[];
 };
 
@@ -73,15 +73,14 @@ void rowtable_done(struct rowtable *t);
 /* Drops all rows. */
 void rowtable_clear(struct rowtable *t);
 
-/* Of a family and a key; secret to the process. */
+/* Hash of a family and a key, keyed per process. */
 uint64_t rowtable_hash(enum keyspace_cf family, struct span key);
 
 /* The row of a key with its hash, deleted ones too; NULL when the table does not know. */
 struct rowtable_row *rowtable_find(const struct rowtable *t, enum keyspace_cf family,
                                    struct span key, uint64_t hash);
 
-/* Fetches the place of a hash into the processor's cache: for loops over many rows, which would
- * wait for memory at each. */
+/* Prefetches a hash's slot, for loops over many rows that would stall on each. */
 static inline void rowtable_prefetch(const struct rowtable *t, uint64_t hash)
 {
     if (t->capacity)

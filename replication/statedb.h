@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* State database: what the applied log entries have made of the world: the newest rows in
- * memory, all others in RocksDB.
+/* State database: the result of the applied log entries. The newest rows are in memory, the
+ * rest in RocksDB.
  *
- * One writer, the replication thread, through batches; reads from any thread through
- * views (statedb_scan.h has the scans). A committed batch is in memory only: it is the Raft
- * log that makes it durable. From time to time all that has gathered is flushed
- * (statedb_flush.h) in one write with its `applied` row, so a crash leaves a consistent
- * prefix that the log replays onto; rows that came and went between two flushes are never
- * written.
+ * One writer, the replication thread, uses batches; any thread reads through views (scans:
+ * statedb_scan.h). A committed batch is only in memory: the Raft log makes it durable.
+ * Periodically all committed rows are flushed (statedb_flush.h) in one write with the `applied`
+ * row, so a crash leaves a consistent prefix onto which the log replays. Rows created and
+ * deleted between two flushes are never written.
  *
- * Column families are those of keyspace.h; the `applied` row {index, term, configuration
- * index, chained hash} has one of its own. The hash chains every put and delete in order,
- * whatever the batch limits: equal indexes with equal hashes mean equal states.
+ * Column families are those of keyspace.h, plus one for the `applied` row {index, term,
+ * configuration index, chained hash}. The hash chains every put and delete in order, regardless
+ * of batch boundaries: equal indexes with equal hashes mean equal states.
  *
- * Threads: statedb_index(), get and scan on statedb_view() from any; all else, the view of a
- * batch included, on the owning thread only.
+ * Threads: statedb_index(), and get and scan on statedb_view(), from any; everything else,
+ * including a batch's view, on the owning thread only.
  *
- * Errors: ERR_STORAGE when the disk refuses (fail-stop: nothing may be acknowledged any
- * more), ERR_CORRUPT when stored bytes are not what was written. */
+ * Errors: ERR_STORAGE on a disk error (fail-stop: nothing more may be acknowledged),
+ * ERR_CORRUPT if stored data is damaged. */
 #pragma once
 
 #include <stdbool.h>
@@ -46,8 +45,7 @@ struct statedb_applied {
 int statedb_open(const char *path, bool may_create, struct statedb **ret_db,
                  struct strbuf *why);
 
-/* All scans and batches are gone before. What was not flushed comes from the log again. NULL
- * is fine. */
+/* Close all scans and batches first. Unflushed rows are replayed from the log. NULL is fine. */
 void statedb_close(struct statedb *db);
 
 const struct statedb_applied *statedb_get_applied(const struct statedb *db);
@@ -80,8 +78,7 @@ const struct statedb_view *statedb_batch_view(const struct statedb_batch *b);
 
 void statedb_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                  struct span value);
-/* The same for a key that is nowhere in the state: deleted before a flush, it leaves nothing
- * behind. */
+/* For a key that is not in the state; if deleted before a flush, it needs no tombstone. */
 void statedb_put_new(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                      struct span value);
 void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span key);
@@ -98,8 +95,8 @@ uint64_t statedb_batch_hash(const struct statedb_batch *b);
 /* Bytes the batch has grown to. */
 size_t statedb_batch_size(const struct statedb_batch *b);
 
-/* Makes the batch part of the state and frees it. Fails when a read through the batch has, or
- * a flush: nothing of it is visible then, and the state takes no further batch. */
+/* Commits the batch to the state and frees it. Fails if a read through the batch or a flush
+ * failed; none of it is then visible, and the state accepts no more batches. */
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term);
 
 /* Forgets the batch. NULL is fine. */

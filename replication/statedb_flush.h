@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Flush: what has gathered in memory goes into the database, in one write with the applied
- * row of that moment. The write may be done by another thread while batches go on.
+/* Writes the committed in-memory rows to the database, in one write with the matching applied
+ * row. Another thread may do the write while batches continue.
  *
- * Errors: ERR_STORAGE, ERR_CORRUPT: the state takes no further batch. */
+ * Errors: ERR_STORAGE, ERR_CORRUPT; the state then accepts no more batches. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,8 +17,8 @@ size_t statedb_flush_size(const struct statedb *db);
 /* Owning thread: whether one is under way. */
 bool statedb_flush_is_busy(const struct statedb *db);
 
-/* Owning thread, no batch open: takes note of all that was committed. NULL when there is
- * nothing, or another flush is under way. */
+/* Owning thread, no batch open: seals the committed rows for writing. NULL if there are none or
+ * another flush is running. */
 struct statedb_flush *statedb_flush_begin(struct statedb *db);
 
 /* The same even if there is nothing to write: an active flush prevents statedb_exchange(). */
@@ -32,8 +32,8 @@ void statedb_flush_cool(const struct statedb *db);
 /* Any one thread. */
 void statedb_flush_write(struct statedb_flush *flush);
 
-/* Owning thread: what has been written is the database's from here on. Returns 0 or how the
- * write failed. */
+/* Owning thread: completes the flush, so the written rows are read from the database. Returns 0
+ * or the write error. */
 int statedb_flush_end(struct statedb_flush *flush);
 
 /* Any thread, after the end: frees the flush, and the rows, which takes a while. */

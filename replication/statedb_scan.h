@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scans of the state: rows of one family in the order of their keys.
+/* Scans one column family in key order.
  *
- * A scan takes the rows in pieces: each piece is of one moment, a later one may show what
- * was committed meanwhile. Threads: any, for a scan of statedb_view(). */
+ * A scan reads in chunks. Each chunk is consistent, but a later one may show newer commits.
+ * Threads: any, for a scan of statedb_view(). */
 #pragma once
 
 #include <stdbool.h>

@@ -28,8 +28,8 @@ bool statewriter_is_busy(const struct statewriter *w);
 /* A checkpoint was made of the state as it was when it was asked for (0), or could not be. */
 typedef void (*statewriter_copied_fn)(int rc, void *arg);
 
-/* Flushes, then makes a checkpoint at path (statedb_checkpoint()), which is borrowed until
- * copied() or the close. The state is no other meanwhile. False: the thread is busy, or the
+/* Flushes, then makes a checkpoint at path (statedb_checkpoint()). path is borrowed until
+ * copied() or the close. The state is not exchanged meanwhile. False: the thread is busy or the
  * state has failed; try again. */
 bool statewriter_copy(struct statewriter *w, const char *path, statewriter_copied_fn copied,
                       void *arg);

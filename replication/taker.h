@@ -35,7 +35,7 @@ struct taker_piece {
     /* 0; ERR_CORRUPT: checksum mismatch, send it again. Fatal: ERR_NO_SPACE, ERR_PROTOCOL,
      * ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (a state of that index is still in use). */
     int rc;
-    bool is_over;  /* 0: the state is the replicator's now */
+    bool is_over;  /* with rc 0: the replicator now owns the state */
     uint32_t file; /* the chunk wanted next */
     uint64_t offset;
     uint64_t received, size; /* bytes of the whole */
@@ -46,16 +46,16 @@ struct taker_piece {
 struct taker_config {
     const char *data_dir;
     uint64_t free_space_min;
-    bool is_witness;   /* keeps of it only what concerns the cluster */
+    bool is_witness;   /* keeps only the cluster's own state */
     struct loop *loop; /* of the replication thread */
     struct pool *pool; /* of one thread */
-    /* On the loop: it is the callee's. */
+    /* Called on the loop; the callee takes ownership. */
     void (*fetched)(Store__Checkpoint *about, struct statebase *base, void *owner);
     void (*refounded)(Store__Checkpoint *about, struct statebase *base, void *owner);
 };
 
 struct taker *taker_new(const struct taker_config *config);
-/* When the pool is gone. NULL is fine. */
+/* Call after the pool is freed. NULL is fine. */
 void taker_free(struct taker *t);
 
 /* Returns 0, and p comes back; or ERR_FULL, ERR_CLOSED. Any thread. */

@@ -12,6 +12,6 @@
 
 #include "base/strbuf.h"
 
-/* Returns 0, also when there is no log; -errno when one cannot be read; or ERR_CORRUPT and a
- * sentence why. Blocks: it reads all of it. */
+/* Returns 0, also if there is no log; -errno on a read error; or ERR_CORRUPT and a sentence in
+ * why. Blocks while it reads the whole log. */
 int walcheck_directory(const char *path, struct strbuf *why);
