@@ -47,7 +47,7 @@ bool channel_binding_is_empty(const struct channel_binding_set *set);
 int channel_binding_put(struct channel_binding_set *set, enum channel_binding_type type,
                         struct span value);
 
-/* The hash of the server's certificate by the rule of RFC 5929, 4.1: the hash of its
- * signature, SHA-256 in place of MD5 and SHA-1. ERR_NOT_FOUND when the signature has no
- * single hash (Ed25519, Ed448): there is no such binding then. */
+/* Hashes the server certificate as in RFC 5929, 4.1: with its signature's hash, or SHA-256 for
+ * MD5 and SHA-1. ERR_NOT_FOUND if the signature has no single hash (Ed25519, Ed448), so this
+ * binding does not exist. */
 int channel_binding_end_point(const X509 *certificate, struct channel_binding *ret_binding);

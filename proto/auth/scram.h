@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SCRAM, the server's side of one exchange (RFC 5802, 7677; XEP-0474 0.5 for `h`).
+/* Server side of one SCRAM exchange (RFC 5802, 7677; XEP-0474 0.5 for `h`).
  *
  *     scram_begin(client-first) -> user, authzid
  *     scram_challenge(verifier, nonce) -> server-first
  *     scram_finish(client-final) -> server-final, or failed
  *
- * Pure: verifier, nonce and channel bindings are passed in; the caller looks users up and
- * decides what an authzid may be. All three return 0, or the sasl_condition (> 0) and
- * `why`, a constant sentence for the peer. Refused, all with malformed-request: a
- * mechanism without -PLUS given `p=` and the other way round, a binding type that was not
- * offered, `y` when -PLUS was offered (RFC 5802, 6: somebody took it out of the list),
- * extension `m=`, anything not as the grammar says. A binding or nonce that differs and a
- * wrong proof are not-authorized; only the wrong proof sets is_wrong_proof.
+ * Pure: verifier, nonce and channel bindings are passed in; the caller looks up users and
+ * validates the authzid. All three return 0, or a sasl_condition (> 0) and `why`, a constant
+ * sentence for the client. These get malformed-request: `p=` without -PLUS or the reverse, a
+ * binding type that was not offered, `y` when -PLUS was offered (a downgrade attack; RFC 5802,
+ * 6), extension `m=`, and syntax errors. A mismatched binding or nonce and a wrong proof get
+ * not-authorized; only the wrong proof sets is_wrong_proof.
  *
- * Plain data, single-threaded; zero it, begin, and release with scram_done(), which wipes. */
+ * Plain data, single-threaded; zero it, begin, and release it with scram_done(), which wipes
+ * it. */
 #pragma once
 
 #include "base/strbuf.h"

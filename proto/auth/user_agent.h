@@ -18,6 +18,6 @@
 /* user: prepared bare address. */
 void user_agent_key(struct span user, struct span id, uint8_t ret_key[USER_AGENT_KEY_SIZE]);
 
-/* XEP-0386, "Resource identifier generation": `tag/suffix`. A tag that cannot stand in a
- * resource is left out. Appended. */
+/* Appends `tag/suffix` (XEP-0386, "Resource identifier generation"). A tag that is invalid in a
+ * resource is omitted. */
 void user_agent_resource(struct strbuf *out, struct span tag, struct span user, struct span id);

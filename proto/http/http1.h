@@ -32,7 +32,7 @@ void http1_free(struct http1 *h);
  * send it and close. */
 int http1_receive(struct http1 *h, struct span bytes);
 
-/* Changes the body limit; a body in progress keeps the old one. */
+/* Changes the body limit, but not below the size already received. */
 void http1_set_body_max(struct http1 *h, size_t body_max);
 
 /* Bytes of the request's body that have come. */

@@ -34,7 +34,7 @@ struct httpmsg {
     struct strbuf body;
 };
 
-/* Ready when zeroed. The body is overwritten: passwords travel in it. */
+/* Ready when zeroed. Wipes the body, which may contain passwords. */
 void httpmsg_done(struct httpmsg *m);
 
 /* Appends to the body; its size is the caller's to limit. */
@@ -96,7 +96,7 @@ struct httpmsg_events {
      * HTTP/1 the handler applies backpressure itself by not reading, and may respond to a chunk
      * only in a later loop iteration, but to the end at any time. */
     void (*received)(struct http_exchange *x, struct span bytes, void *arg);
-    /* The peer gave up or the connection is gone: forget x. Not called after the end. */
+    /* The client cancelled or disconnected; x is invalid. Not called after the end. */
     void (*cancelled)(struct http_exchange *x, void *arg);
     /* There is output to be fetched; never called from within a receive. */
     void (*wrote)(void *arg);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One gRPC call on one HTTP/2 exchange, server side (gRPC over HTTP/2, the protocol).
+/* Server side of one gRPC call on one HTTP/2 exchange.
  *
- * rpc_call_begin() checks the request, finds the method, holds the caller's role against
- * the method's, unpacks and calls the handler. The handler owns the call until it ends it,
- * exactly once, even when the client has gone or the deadline has passed meanwhile: the
- * call tells it, and its answer is then dropped.
+ * rpc_call_begin() validates the request, finds the method, checks the caller's role, unpacks
+ * the message and calls the handler. The handler owns the call and must end it exactly once,
+ * even if the client has gone or the deadline has passed; it is then notified and its answer is
+ * dropped.
  *
  * Single-threaded, no I/O, no clock. */
 #pragma once
@@ -80,7 +80,7 @@ void rpc_call_cancelled(struct http_exchange *x);
 /* The deadline has passed: the client is answered now; the handler goes on. */
 void rpc_call_expire(struct rpc_call *call);
 
-/* Streaming methods: one message more. */
+/* Streaming methods: sends one message. */
 void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message);
 
 /* Ends with OK; a unary call with its answer, a stream with NULL. Frees the call. */

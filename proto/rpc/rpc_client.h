@@ -47,7 +47,7 @@ struct rpc_client_config {
 struct rpc_client *rpc_client_begin(struct h2_client *h2,
                                     const struct rpc_client_config *config);
 
-/* One message more. */
+/* Sends one message. */
 void rpc_client_send(struct rpc_client *c, const ProtobufCMessage *message);
 /* Messages that are packed already, each behind its prefix (rpc_frame_fill()). */
 void rpc_client_send_frames(struct rpc_client *c, struct span frames);

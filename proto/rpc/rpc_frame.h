@@ -30,7 +30,7 @@ void rpc_frame_format(struct strbuf *out, size_t body_size);
 /* The same, into room that was left for it. */
 void rpc_frame_fill(char prefix[RPC_FRAME_PREFIX_SIZE], size_t body_size);
 
-/* Makes frames of a stream's pieces. Ready when zeroed. */
+/* Reassembles frames from a stream's chunks. Ready when zeroed. */
 struct rpc_frame_reader {
     struct strbuf held; /* the beginning of a frame whose rest is still to come */
     struct cursor in;
@@ -38,7 +38,7 @@ struct rpc_frame_reader {
 
 void rpc_frame_reader_done(struct rpc_frame_reader *r);
 
-/* A piece has come; it is borrowed until rpc_frame_next() says 0. */
+/* Adds a chunk, borrowed until rpc_frame_next() returns 0. */
 void rpc_frame_feed(struct rpc_frame_reader *r, struct span bytes);
 
 /* The next frame, as rpc_frame_parse() gives it; its body lives until the next call. 0: feed

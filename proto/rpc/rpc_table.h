@@ -32,7 +32,7 @@ struct rpc_method {
     enum rpc_kind kind;
     enum rpc_role role; /* needed */
     bool is_consistent; /* delayed until the handler sees all acknowledged writes */
-    bool is_piece;      /* one of many calls of a transfer, not reported singly */
+    bool is_piece;      /* one of many calls of a transfer: logged only on failure */
     /* Called with a request of type `in`, which lives as long as the call; a client's stream
      * begins with NULL. It ends the call once, then or later, by rpc_call_finish() or
      * rpc_call_fail(). */

@@ -19,6 +19,6 @@ struct xml_node *carbons_wrap(struct arena *arena, enum carbons_direction direct
 /* The message inside a carbon copy, or NULL when it is none. */
 struct xml_node *carbons_content(const struct xml_node *message);
 
-/* Takes out what only a server may send (XEP-0280, 12: spoofed copies); `private` stays.
+/* Removes elements that only a server may send (XEP-0280, 12: spoofed copies); keeps `private`.
  * Returns how many. */
 size_t carbons_strip(struct xml_node *message);

@@ -33,7 +33,7 @@ enum disco_request disco_parse(const struct xml_node *payload, struct span *ret_
 struct xml_node *disco_info(struct arena *arena, const struct disco_entity *entity,
                             struct span node);
 
-/* `<query/>` of disco#items without items, and one item more. */
+/* Create an empty disco#items `<query/>`; add an item. */
 struct xml_node *disco_items(struct arena *arena, struct span node);
 void disco_add_item(struct arena *arena, struct xml_node *query, struct span jid,
                     struct span name);

@@ -11,7 +11,7 @@ enum muc_message_kind {
     MUC_MESSAGE_SUBJECT, /* the same, and nothing but a subject (8.1) */
     MUC_MESSAGE_INVITE,  /* 7.8.2 */
     MUC_MESSAGE_DECLINE,
-    MUC_MESSAGE_ASK_VOICE,   /* 7.13: a visitor wants to talk */
+    MUC_MESSAGE_ASK_VOICE,   /* 7.13: a visitor requests voice */
     MUC_MESSAGE_GRANT_VOICE, /* 8.6: a moderator's answer */
     MUC_MESSAGE_REFUSE_VOICE,
 };
@@ -21,7 +21,7 @@ enum { MUC_MESSAGE_PEOPLE_MAX = 100 }; /* invited at once */
 struct muc_message_person {
     struct address address; /* prepared; the invitee or the inviter */
     struct span reason;     /* SPAN_NONE */
-    bool is_continued;      /* of an invitation: a chat of two becomes a room (7.9) */
+    bool is_continued;      /* continues a one-to-one chat (7.9) */
     struct span thread;     /* of that chat; SPAN_NONE */
 };
 
@@ -47,7 +47,7 @@ void muc_message_add_invite(struct arena *arena, struct xml_node *message, struc
 void muc_message_add_decline(struct arena *arena, struct xml_node *message, struct span invited,
                              struct span reason);
 
-/* The form that asks a moderator whether nick may talk; address SPAN_NONE: hidden. */
+/* Adds the voice request form for a moderator; address SPAN_NONE: hidden. */
 void muc_message_add_voice(struct arena *arena, struct xml_node *message, struct span nick,
                            struct span address);
 

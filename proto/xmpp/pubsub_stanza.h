@@ -105,8 +105,7 @@ struct xml_node *pubsub_stanza_error(struct arena *arena,
 /* Appends a payload as bytes. */
 void pubsub_stanza_format_payload(struct strbuf *out, const struct xml_node *payload);
 
-/* `<pubsub><items node=''/></pubsub>`, and one item more: a payload of SPAN_NONE is left out.
- */
+/* Create `<pubsub><items node=''/></pubsub>`; add an item (payload SPAN_NONE: omitted). */
 struct xml_node *pubsub_stanza_items(struct arena *arena, struct span node);
 void pubsub_stanza_add_item(struct arena *arena, struct xml_node *pubsub, struct span id,
                             struct span payload);
