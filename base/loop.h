@@ -74,8 +74,8 @@ void loop_later(struct loop *loop, struct message *m);
 /* Own thread: runs m when the local queue is empty, before the loop sleeps or polls. */
 void loop_at_turn_end(struct loop *loop, struct message *m);
 
-/* Own thread, at the end of a turn: delivers what other threads have posted so far. Any message
- * sent before a change to shared state that is read next has then been seen. */
+/* Own thread, at the end of a turn: delivers what other threads have posted so far. A caller
+ * that then reads shared state has seen every message sent before that state was set. */
 void loop_drain(struct loop *loop);
 
 /* Any thread: a counter that moves at least once a second while the loop is healthy. */

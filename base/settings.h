@@ -100,8 +100,8 @@ void settings_get_text(const struct settings_key *key, const void *values, struc
 void settings_walk(const struct settings_table *t,
                    void (*each)(const struct settings_key *key, void *arg), void *arg);
 
-/* The candidate nearest to a word by edit distance, if near enough to have been meant; else
- * NULL. For unknown names anywhere (commands, YAML keys). candidates ends with NULL. */
+/* The candidate with the smallest edit distance to word, or NULL if none is close. For
+ * suggestions on unknown names (commands, YAML keys). candidates ends with NULL. */
 const char *settings_nearest(struct span word, const char *const *candidates);
 
 const char *settings_type_name(enum settings_type type); /* "duration" ... */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lowers the priority of background threads. The increment is relative to the nice value of the
- * server's main thread; otherwise, on a busy machine, a server with another nice value could be
+ * server's main thread; otherwise, on a busy machine, a server given a higher priority could be
  * starved by its own helpers. Threads: any. */
 #pragma once
 
 #include <stdbool.h>
 
-/* Raises the calling thread's nice value by 1 to 19. */
+/* Sets the calling thread's nice value to the main thread's plus `by` (1 to 19). */
 void standback_thread(int by);
 
 /* Runs start() on a temporary low-priority thread and waits for it; threads created there

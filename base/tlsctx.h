@@ -55,7 +55,7 @@ void tlsctx_free(struct tlsctx *t); /* NULL is fine */
 /* Reads the files again. On ERR_TLS the old certificate stays in force. */
 int tlsctx_reload(struct tlsctx *t, struct strbuf *ret_why);
 
-/* The same for a context from memory, with what is to be in force from now on. */
+/* The same for an in-memory context, with the new credentials. */
 int tlsctx_replace(struct tlsctx *t, const struct tlspem *pem, struct strbuf *ret_why);
 
 /* Whether a file differs (mtime, inode, size) from what the last new or reload saw, good or
