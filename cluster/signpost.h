@@ -52,8 +52,8 @@ bool signpost_is_away(const struct signpost *s);
 const struct signpost_node *signpost_detour(const struct signpost *s, struct span key,
                                             bool is_direct_tls);
 
-/* The failover target: the user's home, or the backup if this node is the home, whichever is
- * alive. Otherwise as above. */
+/* The failover target: the user's home or else the backup, if that is another node and alive.
+ * Otherwise as above. */
 const struct signpost_node *signpost_refuge(const struct signpost *s, struct span user,
                                             bool is_direct_tls);
 

@@ -16,7 +16,8 @@ void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c);
 /* The session has ended: it leaves all its rooms. */
 void apply_occupant_end(struct apply *a, const Store__SessionRow *session);
 
-/* Whether the text is a room JID: a bare JID outside the cluster's own domain. */
+/* Whether the text is a room JID: a bare JID with a local part, in a domain that is not one of
+ * the cluster's. */
 bool apply_occupant_is_room(struct apply *a, struct span room);
 bool apply_occupant_is_nick(const char *nick);
 

@@ -31,6 +31,6 @@ bool avatar_photo(const struct xml_node *vcard, struct arena *arena, struct avat
 void avatar_remove_photo(struct xml_node *vcard);
 void avatar_add_photo(struct arena *arena, struct xml_node *vcard, const struct avatar *avatar);
 
-/* Adds the hash to a presence; empty means no avatar. A presence in which the client itself
- * says so is left alone (XEP-0398, 5). Returns whether the presence changed. */
+/* Sets the hash in a presence; empty means no avatar. A presence whose client sent an empty
+ * <photo/> is left alone (XEP-0398, 5). Returns whether the presence changed. */
 bool avatar_mark(struct arena *arena, struct xml_node *presence, struct span hash);
