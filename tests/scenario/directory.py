@@ -159,7 +159,7 @@ def users_of_two_domains_talk():
     erin.message(f"alice@{DOMAIN}", "hello")
     alice.wait_message("hello")
     alice.message(f"bob@{CORP}", "for later")
-    expect(len(erin.archive()) == 1, "her archive")
+    wait_for("n2 applying the message", lambda: len(erin.archive()) == 1)
     for to in (CORP, DOMAIN):
         answer = erin.ask("<query xmlns='http://jabber.org/protocol/disco#items'/>", to=to)
         expect(answer.get("from") == to and f"conference.{DOMAIN}" in
