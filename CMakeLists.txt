@@ -53,7 +53,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/node/presenced_main.c)
     endif()
 endif()
 # presencectl sees base and proto only.
-file(GLOB cli_sources CONFIGURE_DEPENDS admin/cli/*.c)
+file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c)
 if(cli_sources)
     add_program(presencectl proto ${cli_sources})
     target_link_libraries(presencectl PRIVATE PkgConfig::SMARTCOLS)

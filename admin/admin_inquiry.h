@@ -7,7 +7,7 @@
  * admin loop. */
 #pragma once
 
-#include "base/loop.h"
+#include "base/event/loop.h"
 #include "proto/rpc/rpc_call.h"
 
 struct admin_server;

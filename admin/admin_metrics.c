@@ -6,12 +6,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "admin/admin_api.h"
-#include "admin/admin_hooks.h"
-#include "base/mem.h"
-#include "base/metric.h"
-#include "base/monoclock.h"
-#include "base/tlsctx.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
 #include "replication/replica.h"
 
 enum { METRICS_MAX = 24 };

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/admin_module.h"
 
-#include "admin/admin_api.h"
 #include "admin/admin_methods.h"
+#include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapsync_module.h"
 #include "admin/oauth/oauth_module.h"
 #include "admin/object/object_rpc.h"
 #include "admin/telephony/telephony_module.h"
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
     &directory_module, &job_module, &ldapsync_module, &oauth_module, &telephony_module,

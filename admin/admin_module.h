@@ -6,8 +6,8 @@
 
 #include <stddef.h>
 
-#include "admin/admin_check.h"
 #include "admin/object/object_edit.h"
+#include "admin/system/admin_check.h"
 #include "proto/rpc/rpc_table.h"
 
 struct admin_api;

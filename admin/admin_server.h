@@ -16,7 +16,7 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 struct admin_api;
 struct admin_hooks;

@@ -10,7 +10,7 @@
  * rest from any. */
 #pragma once
 
-#include "cluster/cluster_status.h"
+#include "cluster/ha/cluster_status.h"
 
 struct cluster;
 struct filedesk;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/peerservice.h"
 
-#include "cluster/admission.h"
-#include "cluster/checkpointservice.h"
-#include "cluster/filedesk.h"
-#include "cluster/linkserver.h"
+#include "cluster/join/admission.h"
+#include "cluster/link/linkserver.h"
+#include "cluster/transfer/checkpointservice.h"
+#include "cluster/transfer/filedesk.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 

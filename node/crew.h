@@ -59,7 +59,7 @@ const char *crew_domain(const struct crew *crew); /* NULL before crew_open() */
  * stale. */
 uint64_t crew_session_count(const struct crew *crew, uint64_t *ret_clients);
 
-/* Admin queries about live sessions (admin/admin_hooks.h). Any thread, while the workers are
- * serving. Return 0, or a negative error if the query is not accepted. */
+/* Admin queries about live sessions (admin/core/admin_hooks.h). Any thread, while the workers
+ * are serving. Return 0, or a negative error if the query is not accepted. */
 int crew_ask(struct crew *crew, struct admin_hooks_ask *ask);
 int crew_trace(struct crew *crew, struct admin_hooks_trace *ask);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/errand.h"
 
-#include "base/loop.h"
-#include "base/mem.h"
+#include "base/event/loop.h"
+#include "base/util/mem.h"
 
 struct errand {
     struct message message; /* must stay first */

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "admin/admin_settings.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "cluster/fileshelf.h"
+#include "admin/core/admin_settings.h"
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/mem.h"
+#include "cluster/transfer/fileshelf.h"
 #include "replication/replica.h"
 
 enum { FILESWEEP_ROUND_MS = 3600000 };

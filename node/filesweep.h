@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Upload expiry job: deletes files older than upload.keep_days, and the remains of interrupted
- * uploads. Each node cleans its own file store (cluster/fileshelf.h).
+ * uploads. Each node cleans its own file store (cluster/transfer/fileshelf.h).
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_cluster.h"
 
-#include "admin/node_config.h"
+#include "admin/core/node_config.h"
 #include "cluster/cluster.h"
 
 static uint16_t client_port(const struct node_config_listener *listener)

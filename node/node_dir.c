@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 
 int node_dir_failed(const char *what, const char *path, struct strbuf *why)
 {

@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 /* Creates path and its missing parents with this mode. Returns 0, also if it exists; or the
  * system error, with a message appended to why. */

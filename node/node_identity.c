@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
-#include "base/entropy.h"
-#include "base/err.h"
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "node/node_dir.h"
 
 enum { IDENTITY_TEXT_SIZE = 17 }; /* 16 hexadecimal digits and a line feed */

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 /* Creates data_dir (mode 0700) if necessary, and reads or generates the id. On failure appends
  * a message to why and returns ERR_CORRUPT (no valid id in the file) or the system error.

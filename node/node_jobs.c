@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
 #include "node/filesweep.h"
 #include "node/node_watch.h"
 #include "node/retention.h"

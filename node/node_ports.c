@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_ports.h"
 
-#include "admin/node_config.h"
-#include "base/err.h"
-#include "base/listener.h"
-#include "base/tlsctx.h"
-#include "node/xmpp/c2s.h"
+#include "admin/core/node_config.h"
+#include "base/net/listener.h"
+#include "base/net/tlsctx.h"
+#include "base/util/err.h"
+#include "node/xmpp/c2s/c2s.h"
 
 /* SO_REUSEPORT would let two servers share a port in silence. */
 int node_ports_probe(const struct node_config *config, struct strbuf *why)

@@ -2,7 +2,7 @@
 /* Prepares the node's ports before they are opened. Main thread, at start. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 struct node_config;
 struct tlsctx;

@@ -7,10 +7,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/node_config.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/monoclock.h"
+#include "admin/core/node_config.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "node/node_identity.h"
 #include "node/presence_node.h"
 #include "replication/recovery.h"

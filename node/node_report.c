@@ -5,11 +5,11 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "admin/admin_settings.h"
-#include "base/cleanup.h"
-#include "base/log.h"
+#include "admin/core/admin_settings.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "node/crew.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 void node_report_status(struct node_report *report, struct replica *replica, const char *domain,

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "admin/node_config.h"
+#include "admin/core/node_config.h"
 
 struct crew;
 struct replica;

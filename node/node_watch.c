@@ -5,12 +5,12 @@
 #include <signal.h>
 #include <systemd/sd-daemon.h>
 
-#include "base/cell.h"
-#include "base/entropy.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/tlsctx.h"
+#include "base/event/cell.h"
+#include "base/event/loop.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/util/mem.h"
 
 enum {
     WATCH_TURN_MS = 1000,

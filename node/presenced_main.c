@@ -8,12 +8,12 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "admin/node_config.h"
-#include "base/allocator.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/faults.h"
-#include "base/log.h"
+#include "admin/core/node_config.h"
+#include "base/sys/faults.h"
+#include "base/sys/log.h"
+#include "base/util/allocator.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "node/node_recovery.h"
 #include "node/presence_node.h"
 
@@ -44,7 +44,7 @@ static void free_config(struct node_config **config)
     node_config_free(*config);
 }
 
-/* Tests say in the environment what is to fail (base/faults.h). */
+/* Tests say in the environment what is to fail (base/sys/faults.h). */
 static int arm_faults(void)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};

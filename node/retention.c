@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/retention.h"
 
-#include "admin/admin_settings.h"
-#include "base/cleanup.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "replication/proposal.h"
-#include "replication/read_archive.h"
-#include "replication/read_note.h"
+#include "admin/core/admin_settings.h"
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_note.h"
 #include "replication/replica.h"
 
 enum {

@@ -6,14 +6,14 @@
 #include <openssl/hmac.h>
 #include <string.h>
 
-#include "base/entropy.h"
-#include "base/err.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/tlsctx.h"
-#include "replication/proposal.h"
-#include "replication/read.h"
+#include "base/event/loop.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum {

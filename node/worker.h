@@ -8,8 +8,8 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
-#include "node/xmpp/c2s.h"
+#include "base/util/strbuf.h"
+#include "node/xmpp/c2s/c2s.h"
 
 struct admin_server;
 struct bosh_hall;

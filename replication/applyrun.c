@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/applyrun.h"
 
-#include "base/err.h"
-#include "replication/applier.h"
-#include "replication/command.h"
-#include "replication/raftdb.h"
-#include "replication/statedb.h"
+#include "base/util/err.h"
+#include "replication/apply/applier.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/command.h"
+#include "replication/state/statedb.h"
 
 int applyrun_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg)
 {

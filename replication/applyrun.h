@@ -7,11 +7,11 @@
 
 #include <stdint.h>
 
-#include "base/arena.h"
-#include "base/strbuf.h"
-#include "replication/consensus.h"
-#include "replication/proposer.h"
-#include "replication/statecheck.h"
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
+#include "replication/raft/proposer.h"
+#include "replication/state/statecheck.h"
 
 struct raftdb;
 struct statedb;

@@ -3,15 +3,15 @@
 
 #include <inttypes.h>
 
-#include "base/cleanup.h"
-#include "base/dirtree.h"
-#include "base/err.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "replication/checkpoint.h"
+#include "base/event/loop.h"
+#include "base/sys/dirtree.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "replication/replicator.h"
-#include "replication/stateplace.h"
-#include "replication/statewriter.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/state/stateplace.h"
+#include "replication/state/statewriter.h"
 
 enum { WRITER_BUSY_MS = 20 }; /* until the state writer is asked again */
 

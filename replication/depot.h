@@ -15,8 +15,8 @@
 
 #include <stdint.h>
 
-#include "base/pool.h"
-#include "base/strbuf.h"
+#include "base/event/pool.h"
+#include "base/util/strbuf.h"
 
 struct depot;
 struct replicator;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/listeners.h"
 
-#include "base/mem.h"
-#include "base/wakeup.h"
+#include "base/event/wakeup.h"
+#include "base/util/mem.h"
 
 enum { LISTENERS_STEP = 16 };
 

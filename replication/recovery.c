@@ -3,21 +3,21 @@
 
 #include <stdlib.h>
 
-#include "base/arena.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/applier.h"
-#include "replication/command.h"
-#include "replication/consensus_boot.h"
-#include "replication/membership.h"
-#include "replication/raftdb.h"
-#include "replication/read.h"
-#include "replication/read_node.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/apply/applier.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/command.h"
+#include "replication/raft/consensus_boot.h"
+#include "replication/raft/membership.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/replicaboot.h"
-#include "replication/statedb.h"
-#include "replication/stateplace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/stateplace.h"
 
 enum { RECOVERY_STEP = 1000 }; /* entries of one batch */
 

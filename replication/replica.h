@@ -17,9 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
-#include "replication/consensus.h"
-#include "replication/proposal.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
+#include "replication/raft/proposal.h"
 
 struct depot_question;
 struct readindex_read;

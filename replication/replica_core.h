@@ -2,13 +2,13 @@
 /* Private to replica*.c. */
 #pragma once
 
-#include "base/cell.h"
-#include "base/mailbox.h"
-#include "base/wheel.h"
+#include "base/event/cell.h"
+#include "base/event/mailbox.h"
+#include "base/event/wheel.h"
 #include "replication/listeners.h"
+#include "replication/log/storemetrics.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
-#include "replication/storemetrics.h"
 
 struct replica {
     struct replica_config config;

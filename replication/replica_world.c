@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a replicator meets threads, clocks and disks: struct replicator_world of a process. */
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/loop.h"
-#include "base/monoclock.h"
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "replication/depot.h"
-#include "replication/freespace.h"
-#include "replication/logwriter.h"
-#include "replication/proposalqueue.h"
-#include "replication/readindex.h"
+#include "replication/log/freespace.h"
+#include "replication/log/logwriter.h"
+#include "replication/raft/proposalqueue.h"
+#include "replication/raft/readindex.h"
 #include "replication/replica_core.h"
-#include "replication/statedb_flush.h"
-#include "replication/statewriter.h"
-#include "replication/taker.h"
+#include "replication/snapshot/taker.h"
+#include "replication/state/statedb_flush.h"
+#include "replication/state/statewriter.h"
 
 static uint64_t world_now_ms(void *arg)
 {

@@ -3,11 +3,11 @@
 
 #include <inttypes.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/command.h"
-#include "replication/raftdb.h"
-#include "replication/statedb.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/command.h"
+#include "replication/state/statedb.h"
 
 static void add_entry(uint64_t index, const struct logrecord *r, void *arg)
 {

@@ -6,9 +6,9 @@
 
 #include <stdint.h>
 
-#include "base/arena.h"
-#include "base/strbuf.h"
-#include "replication/consensus.h"
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
 
 struct raftdb;
 struct statedb;

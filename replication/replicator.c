@@ -3,17 +3,17 @@
 
 #include <assert.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/applier.h"
-#include "replication/checkpoint.h"
-#include "replication/logwriter.h"
-#include "replication/raftdb.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/apply/applier.h"
+#include "replication/log/logwriter.h"
+#include "replication/log/raftdb.h"
 #include "replication/replicator_core.h"
-#include "replication/statebase.h"
-#include "replication/statedb.h"
-#include "replication/statedb_flush.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
 
 enum {
     HELD_SIZE_MAX = 64 << 20, /* of the log in memory, when there are followers */

@@ -15,10 +15,10 @@
 
 #include <stdint.h>
 
-#include "base/cell.h"
-#include "base/strbuf.h"
+#include "base/event/cell.h"
+#include "base/util/strbuf.h"
 #include "presenced/store/v1/checkpoint.pb-c.h"
-#include "replication/consensus.h"
+#include "replication/raft/consensus.h"
 #include "replication/replica.h"
 
 struct logwriter_request;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How the core begins: with what is on the disk; with the first entry of a new cluster; behind
  * the state that a new cluster takes over from a backup. */
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "replication/raftdb.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/log/raftdb.h"
 #include "replication/replicaboot.h"
 #include "replication/replicator_core.h"
-#include "replication/statedb.h"
+#include "replication/state/statedb.h"
 
 enum { IN_FLIGHT_ENTRIES_MAX = 8192 }; /* sent to a follower, not acknowledged */
 

@@ -3,10 +3,10 @@
 #pragma once
 
 #include "replication/applyrun.h"
-#include "replication/proposer.h"
-#include "replication/readindex.h"
+#include "replication/raft/proposer.h"
+#include "replication/raft/readindex.h"
+#include "replication/raft/runfilter.h"
 #include "replication/replicator.h"
-#include "replication/runfilter.h"
 
 /* replicator_install.c */
 enum install_stage { INSTALL_NONE, INSTALL_READY, INSTALL_LOGGING, INSTALL_LOGGED };

@@ -8,13 +8,13 @@
  * Until the core agrees this node votes and takes entries as ever. What a crash leaves: before
  * the log's write, the old state and the old log; after it, an empty log that begins behind the
  * new state, which the next start puts in its place (stateplace.h). */
-#include "base/err.h"
-#include "replication/checkpoint.h"
-#include "replication/keyspace.h"
-#include "replication/logwriter.h"
+#include "base/util/err.h"
+#include "replication/log/logwriter.h"
 #include "replication/replicator_core.h"
-#include "replication/statebase.h"
-#include "replication/statedb_flush.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb_flush.h"
 
 static struct span install_configuration(const Store__Checkpoint *about)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/err.h"
-#include "replication/peermessage.h"
+#include "base/util/err.h"
+#include "replication/raft/peermessage.h"
 #include "replication/replicator_core.h"
 
 enum { PEER_PATIENCE_MS = 500 }; /* until a question for the sake of reads is asked again */

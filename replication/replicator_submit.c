@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/command.h"
-#include "replication/peermessage.h"
-#include "replication/read.h"
-#include "replication/read_node.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/raft/command.h"
+#include "replication/raft/peermessage.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replicator_core.h"
-#include "replication/statedb.h"
+#include "replication/state/statedb.h"
 
 enum {
     SUBMIT_RUN_MAX = 1024,       /* entries of one run */

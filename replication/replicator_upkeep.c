@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "base/err.h"
-#include "replication/raftdb.h"
+#include "base/util/err.h"
+#include "replication/log/raftdb.h"
 #include "replication/replicator_core.h"
-#include "replication/statedb.h"
-#include "replication/statedb_flush.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
 
 enum { FLUSHES_HELD_MAX = 4 }; /* of the state in memory, in sizes of a flush */
 

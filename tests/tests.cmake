@@ -12,8 +12,8 @@ add_program(xmpp_load load tests/bench/load/load_main.c)
 # Nodes of other days, which speak other versions of the link protocol: what tomorrow's says to
 # today's (tests/scenario/cluster_care.py). Their own objects come before those of the library.
 function(add_other_day name oldest newest)
-    add_program(${name} node node/presenced_main.c cluster/linkhello.c cluster/joining.c
-                cluster/admission.c)
+    add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/joining.c
+                cluster/join/admission.c)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     target_compile_definitions(${name} PRIVATE LINKHELLO_OLDEST=${oldest}
                                LINKHELLO_NEWEST=${newest})
@@ -55,7 +55,7 @@ target_link_libraries(quickdisk PUBLIC replication)
 target_link_options(quickdisk INTERFACE LINKER:--wrap=rocks_open)
 add_dependencies(quickdisk blankstate)
 
-# tests/unit/test_X.c tests the file X.c or X.h and links that file's floor and what lies
+# tests/unit/FOLDER/test_X.c tests FOLDER/X.c or X.h and links that file's floor and what lies
 # below, so that an upward call cannot link. The floor is found by where X stands.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
 file(GLOB test_support CONFIGURE_DEPENDS tests/support/*.c)

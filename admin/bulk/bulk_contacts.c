@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/bulk/bulk_contacts.h"
 
-#include "admin/admin_settings.h"
 #include "admin/bulk/bulk_rows.h"
+#include "admin/core/admin_settings.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "base/hashmap.h"
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "proto/auth/address.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 enum { CONTACTS_TEXT_MAX = 1023, CONTACTS_GROUPS_MAX = 64 }; /* as in a roster item */
 

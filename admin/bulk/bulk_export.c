@@ -6,8 +6,8 @@
 #include "admin/directory/directory_user.h"
 #include "admin/jobs/job_api.h"
 #include "admin/object/object_rpc.h"
-#include "base/csv.h"
-#include "replication/read.h"
+#include "base/util/csv.h"
+#include "replication/read/read.h"
 
 enum { EXPORT_PAGE_SIZE = 256 * 1024, EXPORT_PAGE_USERS = 1000 };
 

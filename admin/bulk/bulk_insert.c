@@ -3,14 +3,14 @@
 
 #include <stdio.h>
 
-#include "admin/admin_api.h"
-#include "admin/admin_settings.h"
-#include "admin/admin_users.h"
 #include "admin/bulk/bulk_rows.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_settings.h"
 #include "admin/directory/directory_user.h"
 #include "admin/jobs/job_api.h"
 #include "admin/object/object_rpc.h"
-#include "base/err.h"
+#include "admin/users/admin_users.h"
+#include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
 

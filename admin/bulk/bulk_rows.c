@@ -2,8 +2,8 @@
 #include "admin/bulk/bulk_rows.h"
 
 #include "admin/jobs/job_api.h"
-#include "base/cleanup.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 
 enum { ROWS_IGNORED_MAX = 512, ROWS_IGNORED_SIZE = 64 };
 

@@ -5,8 +5,8 @@
 #include "admin/directory/directory_user.h"
 #include "admin/jobs/job_api.h"
 #include "admin/object/object_rpc.h"
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 
 /* ---- The job -------------------------------------------------------------------------- */

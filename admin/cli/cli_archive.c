@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.ArchiveService/"

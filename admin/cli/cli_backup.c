@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_backupfile.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_backupfile.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.BackupService/"

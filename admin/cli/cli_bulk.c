@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "admin/cli/cli_job.h"
-#include "admin/cli/cli_object_options.h"
-#include "admin/cli/cli_table_file.h"
-#include "admin/cli/cli_upload.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_object_options.h"
+#include "admin/cli/core/cli_table_file.h"
+#include "admin/cli/core/cli_upload.h"
+#include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 
 #define SERVICE "/presenced.admin.v1.ClusterService/"
 

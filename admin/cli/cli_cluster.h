@@ -2,7 +2,7 @@
 /* Cluster status and node helpers shared by several verbs. */
 #pragma once
 
-#include "admin/cli/cli_command.h"
+#include "admin/cli/core/cli_command.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 /* Fetches the status; free it with cli_command_release(). On failure prints the error and

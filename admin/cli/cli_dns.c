@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
-#include "base/err.h"
 #include "base/net/uds_srv_check.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 const struct cli_flag cli_dns_flags[] = {

@@ -7,8 +7,8 @@
 
 #include "admin/cli/cli_cluster.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 
 enum {
     LOOK_MS = 250,

@@ -4,8 +4,8 @@
 
 #include "admin/cli/cli_cluster.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
-#include "base/settings.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.GroupService/"

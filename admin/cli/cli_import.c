@@ -3,11 +3,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_table_file.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/arena.h"
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "admin/cli/core/cli_table_file.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 enum {

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_pages.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
 #include "proto/rpc/rpc_json.h"
 
 #define JOB_SERVICE "/presenced.admin.v1.JobService/"

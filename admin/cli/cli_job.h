@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "admin/cli/cli_command.h"
+#include "admin/cli/core/cli_command.h"
 #include "presenced/admin/v1/job.pb-c.h"
 
 #define CLI_JOB_NO_WAIT                                                                        \

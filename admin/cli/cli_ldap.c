@@ -4,7 +4,7 @@
 
 #include "admin/cli/cli_job.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/ldap.pb-c.h"
 
 #define LDAP_SERVICE "/presenced.admin.v1.LdapService/"

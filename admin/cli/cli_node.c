@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "admin/cli/cli_cluster.h"
-#include "admin/cli/cli_transport.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
-#include "base/monoclock.h"
-#include "base/settings.h"
+#include "admin/cli/core/cli_transport.h"
+#include "base/sys/monoclock.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
 
 #define SERVICE "/presenced.admin.v1.NodeService/"
 

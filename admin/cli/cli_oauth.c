@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/oauth.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.OauthService/"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 
-#include "admin/cli/cli_pages.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/team.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.TeamService/"

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_pages.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.UserService/"

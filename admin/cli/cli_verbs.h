@@ -2,7 +2,7 @@
 /* Implementations of the verbs. All return an exit code. */
 #pragma once
 
-#include "admin/cli/cli_command.h"
+#include "admin/cli/core/cli_command.h"
 
 /* Areas with a table of their own. Such a verb takes the place of a generated one
  * (cli_object.h). */

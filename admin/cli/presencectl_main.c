@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/cli_command.h"
-#include "admin/cli/cli_object.h"
 #include "admin/cli/cli_verbs.h"
-#include "base/cleanup.h"
+#include "admin/cli/core/cli_command.h"
+#include "admin/cli/core/cli_object.h"
+#include "base/util/cleanup.h"
 
 static const struct cli_verb verbs[] = {
     {"cluster", "init", "--domain DOMAIN", "Create a cluster on this node.", CLI_OPTION_DOMAIN,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/directory/directory_appuser.h"
 
-#include "admin/admin_password.h"
-#include "base/err.h"
+#include "admin/core/admin_password.h"
+#include "base/util/err.h"
 #include "proto/auth/verifier_record.h"
 
 int directory_appuser_verifier(const Presenced__Admin__V1__AppUser *user,

@@ -3,15 +3,15 @@
 
 #include <stdio.h>
 
-#include "admin/admin_settings.h"
-#include "admin/admin_users.h"
+#include "admin/core/admin_settings.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "base/utf8.h"
+#include "admin/users/admin_users.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "proto/auth/address.h"
 #include "proto/auth/search_words.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 enum { CHANGE_PERSON_FIELD_MAX = 256 };
 

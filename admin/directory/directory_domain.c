@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/directory/directory_domain.h"
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/object/kinds_directory.h"
-#include "replication/read.h"
-#include "replication/read_room.h"
-#include "replication/realm.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+#include "replication/read/realm.h"
 
 const char *directory_domain_default(const struct statedb_view *view, struct arena *arena)
 {

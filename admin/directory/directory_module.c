@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/directory/directory_module.h"
 
-#include "admin/admin_users.h"
 #include "admin/directory/directory_appuser.h"
 #include "admin/directory/directory_change.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
+#include "admin/users/admin_users.h"
 
 static int directory_read_user(const struct statedb_view *view, struct span name,
                                struct arena *arena, void *ret_object)

@@ -5,14 +5,14 @@
 #include <stdio.h>
 
 #include "admin/directory/directory_domain.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/hex.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
 #include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/object/apply_object.h"
-#include "replication/object/read_object.h"
-#include "replication/read.h"
+#include "replication/apply/apply_object.h"
+#include "replication/read/read.h"
+#include "replication/read/read_object.h"
 
 enum { USER_ID_INDEX = 1 }; /* the field `name` */
 

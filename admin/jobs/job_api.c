@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/admin_api.h"
-#include "admin/admin_propose.h"
-#include "base/cleanup.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "base/util/cleanup.h"
 #include "replication/replica.h"
 
 enum { JOB_PAGE_DEFAULT = 100, JOB_PAGE_MAX = 300 };

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/jobs/job_module.h"
 
-#include "admin/admin_api.h"
 #include "admin/bulk/bulk_contacts.h"
 #include "admin/bulk/bulk_export.h"
 #include "admin/bulk/bulk_insert.h"
 #include "admin/bulk/bulk_update.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/node_config.h"
 #include "admin/jobs/job_api.h"
 #include "admin/ldap/ldapsync.h"
-#include "admin/node_config.h"
-#include "base/cleanup.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "replication/replica.h"
 
 enum {

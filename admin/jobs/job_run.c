@@ -5,16 +5,16 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "admin/admin_api.h"
-#include "admin/node_config.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/node_config.h"
 #include "admin/object/object_edit.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/hex.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/utf8.h"
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "replication/replica.h"
 

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "admin/jobs/job_store.h"
-#include "base/wheel.h"
+#include "base/event/wheel.h"
 
 struct admin_api;
 struct job_run;

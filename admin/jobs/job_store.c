@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/monoclock.h"
-#include "base/utf8.h"
+#include "base/sys/monoclock.h"
+#include "base/util/utf8.h"
 
 enum { JOB_NAME_SIZE = 96, JOB_SUBJECT_MAX = 256 };
 

@@ -2,15 +2,15 @@
 #include "admin/ldap/ldapauth.h"
 
 #include "admin/ldap/ldapschema.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/hashmap.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/pool.h"
-#include "base/rwlock.h"
+#include "base/event/loop.h"
+#include "base/event/pool.h"
+#include "base/event/rwlock.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
 
 enum {
     LDAPAUTH_THREADS = 8,

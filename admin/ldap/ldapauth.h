@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct ldapauth;         /* opaque */
 struct ldapauth_request; /* opaque */

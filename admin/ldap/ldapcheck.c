@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/ldap/ldapcheck.h"
 
-#include "admin/admin_api.h"
+#include "admin/core/admin_api.h"
 #include "admin/ldap/ldapschedule.h"
 #include "admin/ldap/ldapsync.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "replication/replica.h"
 
 enum {

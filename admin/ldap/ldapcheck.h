@@ -4,6 +4,6 @@
  */
 #pragma once
 
-#include "admin/admin_check.h"
+#include "admin/system/admin_check.h"
 
 void ldapcheck_run(struct admin_check *c);

@@ -11,8 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "base/err.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
 
 enum {
     LDAPCONN_POLL_MS = 50,           /* between checks of the cancel cell */

@@ -8,8 +8,8 @@
 
 #include <ldap.h>
 
-#include "base/cell.h"
-#include "base/strbuf.h"
+#include "base/event/cell.h"
+#include "base/util/strbuf.h"
 
 enum { LDAPCONN_CONNECT_MS = 3000 }; /* for each of TCP connect, StartTLS, handshake and bind */
 

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
 
 enum { LDAPFETCH_RESPONSE_MS = 30000, LDAPFETCH_BLOCK_SIZE = 63 * 1024 };
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "admin/ldap/ldapschema.h"
-#include "base/hashmap.h"
+#include "base/util/hashmap.h"
 
 enum {
     LDAPFETCH_USERS_MAX = 500000,

@@ -3,11 +3,11 @@
 
 #include <strings.h>
 
-#include "admin/admin_settings.h"
+#include "admin/core/admin_settings.h"
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "replication/read.h"
-#include "replication/read_team.h"
+#include "base/util/cleanup.h"
+#include "replication/read/read.h"
+#include "replication/read/read_team.h"
 
 enum {
     GROUPS_NAME_MAX = 64,    /* bytes of a team name */

@@ -7,7 +7,7 @@
 #include "admin/ldap/ldapschedule.h"
 #include "admin/ldap/ldapschema.h"
 #include "admin/ldap/ldapsync.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
 
 static const char *ldaprules_ca_fault(const char *pem)
 {

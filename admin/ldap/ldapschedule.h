@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "presenced/admin/v1/ldap.pb-c.h"
 
 /* "2027-01-31 02:00", with optional seconds, 'T', and zone ("Z", "+01:00"); UTC without one. */

@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 
 #define LDAPSCHEMA_AD_CAPABILITY "1.2.840.113556.1.4.800" /* LDAP_CAP_ACTIVE_DIRECTORY_OID */
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "admin/ldap/ldapconn.h"
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "presenced/admin/v1/ldap.pb-c.h"
 
 struct statedb_view;

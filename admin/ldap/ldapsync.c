@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/ldap/ldapsync.h"
 
-#include "admin/admin_api.h"
+#include "admin/core/admin_api.h"
 #include "admin/ldap/ldapgroups.h"
 #include "admin/ldap/ldapsync_module.h"
 #include "admin/ldap/ldapusers.h"
-#include "base/cleanup.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 
 Presenced__Admin__V1__LdapSyncState *
 ldapsync_state(const struct statedb_view *view,

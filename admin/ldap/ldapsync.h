@@ -8,7 +8,7 @@
 
 #include "admin/jobs/job_run.h"
 #include "admin/ldap/ldapfetch.h"
-#include "base/pool.h"
+#include "base/event/pool.h"
 
 enum { LDAPSYNC_CONCURRENT_MAX = 3 };
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/ldap/ldapsync_api.h"
 
-#include "admin/admin_api.h"
-#include "admin/admin_propose.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
 #include "admin/jobs/job_api.h"
 #include "admin/ldap/ldapschedule.h"
 #include "admin/ldap/ldapsync.h"
 #include "admin/object/object_rpc.h"
-#include "base/cleanup.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "replication/replica.h"
 
 static char *sync_lock(const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,

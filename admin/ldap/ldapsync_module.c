@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/ldap/ldapsync_module.h"
 
-#include "admin/admin_api.h"
+#include "admin/core/admin_api.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapcheck.h"
 #include "admin/ldap/ldaprules.h"
 #include "admin/ldap/ldapsync.h"
 #include "admin/ldap/ldapsync_api.h"
-#include "base/loop.h"
-#include "base/mem.h"
+#include "base/event/loop.h"
+#include "base/util/mem.h"
 #include "replication/replica.h"
 
 enum { LDAP_MODULE_TICK_MS = 1000, LDAP_MODULE_QUEUE_MAX = 64 };

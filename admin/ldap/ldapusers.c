@@ -5,7 +5,7 @@
 
 #include "admin/directory/directory_user.h"
 #include "admin/object/object_edit.h"
-#include "base/err.h"
+#include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 
 static bool ldapusers_is_ours(const struct ldapsync *s,

@@ -3,6 +3,6 @@
  * without a client. It reads every user, so it runs on the pool. */
 #pragma once
 
-#include "admin/admin_check.h"
+#include "admin/system/admin_check.h"
 
 void oauth_check_run(struct admin_check *c);

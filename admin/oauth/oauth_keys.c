@@ -6,13 +6,13 @@
 #include "admin/oauth/oauth_sharing.h"
 #include "admin/object/object_batch.h"
 #include "admin/object/object_store.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_telephony.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 

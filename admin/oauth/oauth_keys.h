@@ -12,9 +12,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/arena.h"
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 #include "presenced/admin/v1/oauth.pb-c.h"
 
 struct jwt_key;

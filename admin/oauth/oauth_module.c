@@ -3,12 +3,12 @@
 
 #include <stdlib.h>
 
-#include "admin/admin_password.h"
-#include "admin/admin_propose.h"
+#include "admin/core/admin_password.h"
+#include "admin/core/admin_propose.h"
 #include "admin/oauth/oauth_check.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/oauth/oauth_rotation.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
 

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
-#include "base/cleanup.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/object_rules.h"
 

@@ -3,22 +3,22 @@
 
 #include <stdio.h>
 
-#include "admin/admin_propose.h"
-#include "admin/admin_settings.h"
-#include "admin/node_config.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_settings.h"
+#include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_batch.h"
 #include "admin/object/object_store.h"
-#include "base/cleanup.h"
-#include "base/hex.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/pool.h"
+#include "base/event/loop.h"
+#include "base/event/pool.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
 #include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_telephony.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { ROTATION_POLL_MS = 100, ROTATION_UUID_BYTES = 16, ROTATION_NEW_KEYS = 2 };

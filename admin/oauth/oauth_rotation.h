@@ -3,7 +3,7 @@
  * request. Keys are generated on the pool. Threads: the admin loop. */
 #pragma once
 
-#include "admin/admin_api.h"
+#include "admin/core/admin_api.h"
 
 /* The open and close members of the admin module. The state is released with free(). */
 void *oauth_rotation_open(struct admin_api *api);

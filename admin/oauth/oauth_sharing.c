@@ -5,8 +5,8 @@
 
 #include "admin/oauth/oauth_keys.h"
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 
 enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
 

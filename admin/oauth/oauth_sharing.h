@@ -9,7 +9,7 @@
 
 #include "admin/directory/directory_user.h"
 #include "admin/object/object_batch.h"
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 enum { OAUTH_SHARING_REVOCATIONS_MAX = 500 }; /* in one document: the newest */
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "admin/object/object_store.h"
-#include "base/entropy.h"
-#include "base/hex.h"
-#include "base/mem.h"
+#include "base/sys/entropy.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
 
 void object_batch_done(struct object_batch *batch)
 {

@@ -11,7 +11,7 @@
  * whole batch. One thread at a time. */
 #pragma once
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/object/object_value.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "admin/admin_module.h"
-#include "base/err.h"
+#include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 
 int object_edit_read(const struct statedb_view *view, const struct object_kind *kind,

@@ -3,14 +3,14 @@
 
 #include <stdio.h>
 
-#include "admin/admin_api.h"
 #include "admin/admin_module.h"
-#include "admin/admin_password.h"
-#include "admin/admin_propose.h"
-#include "admin/admin_settings.h"
-#include "admin/admin_users.h"
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_password.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_settings.h"
+#include "admin/users/admin_users.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/object/object_store.h"
 
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
-#include "replication/object/read_object.h"
-#include "replication/read_node.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_object.h"
 
 enum { OBJECT_COMMAND_LEVEL = 1 };
 

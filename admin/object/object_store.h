@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 

@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "admin/telephony/topology.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 
 int service_profile_default(const struct statedb_view *view, struct arena *arena,
                             Presenced__Admin__V1__ServiceProfile **ret_profile)

@@ -4,16 +4,16 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "admin/admin_api.h"
+#include "admin/core/admin_api.h"
 #include "admin/directory/directory_user.h"
 #include "admin/telephony/telephony_check.h"
 #include "admin/telephony/telephony_remote.h"
 #include "admin/telephony/telephony_sync.h"
 #include "admin/telephony/topology.h"
-#include "base/cleanup.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/network.h"
+#include "base/net/network.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/replica.h"
 

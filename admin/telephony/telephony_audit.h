@@ -6,6 +6,6 @@
  * Threads: the admin loop. */
 #pragma once
 
-#include "admin/admin_check.h"
+#include "admin/system/admin_check.h"
 
 void telephony_audit_clusters(struct admin_check *c);

@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 
-#include "admin/admin_api.h"
-#include "admin/admin_hooks.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
-#include "admin/node_config.h"
 #include "admin/telephony/service_profile.h"
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "replication/replica.h"
 
 enum { TALLY_NAMES_MAX = 5 };

@@ -2,7 +2,7 @@
 /* The findings of `presencectl check` that need no other cluster. */
 #pragma once
 
-#include "admin/admin_check.h"
+#include "admin/system/admin_check.h"
 
 enum { TELEPHONY_CHECK_NAMES_SIZE = 160 };
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/telephony/telephony_module.h"
 
-#include "admin/admin_api.h"
-#include "admin/admin_propose.h"
-#include "admin/admin_settings.h"
-#include "admin/node_config.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_settings.h"
+#include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_rpc.h"
 #include "admin/telephony/service_profile.h"
@@ -12,10 +12,10 @@
 #include "admin/telephony/telephony_check.h"
 #include "admin/telephony/telephony_remote.h"
 #include "admin/telephony/telephony_sync.h"
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "presenced/admin/v1/object.pb-c.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 /* ---- Telephony clusters ----------------------------------------------------------------- */

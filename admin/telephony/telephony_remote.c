@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/telephony/telephony_remote.h"
 
-#include "base/cleanup.h"
-#include "base/mem.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "proto/http/http_params.h"
 #include "proto/soap/soap_envelope.h"
 

@@ -8,7 +8,7 @@
  * Threads: the admin loop, unless stated. */
 #pragma once
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct admin_api;
 struct admin_server;

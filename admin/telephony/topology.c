@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "replication/read_group.h"
-#include "replication/read_node.h"
+#include "replication/read/read_group.h"
+#include "replication/read/read_node.h"
 
 struct topology_reading {
     struct topology *topology;

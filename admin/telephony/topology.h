@@ -3,8 +3,8 @@
  * subscribers. Witnesses and removed nodes are left out. Threads: any. */
 #pragma once
 
-#include "base/arena.h"
-#include "cluster/placement.h"
+#include "base/util/arena.h"
+#include "cluster/ha/placement.h"
 
 struct topology_node {
     uint64_t id, joined_us;

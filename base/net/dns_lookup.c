@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/monoclock.h"
-#include "base/strbuf.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
 
 enum { LOOKUP_TRY_MS = 600, LOOKUP_POLL_MS = 50 };
 

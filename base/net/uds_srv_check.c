@@ -5,10 +5,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
 #include "base/net/dns_lookup.h"
-#include "base/strbuf.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
 
 enum { SRV_TARGETS_MAX = 8 }; /* that are resolved: each may take DNS_LOOKUP_WAIT_MS */
 

@@ -6,9 +6,9 @@
 #include <iconv.h>
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 
 enum { CHARSET_SAMPLE_MAX = 12 }; /* bytes shown in an error message */
 

@@ -2,7 +2,7 @@
 /* Converts a text file to UTF-8. One encoding is chosen for the whole file. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 /* The encoding is, in this order: that of a byte order mark; `encoding` (an iconv name, or
  * NULL); UTF-16 if the NUL bytes suggest it; UTF-8 if the file is valid; Windows-1252 if the

@@ -4,9 +4,9 @@
 #include <assert.h>
 #include <ctype.h>
 
-#include "base/err.h"
 #include "base/table/charset.h"
-#include "base/utf8.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 
 enum {
     TABLE_HEADER_RECORDS = 10, /* the header is among the first records */

@@ -7,7 +7,7 @@
  * trailing cells and repeated headers are skipped. No I/O; any thread. */
 #pragma once
 
-#include "base/csv.h"
+#include "base/util/csv.h"
 
 enum {
     TABLE_READER_COLUMNS_MAX = 48, /* of a layout */

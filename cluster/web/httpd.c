@@ -5,16 +5,16 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "base/bytestream.h"
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/hashmap.h"
-#include "base/listener.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/metric.h"
-#include "base/monoclock.h"
-#include "base/network.h"
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/net/listener.h"
+#include "base/net/network.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
 #include "proto/http/http1.h"
 
 enum {

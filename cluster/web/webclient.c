@@ -3,10 +3,10 @@
 
 #include <curl/curl.h>
 
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/strbuf.h"
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 
 struct webclient {
     struct loop *loop;

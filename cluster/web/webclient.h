@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct loop;
 struct webclient;

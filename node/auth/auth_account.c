@@ -6,7 +6,7 @@
 #include "admin/oauth/oauth_sharing.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 static void account_add_verifier(struct auth_account *account, const Store__Verifier *record)
 {

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "admin/ldap/ldapauth.h"
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "proto/auth/scram_verifier.h"
 
 enum auth_account_key {

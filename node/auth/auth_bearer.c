@@ -6,7 +6,7 @@
 
 #include "admin/oauth/oauth_keys.h"
 #include "admin/telephony/telephony_sync.h"
-#include "base/loop.h"
+#include "base/event/loop.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "replication/replica.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Password checks of the authentication service: throttle, cache, then PBKDF2 on the pool or an
  * LDAP bind. An unknown name is checked against a fake verifier, so it takes the same time. */
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/pool.h"
+#include "base/event/loop.h"
+#include "base/event/pool.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/decoy.h"
 #include "node/auth/guessing.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */

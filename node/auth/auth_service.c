@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_service.h"
 
-#include "base/cleanup.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"

@@ -16,7 +16,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct admin_server;
 struct auth_account;

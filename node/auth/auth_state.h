@@ -2,8 +2,8 @@
 /* The internals that the files of the authentication service share. Not for other folders. */
 #pragma once
 
-#include "base/hashmap.h"
-#include "base/wheel.h"
+#include "base/event/wheel.h"
+#include "base/util/hashmap.h"
 #include "node/auth/auth_token.h"
 #include "proto/auth/plain_cache.h"
 

@@ -3,13 +3,13 @@
 
 #include "admin/oauth/oauth_keys.h"
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/entropy.h"
-#include "base/err.h"
-#include "base/hashmap.h"
-#include "base/hex.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
 #include "replication/replica.h"
 
 enum { KEYRING_CACHE_MAX = 1024, TOKEN_ID_SIZE = 16 };

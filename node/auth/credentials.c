@@ -6,15 +6,15 @@
 
 #include "admin/directory/directory_domain.h"
 #include "admin/oauth/oauth_keys.h"
-#include "base/cleanup.h"
-#include "base/entropy.h"
-#include "base/loop.h"
-#include "base/mem.h"
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/decoy.h"
 #include "node/auth/guessing.h"
 #include "node/auth/single_use.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 struct credentials_desk {

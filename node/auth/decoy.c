@@ -5,8 +5,8 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "base/cursor.h"
-#include "replication/read.h"
+#include "base/util/cursor.h"
+#include "replication/read/read.h"
 
 enum { DECOY_KEY_SIZE = 32, DECOY_SHARES_MAX = 16 };
 

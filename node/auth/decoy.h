@@ -8,9 +8,9 @@
  * Threads: any, each with its own view. */
 #pragma once
 
-#include "base/span.h"
+#include "base/util/span.h"
 #include "proto/auth/scram_verifier.h"
-#include "replication/statedb.h"
+#include "replication/state/statedb.h"
 
 /* Makes a verifier that matches no password. It is the same on every node and over time, except
  * as described above. user: bare JID. Returns 0 or a store error. */

@@ -3,13 +3,13 @@
 
 #include <stdbool.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/hashmap.h"
-#include "base/mem.h"
-#include "base/network.h"
-#include "base/rwlock.h"
-#include "base/strbuf.h"
+#include "base/event/rwlock.h"
+#include "base/net/network.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 
 enum { ADDRESS_SIZE = NETWORK_ADDRESS_SIZE };
 

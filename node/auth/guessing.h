@@ -19,7 +19,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 #define GUESSING_DELAY_MAX_MS 60000
 #define GUESSING_PAIR_FREE    4     /* failures of an (account, address) without delay */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/newcomers.h"
 
-#include "base/hashmap.h"
-#include "base/network.h"
+#include "base/net/network.h"
+#include "base/util/hashmap.h"
 
 bool newcomers_take(struct newcomers *n, const struct sockaddr_storage *peer, uint32_t most,
                     uint64_t now_ms)

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "base/cell.h"
+#include "base/event/cell.h"
 
 enum { NEWCOMERS_SLOTS = 4096, NEWCOMERS_HOUR_MS = 3600000 };
 

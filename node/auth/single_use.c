@@ -2,13 +2,13 @@
 #include "node/auth/single_use.h"
 
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/hashmap.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/rwlock.h"
-#include "replication/proposal.h"
+#include "base/event/loop.h"
+#include "base/event/rwlock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
 enum {

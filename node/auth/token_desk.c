@@ -5,16 +5,16 @@
 #include <openssl/crypto.h>
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/entropy.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
-#include "replication/proposal.h"
-#include "replication/read.h"
-#include "replication/readindex.h"
+#include "replication/raft/proposal.h"
+#include "replication/raft/readindex.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 #define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)

@@ -3,15 +3,15 @@
 
 #include <stdlib.h>
 
-#include "base/loop.h"
-#include "base/mem.h"
-#include "node/im/abroad.h"
-#include "node/im/copies.h"
-#include "node/im/farewell.h"
-#include "node/im/gates.h"
-#include "node/im/im_worker.h"
-#include "node/im/session_state.h"
-#include "node/im/user.h"
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/remote/abroad.h"
+#include "node/im/remote/gates.h"
+#include "node/im/session/farewell.h"
+#include "node/im/sync/copies.h"
 
 int im_lifecycle_open_worker(struct im *im, unsigned index)
 {

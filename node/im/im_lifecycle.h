@@ -2,7 +2,7 @@
 /* Starts, stops and frees the IM core and its workers. */
 #pragma once
 
-#include "node/im/im.h"
+#include "node/im/core/im.h"
 
 /* Starts worker `index`. Call on that worker's loop. */
 int im_lifecycle_open_worker(struct im *im, unsigned index);

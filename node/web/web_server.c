@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/web/web_server.h"
 
-#include "admin/node_config.h"
-#include "base/cell.h"
-#include "base/err.h"
-#include "base/listener.h"
-#include "base/log.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/tlsctx.h"
+#include "admin/core/node_config.h"
+#include "base/event/cell.h"
+#include "base/event/loop.h"
+#include "base/net/listener.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_service.h"
 #include "node/errand.h"
 #include "node/node_watch.h"
@@ -18,7 +18,7 @@
 #include "node/soap/oauth/oauth_routes.h"
 #include "node/soap/uds/profile_file.h"
 #include "node/soap/uds/uds_routes.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum {

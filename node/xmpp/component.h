@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#include "node/xmpp/c2s.h"
+#include "node/xmpp/c2s/c2s.h"
 
 struct component_service;
 

@@ -5,22 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "node/im/packet.h"
-#include "node/xmpp/iq_pubsub.h"
-#include "node/xmpp/item_steps.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "node/im/core/packet.h"
+#include "node/xmpp/pep/iq_pubsub.h"
+#include "node/xmpp/pep/item_steps.h"
 #include "proto/auth/address.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/blocking_stanza.h"
-#include "proto/xmpp/dataform.h"
-#include "proto/xmpp/delay.h"
-#include "proto/xmpp/message_class.h"
-#include "proto/xmpp/pubsub_stanza.h"
-#include "proto/xmpp/xmpp_ns.h"
+#include "proto/xmpp/core/dataform.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
+#include "proto/xmpp/im/blocking_stanza.h"
+#include "proto/xmpp/im/message_class.h"
 
 enum { IN_NODES_MAX = 1 << 20 }; /* of one piece */
 

@@ -10,7 +10,7 @@
 
 #include <stddef.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct arena;

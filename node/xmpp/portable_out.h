@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 struct statedb_view;
 

@@ -9,12 +9,12 @@
 #include <stringprep.h>
 #include <strings.h>
 
-#include "base/arena.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "base/utf8.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "base/util/utf8.h"
 
 /* A mapping that has not settled after this many rounds is refused: what the store keys by
  * must prepare to itself. No known text needs more than two. */

@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct arena;
 struct strbuf;

@@ -8,7 +8,7 @@
 
 #include <openssl/x509.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct arena;
 

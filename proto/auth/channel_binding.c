@@ -4,7 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/objects.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 static const char *const channel_binding_names[CHANNEL_BINDING_TYPES] = {
     [CHANNEL_BINDING_TLS_EXPORTER] = "tls-exporter",

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 enum channel_binding_type {
     CHANNEL_BINDING_NONE,

@@ -3,8 +3,8 @@
 
 #include <openssl/sha.h>
 
-#include "base/hex.h"
-#include "base/strbuf.h"
+#include "base/util/hex.h"
+#include "base/util/strbuf.h"
 
 void component_proof_make(struct span stream_id, struct span secret,
                           char ret_proof[COMPONENT_PROOF_SIZE])

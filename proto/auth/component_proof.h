@@ -3,7 +3,7 @@
  * server therefore needs the secret in plain text. Pure. */
 #pragma once
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 enum { COMPONENT_PROOF_SIZE = 40 };
 

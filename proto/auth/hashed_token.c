@@ -5,8 +5,8 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
-#include "base/base64.h"
-#include "base/err.h"
+#include "base/util/base64.h"
+#include "base/util/err.h"
 
 static const struct {
     const char *name;

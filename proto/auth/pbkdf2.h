@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 #define PBKDF2_SALT_MAX 64 /* bytes; more is asserted against */
 #define PBKDF2_OUT_MAX  64

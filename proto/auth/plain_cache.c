@@ -6,9 +6,9 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "base/hashmap.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 
 enum { DIGEST_SIZE = 32 };
 

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 #define PLAIN_CACHE_KEY_SIZE    32
 #define PLAIN_CACHE_LIFETIME_MS 3600000 /* from the check, not from the last use */

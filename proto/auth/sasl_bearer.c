@@ -3,7 +3,7 @@
 
 #include <strings.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 /* Removes the text before the separator, and the separator, from *rest. SPAN_NONE if there is
  * no separator. */

@@ -3,8 +3,8 @@
  * CISCO-VTG-TOKEN. Pure. */
 #pragma once
 
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 /* Both return 0 or ERR_INVALID. The name, which may be empty for OAUTHBEARER, is appended to
  * ret_name. *ret_token borrows from the message. */

@@ -5,10 +5,10 @@
 #include <openssl/crypto.h>
 #include <stdlib.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 #include "proto/auth/sasl_bearer.h"
 #include "proto/auth/saslprep.h"
 

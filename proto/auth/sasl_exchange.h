@@ -21,7 +21,7 @@
  * sasl_exchange_done() wipes and releases it. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/address.h"
 #include "proto/auth/certificate_identity.h"
 #include "proto/auth/hashed_token.h"

@@ -4,8 +4,8 @@
 #include <openssl/crypto.h>
 #include <stringprep.h>
 
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 
 /* Printable ASCII is its own preparation. */
 static bool is_prepared_password(struct span text)

@@ -7,7 +7,7 @@
  * forbid an empty one and NUL. */
 #pragma once
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 #define SASLPREP_MAX 1023
 

@@ -4,10 +4,10 @@
 #include <assert.h>
 #include <openssl/crypto.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 
 /* Malformed, with the sentence that says how. */
 static int scram_refused(struct scram *s, const char *why)

@@ -16,7 +16,7 @@
  * it. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/channel_binding.h"
 #include "proto/auth/sasl_condition.h"
 #include "proto/auth/scram_verifier.h"

@@ -6,8 +6,8 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/pbkdf2.h"
 #include "proto/auth/saslprep.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 /* The numbers are those of store.proto (Verifier.Kind). */
 enum scram_verifier_kind {

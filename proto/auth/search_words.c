@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/auth/search_words.h"
 
-#include "base/utf8.h"
+#include "base/util/utf8.h"
 #include "proto/auth/address.h"
 
 /* Bytes outside ASCII count as letters. */

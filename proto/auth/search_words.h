@@ -3,8 +3,8 @@
  * Pure; the words live in the arena. */
 #pragma once
 
-#include "base/arena.h"
-#include "base/span.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
 
 enum {
     SEARCH_WORDS_MAX = 16,

@@ -6,10 +6,10 @@
 #include <openssl/hmac.h>
 #include <stdio.h>
 
-#include "base/base64.h"
-#include "base/decimal.h"
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/util/base64.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
 
 enum { TURNSERVER_HOST_MAX = 253, TURNSERVER_PORT_MAX = 65535, TURNSERVER_OWNER_SIZE = 8 };
 

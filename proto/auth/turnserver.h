@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct turnserver {
     struct span type; /* "stun", "stuns", "turn", "turns" */

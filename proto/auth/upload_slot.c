@@ -5,9 +5,9 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include "base/decimal.h"
-#include "base/err.h"
-#include "base/hex.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
 
 enum { SLOT_DIGITS_MAX = 12 }; /* of a time: till the year 33658 */
 

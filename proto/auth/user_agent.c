@@ -3,7 +3,7 @@
 
 #include <openssl/sha.h>
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/auth/address.h"
 
 enum { USER_AGENT_SUFFIX_SIZE = 8 }; /* bytes: 16 digits tell the clients of one user apart */

@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 #define USER_AGENT_KEY_SIZE 16
 #define USER_AGENT_ID_MAX   256 /* bytes; it should be a UUID */

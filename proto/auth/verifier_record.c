@@ -3,7 +3,7 @@
 
 #include <openssl/crypto.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 int verifier_record_derive(struct span password, unsigned kinds, uint32_t iterations,
                            const uint8_t salts[VERIFIER_RECORD_SALTS_SIZE],

@@ -3,8 +3,8 @@
 
 #include <assert.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "proto/http/h2_transfer.h"
 
 struct h2_client {

@@ -5,8 +5,8 @@
 #include <nghttp2/nghttp2.h>
 #include <stdio.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "proto/http/h2_transfer.h"
 
 struct h2_session {

@@ -6,7 +6,7 @@
 #include <nghttp2/nghttp2.h>
 #include <stdbool.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/http/httpmsg.h"
 
 enum {

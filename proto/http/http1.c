@@ -4,9 +4,9 @@
 #include <llhttp.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 
 enum {
     LEADING_LINES_MAX = 4,    /* empty lines before a request (RFC 9112, 2.2) */

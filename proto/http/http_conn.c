@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/http/http_conn.h"
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "proto/http/h2_session.h"
 #include "proto/http/http1.h"
 

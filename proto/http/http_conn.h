@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/http/httpmsg.h"
 
 struct http_conn;

@@ -3,10 +3,10 @@
 
 #include <strings.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 
 static int params_hex_digit(char c)
 {

@@ -5,8 +5,8 @@
  * Results are NUL-terminated, live in the arena and are valid UTF-8 without NUL. Pure. */
 #pragma once
 
-#include "base/arena.h"
-#include "base/strbuf.h"
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
 
 /* Decodes a path segment. Returns SPAN_NONE for a bad escape, a NUL or invalid UTF-8. */
 struct span http_params_decode(struct span text, struct arena *arena);

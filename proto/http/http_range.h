@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 enum http_range_outcome {
     HTTP_RANGE_ALL,  /* absent, another unit, several, or invalid: 200 */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 void httpmsg_done(struct httpmsg *m)
 {

@@ -9,9 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/arena.h"
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 enum {
     HTTPMSG_FIELDS_MAX = 100,    /* header fields of a request */

@@ -4,10 +4,10 @@
 #include <openssl/evp.h>
 #include <strings.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/cursor.h"
-#include "base/utf8.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/utf8.h"
 
 enum websocket_opcode {
     OPCODE_MORE = 0,

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/http/httpmsg.h"
 
 enum { WEBSOCKET_CONTROL_MAX = 125 }; /* bytes in a ping, pong or close */

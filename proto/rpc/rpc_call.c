@@ -4,11 +4,11 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_message.h"
 

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "proto/http/httpmsg.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_status.h"

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 int rpc_frame_parse(struct cursor *in, size_t body_size_max, struct rpc_frame *ret_frame)
 {

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/cursor.h"
-#include "base/strbuf.h"
+#include "base/util/cursor.h"
+#include "base/util/strbuf.h"
 
 enum { RPC_FRAME_PREFIX_SIZE = 5 };
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/base64.h"
-#include "base/strbuf.h"
+#include "base/util/base64.h"
+#include "base/util/strbuf.h"
 
 /* snake_case to lowerCamelCase. */
 static void json_name(const char *name, struct strbuf *out)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/rpc_message.h"
 
-#include "base/cursor.h"
-#include "base/err.h"
-#include "base/utf8.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/rpc_frame.h"
 
 enum wire_type { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_BYTES = 2, WIRE_32 = 5 };

@@ -8,9 +8,9 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include "base/arena.h"
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 enum {
     RPC_MESSAGE_SIZE_MAX = 1024 * 1024,  /* bytes of a packed message */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/rpc_status.h"
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 static const struct {
     const char *name;

@@ -2,8 +2,8 @@
 /* The canonical gRPC status codes, their names and their HTTP equivalents. */
 #pragma once
 
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 enum rpc_status {
     RPC_STATUS_OK = 0,
@@ -35,7 +35,7 @@ int rpc_status_http(int status);
 /* The status that a client assumes from the HTTP status when grpc-status is missing. */
 enum rpc_status rpc_status_of_http(int http);
 
-/* Of an error code of base/err.h. */
+/* Of an error code of base/util/err.h. */
 enum rpc_status rpc_status_of_err(int rc);
 
 /* Percent-encoding of grpc-message: bytes outside of printable ASCII, and '%'. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/soap/soap_envelope.h"
 
-#include "base/err.h"
+#include "base/util/err.h"
 #include "proto/xml/xml_document.h"
 
 static const struct {

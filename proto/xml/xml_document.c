@@ -3,10 +3,10 @@
 
 #include <expat.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 
 enum { DOCUMENT_SEPARATOR = '\n' }; /* expat refuses a namespace that contains it */
 

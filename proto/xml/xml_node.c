@@ -3,8 +3,8 @@
 
 #include <assert.h>
 
-#include "base/decimal.h"
-#include "base/strbuf.h"
+#include "base/util/decimal.h"
+#include "base/util/strbuf.h"
 
 struct xml_node *xml_node_new_span(struct arena *arena, struct span name, struct span ns)
 {

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/arena.h"
-#include "base/span.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
 
 #define XML_NODE_NS_XML "http://www.w3.org/XML/1998/namespace" /* of xml:lang */
 

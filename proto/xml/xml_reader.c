@@ -7,10 +7,10 @@
 #include <expat.h>
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_writer.h"
 
 #define READER_LIMITS(nodes)                                                                   \

@@ -15,8 +15,8 @@
  * Pure: no clock, no socket. Single-threaded. */
 #pragma once
 
-#include "base/arena.h"
-#include "base/span.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
 #include "proto/xml/xml_node.h"
 
 struct xml_reader; /* opaque */

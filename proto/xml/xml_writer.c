@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xml/xml_writer.h"
 
-#include "base/utf8char.h"
+#include "base/util/utf8char.h"
 
 #define REPLACEMENT SPAN("\xEF\xBF\xBD") /* U+FFFD */
 

@@ -8,7 +8,7 @@
  * the same tree again. A control character that XML forbids becomes U+FFFD. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_node.h"
 
 /* The element. default_ns: the one in force where the bytes will stand. */

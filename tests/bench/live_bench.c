@@ -8,7 +8,7 @@
 
 #include <time.h>
 
-#include "cluster/livelink.h"
+#include "cluster/live/livelink.h"
 #include "tests/support/linkworld.h"
 
 enum { MESSAGE_SIZE = 200, POSTS_MAX = 100, WARM_UP_MS = 300, MEASURED_MS = 3000 };

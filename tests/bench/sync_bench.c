@@ -8,7 +8,7 @@
 #include <rocksdb/c.h>
 #include <stdio.h>
 
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
 
 enum { ITEM_SIZE = 200, MEASURED_MS = 1000, KEY_SIZE = sizeof(uint64_t) };
 

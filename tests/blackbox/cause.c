@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "tests/blackbox/ledger.h"
 
 struct cause_line {

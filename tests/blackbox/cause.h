@@ -5,8 +5,8 @@
  * never: with each of those that are told, too, the history could be. */
 #pragma once
 
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 /* history: the lines of a ledger (ledger.h); key: one of its keys, whose operations cannot be.
  * Adds what is wrong, and a line for each operation that it takes. */

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 
 /* Values each of which took the place of the one before: nothing else comes between them. Most
  * hold one value. The register had them all the time between `from` and `to` (forward: an

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 enum { JUDGE_ANY = SIZE_MAX }; /* a write that takes the place of any value */
 

@@ -4,7 +4,7 @@
  *   judge HISTORY...       ends with 0: all could be; 1: something could not; 2: no history */
 #include <stdio.h>
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "tests/blackbox/cause.h"
 #include "tests/blackbox/ledger.h"
 

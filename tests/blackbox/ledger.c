@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/blackbox/judge.h"
 
 enum ledger_verb { LEDGER_WRITE, LEDGER_SWAP, LEDGER_READ, LEDGER_VERBS };

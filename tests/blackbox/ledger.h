@@ -24,9 +24,9 @@
 
 #include <stddef.h>
 
-#include "base/arena.h"
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 struct ledger_op;
 

@@ -7,7 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/loop.h"
+#include "base/event/loop.h"
 
 enum { ANSWER_MAX = 1 << 20 };
 

@@ -7,8 +7,8 @@
 
 #include <stdbool.h>
 
-#include "base/wheel.h"
-#include "cluster/endpoint.h"
+#include "base/event/wheel.h"
+#include "cluster/link/endpoint.h"
 #include "proto/rpc/rpc_client.h"
 
 struct loop;

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/arena.h"
-#include "base/decimal.h"
-#include "base/loop.h"
-#include "base/mem.h"
+#include "base/event/loop.h"
+#include "base/util/arena.h"
+#include "base/util/decimal.h"
+#include "base/util/mem.h"
 #include "presenced/admin/v1/probe.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 #include "tests/blackbox/probeline.h"

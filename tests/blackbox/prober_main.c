@@ -5,8 +5,8 @@
  *   prober HISTORY SECONDS CLIENTS PAUSE_MS SEED SOCKET...       CLIENTS: of each node */
 #include <stdio.h>
 
-#include "base/decimal.h"
-#include "base/loop.h"
+#include "base/event/loop.h"
+#include "base/util/decimal.h"
 #include "tests/blackbox/prober.h"
 
 enum { MAILBOX_CAPACITY = 16, NUMBERS = 4, SOCKETS_AT = 2 + NUMBERS };

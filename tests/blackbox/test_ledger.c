@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 #include "tests/blackbox/ledger.h"
 
 struct ledger_case {

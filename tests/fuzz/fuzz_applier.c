@@ -4,8 +4,8 @@
  * input is taken as the body of a command itself. Afterwards counters tell what is there,
  * nobody sees whom he may not see, and every inbox row has its message, which the feed
  * shows. */
-#include "replication/read_note.h"
-#include "replication/read_team.h"
+#include "replication/read/read_note.h"
+#include "replication/read/read_team.h"
 #include "tests/support/store.h"
 
 enum { USERS = 3, STEPS_MAX = 64 };

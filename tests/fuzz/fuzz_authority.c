@@ -4,10 +4,10 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "base/cleanup.h"
-#include "cluster/authority.h"
-#include "cluster/peername.h"
-#include "cluster/pem.h"
+#include "base/util/cleanup.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/peername.h"
+#include "cluster/pki/pem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

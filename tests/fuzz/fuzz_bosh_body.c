@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "proto/xml/xml_reader.h"
-#include "proto/xmpp/bosh_body.h"
+#include "proto/xmpp/stream/bosh_body.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -5,7 +5,7 @@
 
 #include <openssl/x509v3.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "proto/auth/address.h"
 #include "proto/auth/certificate_identity.h"
 

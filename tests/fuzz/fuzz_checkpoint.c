@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/cursor.h"
-#include "base/err.h"
-#include "replication/checkpoint.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "replication/snapshot/checkpoint.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

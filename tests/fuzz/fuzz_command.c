@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "base/strbuf.h"
-#include "replication/command.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/command.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,7 +3,7 @@
  */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/hashed_token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/http/http1.h"
 #include "tests/support/cuts.h"
 

@@ -3,8 +3,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "proto/http/http_params.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "cluster/jointoken.h"
+#include "cluster/pki/jointoken.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 
 #include "admin/ldap/ldapschedule.h"
 #include "admin/ldap/ldapschema.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

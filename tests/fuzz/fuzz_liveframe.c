@@ -5,7 +5,7 @@
 #include <presenced/link/v1/link.pb-c.h>
 #include <stdint.h>
 
-#include "cluster/liveframe.h"
+#include "cluster/live/liveframe.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

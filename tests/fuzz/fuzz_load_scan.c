@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "tests/bench/load/load_scan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

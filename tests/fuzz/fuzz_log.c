@@ -3,9 +3,9 @@
  * quotes cannot be left from inside. */
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/log.h"
-#include "base/utf8char.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8char.h"
 
 static void check_line(struct span line)
 {

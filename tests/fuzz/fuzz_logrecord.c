@@ -6,8 +6,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "replication/crc32c.h"
-#include "replication/logrecord.h"
+#include "replication/log/crc32c.h"
+#include "replication/log/logrecord.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

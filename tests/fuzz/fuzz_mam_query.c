@@ -2,10 +2,10 @@
 /* mam_query_parse() on any XML: bounds hold, and a prepared `with` prepares to itself. */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/mam_query.h"
+#include "proto/xmpp/im/mam_query.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

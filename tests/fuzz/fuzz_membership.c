@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "replication/membership.h"
+#include "replication/raft/membership.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -4,10 +4,10 @@
 #include <assert.h>
 
 #include "proto/xml/xml_reader.h"
-#include "proto/xmpp/muc_admin.h"
-#include "proto/xmpp/muc_moderate.h"
-#include "proto/xmpp/muc_owner.h"
-#include "proto/xmpp/muc_register.h"
+#include "proto/xmpp/muc/muc_admin.h"
+#include "proto/xmpp/muc/muc_moderate.h"
+#include "proto/xmpp/muc/muc_owner.h"
+#include "proto/xmpp/muc/muc_register.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -4,9 +4,9 @@
 #include <assert.h>
 
 #include "proto/xml/xml_reader.h"
-#include "proto/xmpp/muc_message.h"
-#include "proto/xmpp/muc_presence.h"
-#include "proto/xmpp/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/muc_message.h"
+#include "proto/xmpp/muc/muc_presence.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

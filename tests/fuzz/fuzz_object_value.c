@@ -3,8 +3,8 @@
  * each further line is a byte that chooses a field, and its text. */
 #include <assert.h>
 
-#include "base/cleanup.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/object/object_rules.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

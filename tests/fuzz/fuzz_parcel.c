@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/parcel.h"
+#include "cluster/link/parcel.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -3,22 +3,22 @@
  * protocol at most, and what was read of it is read again from what we write of it. */
 #include <assert.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/adhoc.h"
-#include "proto/xmpp/archive_prefs.h"
-#include "proto/xmpp/carbons.h"
-#include "proto/xmpp/csi.h"
-#include "proto/xmpp/disco.h"
-#include "proto/xmpp/entity_query.h"
-#include "proto/xmpp/extdisco.h"
-#include "proto/xmpp/register_stanza.h"
-#include "proto/xmpp/rsm.h"
-#include "proto/xmpp/search_stanza.h"
-#include "proto/xmpp/upload_stanza.h"
-#include "proto/xmpp/vcard.h"
-#include "proto/xmpp/xmpp_ns.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/rsm.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/adhoc.h"
+#include "proto/xmpp/ext/entity_query.h"
+#include "proto/xmpp/ext/extdisco.h"
+#include "proto/xmpp/ext/register_stanza.h"
+#include "proto/xmpp/ext/search_stanza.h"
+#include "proto/xmpp/ext/upload_stanza.h"
+#include "proto/xmpp/ext/vcard.h"
+#include "proto/xmpp/im/archive_prefs.h"
+#include "proto/xmpp/im/carbons.h"
+#include "proto/xmpp/im/csi.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

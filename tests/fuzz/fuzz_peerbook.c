@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cluster/peerbook.h"
+#include "cluster/ha/peerbook.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

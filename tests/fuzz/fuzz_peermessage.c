@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "replication/peermessage.h"
+#include "replication/raft/peermessage.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -2,7 +2,7 @@
 /* portable_in_read() on any file: every command that comes of it can be in the log. */
 #include <assert.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "node/xmpp/portable_in.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

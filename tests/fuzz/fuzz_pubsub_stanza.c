@@ -5,10 +5,10 @@
 
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/avatar.h"
-#include "proto/xmpp/bookmarks.h"
-#include "proto/xmpp/caps.h"
-#include "proto/xmpp/pubsub_stanza.h"
+#include "proto/xmpp/ext/avatar.h"
+#include "proto/xmpp/ext/bookmarks.h"
+#include "proto/xmpp/ext/caps.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -3,7 +3,7 @@
  * a message of ours: what unpacks is valid text and packs again. */
 #include <assert.h>
 
-#include "base/utf8.h"
+#include "base/util/utf8.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_frame.h"

@@ -4,7 +4,7 @@
  * who he is. */
 #include <assert.h>
 
-#include "base/cursor.h"
+#include "base/util/cursor.h"
 #include "proto/auth/sasl_exchange.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "proto/xml/xml_reader.h"
-#include "proto/xmpp/sasl_stanza.h"
+#include "proto/xmpp/stream/sasl_stanza.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -3,7 +3,7 @@
  * itself; what it refuses leaves nothing behind. */
 #include <assert.h>
 
-#include "base/utf8.h"
+#include "base/util/utf8.h"
 #include "proto/auth/saslprep.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/cursor.h"
-#include "base/err.h"
-#include "base/sealing.h"
+#include "base/sys/sealing.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -3,8 +3,8 @@
  * takes again with the same meaning; what it refuses must change nothing and be explained. */
 #include <stdlib.h>
 
-#include "base/cleanup.h"
-#include "base/settings.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
 
 struct fuzzed {
     uint32_t number;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "admin/telephony/telephony_remote.h"
-#include "base/cleanup.h"
-#include "base/utf8.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "proto/soap/soap_envelope.h"
 #include "proto/xml/xml_document.h"
 

@@ -3,16 +3,16 @@
  * again with the same meaning; what may be answered gets an answer that is a stanza. */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/blocking_stanza.h"
-#include "proto/xmpp/csi.h"
-#include "proto/xmpp/message_class.h"
-#include "proto/xmpp/presence_stanza.h"
-#include "proto/xmpp/roster_stanza.h"
-#include "proto/xmpp/sm_stanza.h"
-#include "proto/xmpp/xmpp_time.h"
+#include "proto/xmpp/core/xmpp_time.h"
+#include "proto/xmpp/im/blocking_stanza.h"
+#include "proto/xmpp/im/csi.h"
+#include "proto/xmpp/im/message_class.h"
+#include "proto/xmpp/im/presence_stanza.h"
+#include "proto/xmpp/im/roster_stanza.h"
+#include "proto/xmpp/stream/sm_stanza.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

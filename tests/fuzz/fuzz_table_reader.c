@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "base/table/table_reader.h"
-#include "base/utf8.h"
+#include "base/util/utf8.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

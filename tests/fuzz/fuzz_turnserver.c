@@ -3,7 +3,7 @@
  * we write of it. */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/turnserver.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/utf8.h"
+#include "base/util/utf8.h"
 #include "proto/http/websocket.h"
 #include "tests/support/cuts.h"
 

@@ -3,7 +3,7 @@
  * same elements; and what was parsed and is written parses to the same tree again. */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 

@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/xmpp_framing.h"
-#include "proto/xmpp/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/stream/xmpp_framing.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

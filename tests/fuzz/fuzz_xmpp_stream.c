@@ -5,9 +5,9 @@
  * header is a stream of XML. */
 #include <assert.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
-#include "proto/xmpp/xmpp_stream.h"
+#include "proto/xmpp/stream/xmpp_stream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

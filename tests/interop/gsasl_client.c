@@ -5,7 +5,7 @@
 
 #include <gsasl.h>
 
-#include "base/base64.h"
+#include "base/util/base64.h"
 #include "proto/auth/sasl_exchange.h"
 
 struct gsasl_case {

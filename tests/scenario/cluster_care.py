@@ -41,7 +41,7 @@ def close():
 
 
 def restart(node, faults=None):
-    """Again, with or without planted faults (base/faults.h)."""
+    """Again, with or without planted faults (base/sys/faults.h)."""
     node.stop()
     node.environment.pop("PRESENCED_FAULTS", None)
     if faults:

@@ -73,10 +73,13 @@ endforeach()
 target_compile_definitions(sim_rocksdb_real PRIVATE ROCKSDB_LIBRARY="${ROCKSDB_LINK_LIBRARIES}")
 
 # The units of the storage layer once more, over the database in memory.
-file(GLOB storage_tests CONFIGURE_DEPENDS
-     tests/unit/test_apply_*.c tests/unit/test_read*.c)
-foreach(name statedb raftdb applier logwriter storemetrics replica)
-    list(APPEND storage_tests tests/unit/test_${name}.c)
+set(storage_tests)
+foreach(name apply_* read* statedb raftdb applier logwriter storemetrics replica)
+    file(GLOB_RECURSE found CONFIGURE_DEPENDS tests/unit/replication/test_${name}.c)
+    if(NOT found)
+        message(FATAL_ERROR "tests/unit/replication has no test_${name}.c")
+    endif()
+    list(APPEND storage_tests ${found})
 endforeach()
 foreach(test ${storage_tests})
     string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" name ${test})

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 enum { CAPACITY_FIRST = 64 };
 

@@ -4,16 +4,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/cursor.h"
-#include "base/dirtree.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/arrival.h"
-#include "replication/checkpoint.h"
-#include "replication/statebase.h"
-#include "replication/statedb.h"
-#include "replication/statedb_flush.h"
+#include "base/sys/dirtree.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/snapshot/arrival.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
 
 enum {
     PATIENCE_US = 200 * SIM_CLOCK_MS, /* until a question is asked again */

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "presenced/store/v1/store.pb-c.h"
-#include "replication/keyspace.h"
-#include "replication/statedb.h"
-#include "replication/statedb_scan.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
 
 enum { BREACH_SIZE = 512 };
 

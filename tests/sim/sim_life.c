@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/peermessage.h"
-#include "replication/raftdb.h"
-#include "replication/statedb.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/peermessage.h"
+#include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
 #include "tests/sim/sim_rocksdb.h"
 

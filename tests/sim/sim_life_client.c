@@ -2,11 +2,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/read.h"
-#include "replication/readindex.h"
-#include "replication/statedb.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/raft/readindex.h"
+#include "replication/read/read.h"
+#include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
 
 enum { OPEN_MAX = 16 /* operations of a machine, at a time */ };

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#include "base/arena.h"
-#include "cluster/voterplan.h"
+#include "base/util/arena.h"
+#include "cluster/ha/voterplan.h"
 #include "tests/blackbox/judge.h"
 #include "tests/sim/sim_history.h"
 #include "tests/sim/sim_life.h"

@@ -3,7 +3,7 @@
  * leader makes of it is cluster/voterplan's, as in a real cluster. */
 #include <inttypes.h>
 
-#include "replication/statedb.h"
+#include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
 
 enum { PLAN_US = 50000, GRACE_MS = 1500, SETTLE_MS = 300 };

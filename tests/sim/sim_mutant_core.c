@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Mutants of consensus and of its members. Some are rules of libraft's, and what our fences
  * (replication/consensus*.c) keep from it: those change its state behind the step. */
-#include "replication/consensus_core.h"
-#include "replication/consensus_member.h"
-#include "replication/consensus_peer.h"
+#include "replication/raft/consensus_core.h"
+#include "replication/raft/consensus_member.h"
+#include "replication/raft/consensus_peer.h"
 #include "tests/sim/sim_mutant.h"
 
 enum { PIECES_MAX = 16384 };

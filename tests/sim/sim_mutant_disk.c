@@ -2,10 +2,10 @@
 /* Mutants of what nodes write, and when. */
 #include <rocksdb/c.h>
 
-#include "replication/raftdb.h"
+#include "replication/log/raftdb.h"
 #include "replication/replicator.h"
-#include "replication/statebase.h"
-#include "replication/statedb_flush.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb_flush.h"
 #include "tests/sim/sim_mutant.h"
 #include "tests/sim/sim_rocksdb.h"
 

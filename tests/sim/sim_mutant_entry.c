@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Mutants of proposals on their way to the log, of entries that are applied, and of reads. */
-#include "base/err.h"
-#include "replication/applier.h"
-#include "replication/consensus.h"
-#include "replication/proposer.h"
-#include "replication/readindex.h"
+#include "base/util/err.h"
+#include "replication/apply/applier.h"
+#include "replication/raft/consensus.h"
+#include "replication/raft/proposer.h"
+#include "replication/raft/readindex.h"
+#include "replication/raft/runfilter.h"
 #include "replication/replicator.h"
-#include "replication/runfilter.h"
 #include "tests/sim/sim_mutant.h"
 
 static void (*answer)(struct proposal *p, void *arg); /* of all worlds */

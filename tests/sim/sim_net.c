@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 struct sim_net_message {
     struct sim_clock_event event;

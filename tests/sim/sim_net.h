@@ -13,8 +13,8 @@
  * All is drawn from one seed, and happens on the clock. Single-threaded. */
 #pragma once
 
-#include "base/prng.h"
-#include "base/span.h"
+#include "base/sys/prng.h"
+#include "base/util/span.h"
 #include "tests/sim/sim_clock.h"
 
 enum {

@@ -4,16 +4,16 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/dirtree.h"
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/logwriter.h"
-#include "replication/raftdb.h"
-#include "replication/readindex.h"
-#include "replication/statebase.h"
-#include "replication/statedb.h"
-#include "replication/statedb_flush.h"
-#include "replication/stateplace.h"
+#include "base/sys/dirtree.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/log/logwriter.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/readindex.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
+#include "replication/state/stateplace.h"
 #include "tests/sim/sim_fetch.h"
 #include "tests/sim/sim_rocksdb.h"
 

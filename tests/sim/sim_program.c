@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/cleanup.h"
-#include "base/log.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "tests/support/tempdir.h"
 
 static const char usage[] =

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/sim/sim_rocksdb_core.h"
 
 enum { MARKER_SIZE_MAX = 64 };

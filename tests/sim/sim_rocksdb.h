@@ -19,8 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/prng.h"
-#include "base/span.h"
+#include "base/sys/prng.h"
+#include "base/util/span.h"
 
 /* The machine loses power: of what was not synced a random prefix stays, whole batches over
  * all families. prng NULL: only its process dies, and everything written stays. What has the

@@ -7,7 +7,7 @@
 #include <rocksdb/c.h>
 #include <sys/types.h>
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "tests/sim/sim_store.h"
 
 struct sim_rocksdb_database {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Options, caches, filters and thread pools: they tune, and a database in memory has nothing
  * to tune. Those that change what a call does are kept (sim_rocksdb_core.h). */
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/sim/sim_rocksdb_core.h"
 
 rocksdb_block_based_table_options_t *rocksdb_block_based_options_create(void)

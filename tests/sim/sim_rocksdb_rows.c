@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <assert.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/sim/sim_rocksdb_core.h"
 
 static const char damaged[] = "Corruption: block checksum mismatch";

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 struct operation {
     uint32_t kind, family, key_size, value_size;

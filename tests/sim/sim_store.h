@@ -11,8 +11,8 @@
  * Threads: one at a time (sim_rocksdb.c has the lock). */
 #pragma once
 
-#include "base/prng.h"
-#include "base/strbuf.h"
+#include "base/sys/prng.h"
+#include "base/util/strbuf.h"
 #include "tests/sim/sim_table.h"
 
 struct sim_store_family {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/sim/sim_table.h"
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 enum { CAPACITY_FIRST = 16 };
 

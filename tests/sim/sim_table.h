@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 struct sim_table_row {
     uint32_t refs;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
-#include "base/prng.h"
+#include "base/sys/prng.h"
 #include "tests/sim/sim_clock.h"
 
 enum { EVENTS = 200 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
-#include "base/cleanup.h"
-#include "base/strbuf.h"
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "tests/sim/sim_net.h"
 
 enum { NODES = 5, MESSAGES = 2000 };

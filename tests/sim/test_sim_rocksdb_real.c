@@ -7,10 +7,10 @@
 #include <rocksdb/c.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/mem.h"
-#include "base/prng.h"
-#include "base/strbuf.h"
+#include "base/sys/prng.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 #include "tests/support/tempdir.h"
 
 enum {

@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/admin_hooks.h"
 #include "admin/admin_inquiry.h"
 #include "admin/admin_server.h"
-#include "admin/node_config.h"
-#include "base/loop.h"
-#include "base/monoclock.h"
-#include "base/pool.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/node_config.h"
+#include "base/event/loop.h"
+#include "base/event/pool.h"
+#include "base/sys/monoclock.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/replica.h"
 #include "tests/support/tempdir.h"

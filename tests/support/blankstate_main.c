@@ -2,8 +2,8 @@
 /* blankstate DIRECTORY: makes a state database without a row there, for quickdisk.c. */
 #include <stdio.h>
 
-#include "base/dirtree.h"
-#include "replication/statebase.h"
+#include "base/sys/dirtree.h"
+#include "replication/state/statebase.h"
 
 int main(int argc, char **argv)
 {

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 /* One subjectAltName: an otherName of this type, or a dNSName when type is 0. */
 struct certificate_name {

@@ -4,11 +4,11 @@
 
 #include <stdio.h>
 
-#include "base/mem.h"
-#include "replication/checkpoint.h"
-#include "replication/membership.h"
-#include "replication/statedb.h"
-#include "replication/statedb_flush.h"
+#include "base/util/mem.h"
+#include "replication/raft/membership.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
 #include "tests/support/tempdir.h"
 #include "tests/support/unit.h"
 

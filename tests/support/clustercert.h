@@ -8,8 +8,8 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#include "base/strbuf.h"
-#include "base/tlspem.h"
+#include "base/net/tlspem.h"
+#include "base/util/strbuf.h"
 #include "tests/support/unit.h"
 
 struct clustercert_ca {

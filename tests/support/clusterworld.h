@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/entropy.h"
-#include "base/err.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "cluster/cluster.h"
-#include "replication/read.h"
-#include "replication/read_node.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "tests/support/tempdir.h"
 #include "tests/support/unit.h"

@@ -3,10 +3,10 @@
  * when the test says so, and a clock that it turns. */
 #pragma once
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "replication/consensus.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
 #include "tests/support/unit.h"
 
 enum { NODES_MAX = 4, LOG_MAX = 4096, MAIL_MAX = 512, ELECTION_MS = 500, HEARTBEAT_MS = 100 };

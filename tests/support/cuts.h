@@ -5,8 +5,8 @@
 #include <assert.h>
 #include <stddef.h>
 
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 /* Feeds the bytes in pieces of step, and writes down what comes out. */
 typedef void (*cuts_run_fn)(struct span in, size_t step, struct strbuf *log);

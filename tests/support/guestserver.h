@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A server over base/bytestream.h that does what the first byte of each read says, and a
+/* A server over base/net/bytestream.h that does what the first byte of each read says, and a
  * blocking client for it. The server ends when as many streams have closed as it was told;
  * what it noted down is read after the join. */
 #pragma once
@@ -12,11 +12,11 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "base/bytestream.h"
-#include "base/err.h"
-#include "base/listener.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/net/bytestream.h"
+#include "base/net/listener.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
 #include "tests/support/testcert.h"
 #include "tests/support/unit.h"
 

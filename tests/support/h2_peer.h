@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/span.h"
-#include "base/strbuf.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 struct h2_peer {
     nghttp2_session *session;

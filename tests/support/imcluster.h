@@ -5,9 +5,9 @@
 #pragma once
 
 #include "cluster/cluster.h"
-#include "cluster/parcel.h"
-#include "node/im/im_peer.h"
-#include "node/im/live.h"
+#include "cluster/link/parcel.h"
+#include "node/im/core/live.h"
+#include "node/im/sync/im_peer.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN

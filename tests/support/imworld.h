@@ -16,15 +16,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/err.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "node/im/front.h"
-#include "node/im/im.h"
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/front.h"
+#include "node/im/core/im.h"
+#include "node/im/core/session_state.h"
 #include "node/im/im_lifecycle.h"
-#include "node/im/session_state.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 #include "tests/support/tempdir.h"
 #include "tests/support/unit.h"

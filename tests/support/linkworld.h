@@ -6,11 +6,11 @@
 #include <grpc/health/v1/health.pb-c.h>
 #include <stdio.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "cluster/joincall.h"
-#include "cluster/links.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/join/joincall.h"
+#include "cluster/link/links.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 #include "tests/support/clustercert.h"

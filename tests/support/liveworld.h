@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes of a cluster that are nothing but their live meshes (cluster/livemesh.h), with links
- * that the test cuts, slows and mends, and a clock that it turns. What the upper floors are
- * told is written down in a few letters a node. */
+/* Nodes of a cluster that are nothing but their live meshes (cluster/live/livemesh.h), with
+ * links that the test cuts, slows and mends, and a clock that it turns. What the upper floors
+ * are told is written down in a few letters a node. */
 #pragma once
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "cluster/livemesh.h"
-#include "cluster/parcel.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/parcel.h"
+#include "cluster/live/livemesh.h"
 #include "tests/support/unit.h"
 
 enum { LIVEWORLD_NODES = 4, LIVEWORLD_TEXT = 4096 };

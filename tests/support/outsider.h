@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Somebody who serves a domain outside, through a gate (node/im/gates.h). It writes down what
- * it is handed, one line a stanza:
+/* Somebody who serves a domain outside, through a gate (node/im/remote/gates.h). It writes down
+ * what it is handed, one line a stanza:
  *
  *     M alice@d.example/a hello                        a message or request; behind it a
  * reason, when it comes back P alice@d.example/a x@gate.test available        presence, and
  * whom it is for */
 #pragma once
 
-#include "node/im/abroad.h"
-#include "node/im/gates.h"
-#include "node/im/im_worker.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/remote/abroad.h"
+#include "node/im/remote/gates.h"
 #include "tests/support/imcluster.h"
 
 #define GATE    "gate.test"

@@ -4,7 +4,7 @@
  * it turns. */
 #pragma once
 
-#include "base/pool.h"
+#include "base/event/pool.h"
 #include "tests/support/imworld.h"
 
 struct poolplug {

@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "replication/keyspace.h"
-#include "replication/rocks.h"
+#include "replication/log/rocks.h"
+#include "replication/state/keyspace.h"
 
 enum { QUICKDISK_PATH_SIZE = 512 };
 

@@ -4,7 +4,7 @@
  * administrator. */
 #pragma once
 
-#include "replication/read_room.h"
+#include "replication/read/read_room.h"
 #include "tests/support/store.h"
 #include "tests/support/unit.h"
 

@@ -2,7 +2,7 @@
 /* The client's side of SCRAM for tests: builds what an honest client sends. */
 #pragma once
 
-#include "base/base64.h"
+#include "base/util/base64.h"
 #include "proto/auth/pbkdf2.h"
 #include "proto/auth/scram_verifier.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A clock that a test turns forward, instead of sleeping: for its own thread the machine
- * seems to have been asleep. CLOCK_BOOTTIME, which base/monoclock.h and with it every loop
+ * seems to have been asleep. CLOCK_BOOTTIME, which base/sys/monoclock.h and with it every loop
  * of that thread goes by, has then moved on by more than CLOCK_MONOTONIC. Other threads see
  * the time as it is. Included by one file of a program. */
 #pragma once

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A calendar that a test turns, instead of waiting for years: for the whole process, OpenSSL
  * with its certificates too, it is some days later or earlier. Deadlines go by another clock
- * (base/monoclock.h) and notice nothing. Included by one file of a program. */
+ * (base/sys/monoclock.h) and notice nothing. Included by one file of a program. */
 #pragma once
 
 #include <stdatomic.h>

@@ -4,10 +4,10 @@
 
 #include "tests/support/unit.h"
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/stanza.h"
+#include "proto/xmpp/core/stanza.h"
 
 /* The one element of the text, jabber:client by default. */
 static inline struct xml_node *xml_text_parse(struct arena *arena, const char *text)

@@ -4,9 +4,9 @@
  * is sent as text. */
 #pragma once
 
-#include "node/xmpp/line.h"
-#include "node/xmpp/xmpp_front.h"
-#include "node/xmpp/xmpp_metrics.h"
+#include "node/xmpp/core/line.h"
+#include "node/xmpp/core/xmpp_metrics.h"
+#include "node/xmpp/session/xmpp_front.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 #include "tests/support/imworld.h"

@@ -16,7 +16,7 @@ BEGIN {
         if (line !~ /^#/) {
             n = split(line, names, " ")
             if (names[2] == "never") {
-                for (i = 3; i <= n; i++) never[names[1], names[i]] = 1
+                for (i = 3; i <= n; i++) { rules++; from[rules] = names[1]; hidden[rules] = names[i] }
                 continue
             }
             level++
@@ -35,7 +35,9 @@ BEGIN {
         if (to == "") fail(file ": \"" path "\" is not a path from the root")
         else if (floor[to] > floor[home]) fail(file ": " path " is on a higher floor")
         else if (floor[to] == floor[home] && to != home) fail(file ": " path " is next door")
-        else if ((home, to) in never) fail(file ": " home " must not know " to)
+        else for (i = 1; i <= rules; i++)
+            if (index(file, from[i] "/") == 1 && index(path, hidden[i] "/") == 1)
+                fail(file ": " from[i] " must not know " hidden[i])
     }
     close(file)
 }

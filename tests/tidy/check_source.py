@@ -18,7 +18,7 @@ TOP_LEVEL = set(FLOORS) | {
     "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "LICENSE"}
 SIZE_SOFT, SIZE_HARD = 600, 1000
 BANNED = r"strcpy|strcat|v?sprintf|ato[il]|strtok|s?rand|u?sleep|gets|alloca"
-SHARED = (r"_Atomic|stdatomic\.h|atomic_\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
+SHARED = (r"_Atomic|stdatomic\.h|atomic_(?!cell)\w+|__atomic_\w+|__sync_\w+|pthread_\w+"
           r"|uv_(mutex|rwlock|cond|sem|barrier|once|thread|async|key)_\w+|thread_local|_Thread_local")
 ROOT = Path(".")
 
@@ -254,7 +254,7 @@ def offered():
     """What disco and the stream features say, macros and pieces of text put together."""
     folder = ROOT / "proto/xmpp"
     texts = [(folder / f).read_text() if (folder / f).exists() else ""
-             for f in ("xmpp_ns.h", "disco.c", "xmpp_features.c")]
+             for f in ("core/xmpp_ns.h", "core/disco.c", "stream/xmpp_features.c")]
     names = dict(re.findall(r'#define (\w+)\s+"([^"]*)"', texts[0]))
     said = re.sub(r"\bXMPP_NS_\w+", lambda m: f'"{names.get(m[0], m[0])}"', "".join(texts[1:]))
     return re.sub(r'"\s*"', "", said).replace("'", '"')

@@ -2,7 +2,7 @@
 #include "node/soap/axl/axl_action.h"
 
 #include "admin/object/object_store.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_object.h"
 #include "presenced/admin/v1/job.pb-c.h"

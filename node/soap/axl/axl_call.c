@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/err.h"
-#include "base/hex.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
 #include "replication/replica.h"
 
 enum { AXL_UUID_DIGITS = 36, AXL_MESSAGE_SIZE = 1024 };

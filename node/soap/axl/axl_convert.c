@@ -3,8 +3,8 @@
 
 #include <strings.h>
 
-#include "base/cleanup.h"
-#include "base/decimal.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "node/soap/axl/axl_record.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_telephony.h"

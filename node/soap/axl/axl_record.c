@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <sqlite3.h>
 
-#include "base/decimal.h"
+#include "base/util/decimal.h"
 
 enum { AXL_CRITERION_MAX = 256, AXL_CRITERIA_MAX = 16, AXL_RETURNED_TAGS_MAX = 256 };
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "admin/directory/directory_appuser.h"
-#include "base/mem.h"
-#include "base/pool.h"
+#include "base/event/pool.h"
+#include "base/util/mem.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_action.h"
 #include "node/soap/axl/axl_group.h"

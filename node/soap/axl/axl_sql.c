@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "admin/node_config.h"
-#include "base/decimal.h"
-#include "base/monoclock.h"
-#include "base/pool.h"
+#include "admin/core/node_config.h"
+#include "base/event/pool.h"
+#include "base/sys/monoclock.h"
+#include "base/util/decimal.h"
 #include "node/soap/axl/axl_record.h"
 #include "node/soap/axl/axl_sql_tables.h"
 

@@ -5,14 +5,14 @@
 
 #include "admin/directory/directory_user.h"
 #include "admin/telephony/topology.h"
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/monoclock.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "node/soap/axl/axl_call.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
-#include "replication/read.h"
-#include "replication/read_group.h"
+#include "replication/read/read.h"
+#include "replication/read/read_group.h"
 
 struct axl_sql_loader {
     const struct axl_sql_source *source;

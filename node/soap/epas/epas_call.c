@@ -2,8 +2,8 @@
 #include "node/soap/epas/epas_call.h"
 
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"
 

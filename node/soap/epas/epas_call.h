@@ -2,11 +2,11 @@
 /* One EPASSoap request, from its envelope to its reply. Threads: the web services' loop. */
 #pragma once
 
-#include "admin/admin_settings.h"
+#include "admin/core/admin_settings.h"
 #include "node/auth/auth_token.h"
 #include "node/soap/web_context.h"
 #include "proto/soap/soap_envelope.h"
-#include "replication/proposal.h"
+#include "replication/raft/proposal.h"
 
 #define EPAS_CALL_NS "urn:cisco:epas:soap"
 

@@ -3,11 +3,11 @@
 
 #include <stdio.h>
 
+#include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
-#include "admin/node_config.h"
-#include "base/decimal.h"
+#include "base/util/decimal.h"
 #include "cluster/cluster.h"
-#include "cluster/signpost.h"
+#include "cluster/ha/signpost.h"
 #include "node/soap/epas/epas_preferences.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"

@@ -5,11 +5,11 @@
 
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/soap/epas/epas_list.h"
 #include "proto/auth/address.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 /* Group renames and deletions of one request; each reads the whole roster. */
 enum { CONTACTS_GROUP_CHANGES_MAX = 50 };

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/epas/epas_preferences.h"
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/xml/xml_document.h"
-#include "replication/apply_item.h"
-#include "replication/read_item.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/read/read_item.h"
 
 #define PREFERENCES_NS   "urn:presenced:epas:user-config"
 #define PREFERENCES_NODE "jabber:iq:private"

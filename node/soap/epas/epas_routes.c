@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/epas/epas_routes.h"
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "node/soap/epas/epas_operations.h"
 #include "node/soap/epas/epas_session.h"
 #include "node/soap/epas/epas_wsdl.h"

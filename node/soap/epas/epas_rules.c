@@ -3,7 +3,7 @@
 
 #include "node/soap/epas/epas_list.h"
 #include "proto/auth/address.h"
-#include "replication/read.h"
+#include "replication/read/read.h"
 
 #define RULES_UNKNOWN "The rule must be allowed or politeblocking"
 

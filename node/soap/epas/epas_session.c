@@ -2,8 +2,8 @@
 #include "node/soap/epas/epas_session.h"
 
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/log.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"
 

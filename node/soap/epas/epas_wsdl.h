@@ -3,7 +3,7 @@
  * a SOAP 1.2 binding and an inline schema. Pure. */
 #pragma once
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 /* address: the service's URL; it must contain no XML markup characters. */
 void epas_wsdl_write(struct strbuf *out, const char *address);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/oauth/oauth_authorize.h"
 
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "node/auth/single_use.h"
 #include "node/soap/oauth/oauth_call.h"
 #include "node/soap/oauth/oauth_page.h"

@@ -6,7 +6,7 @@
 #include "admin/oauth/oauth_keys.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/object/object_store.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/replica.h"

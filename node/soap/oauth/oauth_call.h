@@ -9,7 +9,7 @@
 #include "node/auth/auth_token.h"
 #include "node/soap/web_context.h"
 #include "presenced/admin/v1/oauth.pb-c.h"
-#include "replication/proposal.h"
+#include "replication/raft/proposal.h"
 
 #define OAUTH_CALL_AUTHORIZE_PATH "/ssosp/oauth/authorize"
 #define OAUTH_CALL_TOKEN_PATH     "/ssosp/oauth/token"

@@ -3,11 +3,11 @@
 
 #include <strings.h>
 
-#include "admin/admin_settings.h"
+#include "admin/core/admin_settings.h"
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/log.h"
-#include "base/monoclock.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "node/auth/single_use.h"
 #include "node/soap/oauth/oauth_call.h"
 

@@ -4,8 +4,8 @@
 #include <strings.h>
 
 #include "admin/oauth/oauth_revocation.h"
-#include "base/cleanup.h"
-#include "base/log.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "node/soap/oauth/oauth_call.h"
 
 /* ---- One token -------------------------------------------------------------------------- */

@@ -2,7 +2,7 @@
 #include "node/soap/oauth/oauth_routes.h"
 
 #include "admin/oauth/oauth_keys.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "node/soap/oauth/oauth_authorize.h"
 #include "node/soap/oauth/oauth_call.h"
 #include "node/soap/oauth/oauth_grant.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/uds/profile_file.h"
 
-#include "admin/node_config.h"
+#include "admin/core/node_config.h"
 #include "admin/telephony/service_profile.h"
-#include "base/cleanup.h"
-#include "base/decimal.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
 #include "replication/replica.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/uds/uds_call.h"
 
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/replica.h"

@@ -3,7 +3,7 @@
 
 #include "admin/directory/directory_user.h"
 #include "admin/telephony/topology.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "proto/http/http_params.h"
 
 void uds_discovery_version(struct uds_call *call)

@@ -5,9 +5,9 @@
 #include <strings.h>
 
 #include "admin/directory/directory_user.h"
-#include "base/cleanup.h"
-#include "base/decimal.h"
-#include "base/pool.h"
+#include "base/event/pool.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "proto/auth/search_words.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_value.h"

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
 #include "admin/ldap/ldapauth.h"
-#include "admin/node_config.h"
 #include "admin/telephony/service_profile.h"
-#include "base/cleanup.h"
+#include "base/util/cleanup.h"
 #include "node/soap/uds/profile_file.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_document.h"

@@ -9,10 +9,10 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/hex.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
 
 enum { RSA_BITS = 2048, RSA_BITS_MAX = 4096, SECRET_BITS = 256 };
 

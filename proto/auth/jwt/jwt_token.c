@@ -6,8 +6,8 @@
 #include <openssl/err.h>
 #include <openssl/sha.h>
 
-#include "base/cleanup.h"
-#include "base/err.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
 
 enum { JWS_PARTS = 3, JWE_PARTS = 5, VERIFIER_MIN = 43, VERIFIER_MAX = 128 };
 

@@ -13,7 +13,7 @@
 
 #include <stdint.h>
 
-#include "base/arena.h"
+#include "base/util/arena.h"
 #include "proto/auth/jwt/jwt_key.h"
 
 enum { JWT_TOKEN_SIZE_MAX = 8192 };

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 #include "proto/rpc/rpc_table.h"
 
 enum object_flag {

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <strings.h>
 
-#include "base/utf8char.h"
+#include "base/util/utf8char.h"
 
 enum { RULES_NAME_MAX = 128, RULES_HOST_MAX = 253, RULES_LABEL_MAX = 63 };
 

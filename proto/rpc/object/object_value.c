@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "base/decimal.h"
-#include "base/utf8.h"
+#include "base/util/decimal.h"
+#include "base/util/utf8.h"
 
 bool object_value_fail(struct object_error *error, enum rpc_status status, const char *hint,
                        const char *format, ...)

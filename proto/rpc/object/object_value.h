@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/arena.h"
-#include "base/span.h"
+#include "base/util/arena.h"
+#include "base/util/span.h"
 #include "proto/rpc/rpc_status.h"
 
 /* Why a request was refused. */

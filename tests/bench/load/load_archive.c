@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/prng.h"
+#include "base/sys/prng.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 enum { FILL_WINDOW = 500, LAST_PAGE_EACH = 16, PATIENCE_US = 60000000 };

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 enum { UNDER_WAY_MAX = 256, PATIENCE_US = 5000000, TRIES_MAX = 10 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chat: pairs (u0,u1), (u2,u3) …; each of a pair writes to the other. An operation is a
  * message delivered. */
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_pace.h"
 #include "tests/bench/load/load_scenarios.h"
 

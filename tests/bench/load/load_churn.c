@@ -3,8 +3,8 @@
  * (those with odd numbers), and come back soon with <resume/>; the other half writes to them
  * all the while, --message-rate a second. An operation is a resumption. Who is refused one
  * has a new session: that is a failure. */
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 enum { AWAY_US = 50000, DRAIN_US = 10000000, RATE = 20 };

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <sys/random.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_negotiation.h"
 
 enum { ASK_AFTER_US = 1000000, TEXT_MAX = 4096 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fanout: u<first> is there with --resources; the next --senders accounts write to its bare
  * address. An operation is a delivery to one resource: every one of them gets each message. */
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_pace.h"
 #include "tests/bench/load/load_scenarios.h"
 

@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 
 enum { FILE_MAX = 4096, PROCESSES_MAX = 65536 };
 

@@ -8,7 +8,7 @@
 #include <openssl/ssl.h>
 #include <stdint.h>
 
-#include "base/scratchbio.h"
+#include "base/net/scratchbio.h"
 
 struct load_line;
 

@@ -4,10 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "proto/auth/pbkdf2.h"
 #include "proto/auth/scram_verifier.h"
 

@@ -4,8 +4,8 @@
  * three HMACs as it does a client that remembers its keys. */
 #pragma once
 
-#include "base/hashmap.h"
-#include "base/strbuf.h"
+#include "base/util/hashmap.h"
+#include "base/util/strbuf.h"
 
 enum { LOAD_KEYS_SIZE = 32, LOAD_KEYS_ITERATIONS_MAX = 1000000 };
 

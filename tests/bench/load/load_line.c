@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 enum { LINE_KEEP_SIZE = 65536 }; /* buffers beyond this are given back when empty */
 

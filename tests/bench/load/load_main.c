@@ -9,8 +9,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 struct scenario {

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 struct load_message {
     uint32_t flow, number;

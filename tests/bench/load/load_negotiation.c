@@ -3,10 +3,10 @@
 
 #include <stdio.h>
 
-#include "base/base64.h"
-#include "base/cleanup.h"
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 
 enum { NONCE_SIZE = 40 };
 

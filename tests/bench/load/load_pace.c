@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_report.h"
 
 enum { DRAIN_US = 10000000 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* presence: in each group of --group accounts all are contacts (befriend made them so). All
  * are there; then each changes its status. An operation is a change that a contact has got. */
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_pace.h"
 #include "tests/bench/load/load_scenarios.h"
 

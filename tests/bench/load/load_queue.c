@@ -2,8 +2,8 @@
 /* queue: --messages for each of --users, who are away, from the next ten accounts; then all
  * of them sign in at once. An operation is a queued message that has come; its latency runs
  * from its receiver's connect(). */
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 enum { SENDERS = 10, BATCH = 20, PATIENCE_US = 60000000, REST_US = 500000 };

@@ -7,8 +7,8 @@
  * somebody was away (`storm_`) and the rest (`calm_`). */
 #include <unistd.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 enum { AGAIN_US = 1000000, GRACE_US = 60000000, LOOK_US = 100000, RATE = 100 };

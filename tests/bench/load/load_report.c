@@ -4,7 +4,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 /* ---- the window (declared in load_world.h) ---- */
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/bench/load/load_scan.h"
 
-#include "base/err.h"
+#include "base/util/err.h"
 
 /* Size of the tag that text begins with, quotes held; 0 when its end is not there yet. */
 static size_t scan_tag_size(struct span text)

@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 enum {
     LOAD_SCAN_MAX = 4194304, /* bytes of one stanza */

@@ -2,7 +2,7 @@
 /* signin: --users sign in, --inflight at once; an operation is a sign-in, from connect() to
  * the answer to bind (and <enabled/>). With --count beyond --users each leaves at once and
  * comes again, until there were so many sign-ins; else all stay until the last is in. */
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
 
 struct signin {

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 
 enum { WORD_BITS = 64 };
 

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 
 enum { SWEEP_US = 250000, TURN_MAX_US = 100000, TOLD_MAX = 10 };
 

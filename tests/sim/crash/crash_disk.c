@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/cleanup.h"
-#include "base/mem.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
 
 enum { PAGE_SIZE = 4096 };
 

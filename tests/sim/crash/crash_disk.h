@@ -12,8 +12,8 @@
 
 #include <stdbool.h>
 
-#include "base/prng.h"
-#include "base/strbuf.h"
+#include "base/sys/prng.h"
+#include "base/util/strbuf.h"
 #include "tests/sim/crash/crash_journal.h"
 
 struct crash_disk_file {

@@ -10,8 +10,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/rwlock.h"
+#include "base/event/rwlock.h"
+#include "base/util/mem.h"
 
 /* A file that was made while the journal was kept. */
 struct journal_file {

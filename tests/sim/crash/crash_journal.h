@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/span.h"
+#include "base/util/span.h"
 
 enum crash_journal_kind {
     CRASH_JOURNAL_MAKE,  /* path: a new and empty file; file 0: a directory */

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "base/cleanup.h"
-#include "base/dirtree.h"
-#include "base/err.h"
-#include "replication/raftdb.h"
+#include "base/sys/dirtree.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/log/raftdb.h"
 #include "replication/replicaboot.h"
-#include "replication/statedb.h"
-#include "replication/stateplace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/stateplace.h"
 #include "tests/sim/crash/crash_disk.h"
 #include "tests/sim/crash/crash_ledger.h"
 

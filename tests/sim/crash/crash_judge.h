@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 struct crash_judge {
     const char *dir;     /* not there; for one disk at a time */

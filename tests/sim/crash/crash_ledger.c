@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "replication/crc32c.h"
-#include "replication/rocks.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/log/crc32c.h"
+#include "replication/log/rocks.h"
 #include "tests/sim/crash/crash_journal.h"
 
 enum {

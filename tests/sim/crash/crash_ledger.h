@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/strbuf.h"
+#include "base/util/strbuf.h"
 
 void crash_ledger_begin(void);
 void crash_ledger_end(void); /* what follows is not noted */

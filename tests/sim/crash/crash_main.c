@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/dirtree.h"
+#include "base/sys/dirtree.h"
 #include "tests/sim/crash/crash_journal.h"
 #include "tests/sim/crash/crash_judge.h"
 #include "tests/sim/crash/crash_ledger.h"

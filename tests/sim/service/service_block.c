@@ -3,7 +3,7 @@
  * What is to change is one number: the other user, twice, and one more to block him. */
 #include <inttypes.h>
 
-#include "node/im/session.h"
+#include "node/im/session/session.h"
 #include "tests/sim/service/service_core.h"
 
 enum {

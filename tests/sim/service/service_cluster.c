@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/sim/service/service_cluster.h"
 
-#include "base/cleanup.h"
-#include "base/monoclock.h"
-#include "cluster/nodereport.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/ha/nodereport.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
 

@@ -7,9 +7,9 @@
 #pragma once
 
 #include "cluster/cluster.h"
-#include "cluster/leases.h"
-#include "cluster/livelink.h"
-#include "cluster/nodeview.h"
+#include "cluster/ha/leases.h"
+#include "cluster/ha/nodeview.h"
+#include "cluster/live/livelink.h"
 #include "tests/sim/sim_node.h"
 
 struct service_cluster {

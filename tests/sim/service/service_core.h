@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "node/im/im.h"
-#include "replication/statedb.h"
+#include "node/im/core/im.h"
+#include "replication/state/statedb.h"
 #include "tests/sim/service/service_life.h"
 #include "tests/sim/service/service_links.h"
 #include "tests/sim/service/service_loop.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mem.h"
+#include "base/util/mem.h"
 #include "tests/sim/service/service_core.h"
 
 enum {

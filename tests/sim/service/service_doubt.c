@@ -4,9 +4,9 @@
  * least had it in memory: then messages may pass it by until it says again how it is. */
 #include <inttypes.h>
 
-#include "node/im/im_worker.h"
-#include "node/im/inlet.h"
-#include "node/im/session_state.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/sync/inlet.h"
 #include "tests/sim/service/service_core.h"
 
 enum { PARTED_US = 2000 * SIM_CLOCK_MS }; /* until nodes that were parted know each other */

@@ -11,11 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hashmap.h"
-#include "base/mem.h"
-#include "node/im/passage.h"
-#include "replication/read.h"
-#include "replication/statedb_scan.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "node/im/stream/passage.h"
+#include "replication/read/read.h"
+#include "replication/state/statedb_scan.h"
 #include "tests/sim/service/service_core.h"
 
 enum { MOVED_US = 3000 * SIM_CLOCK_MS };

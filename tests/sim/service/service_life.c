@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/sim_rocksdb.h"
 

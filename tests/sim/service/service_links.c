@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 
 enum {
     LOOK_US = 50 * SIM_CLOCK_MS,          /* so often links are looked at */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The links between simulated nodes that carry live messages: what cluster/links.h is for the
- * real cluster. A link is one node's connection to another: in order, nothing lost,
- * until it breaks. A cut delays it; a long one, and the end of either process, breaks it. What
- * is cut says sim_net.h, so that both kinds of messages suffer together.
+/* The links between simulated nodes that carry live messages: what cluster/link/links.h is for
+ * the real cluster. A link is one node's connection to another: in order, nothing lost, until
+ * it breaks. A cut delays it; a long one, and the end of either process, breaks it. What is cut
+ * says sim_net.h, so that both kinds of messages suffer together.
  *
  * Single-threaded. */
 #pragma once

@@ -5,15 +5,15 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "base/err.h"
-#include "base/hashmap.h"
-#include "base/mem.h"
-#include "base/monoclock.h"
-#include "base/prng.h"
-#include "base/wakeup.h"
+#include "base/event/wakeup.h"
+#include "base/sys/monoclock.h"
+#include "base/sys/prng.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
 
 enum {
-    LOOP_PASSES_MAX = 16, /* as in base/loop.c */
+    LOOP_PASSES_MAX = 16, /* as in base/event/loop.c */
     LOOP_DELAY_US = 200,  /* until a loop notices what was posted */
     LOOP_TURNS_MAX = 1000000,
 };
@@ -222,7 +222,8 @@ bool service_loop_finish(struct loop *const *loops, size_t count, const bool *is
     return *is_done;
 }
 
-/* ---- base/loop.h ------------------------------------------------------------------------ */
+/* ---- base/event/loop.h
+ * ------------------------------------------------------------------------ */
 
 int loop_new(const char *name, size_t mailbox_capacity, struct loop **ret_loop)
 {
@@ -331,7 +332,8 @@ void loop_drain(struct loop *loop)
     queue_deliver(&loop->mail, loop->owner);
 }
 
-/* ---- base/wakeup.h ---------------------------------------------------------------------- */
+/* ---- base/event/wakeup.h
+ * ---------------------------------------------------------------------- */
 
 struct wakeup {
     struct message message; /* first; is_rung: on its way */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The loops of base/loop.h and the wake-ups of base/wakeup.h in virtual time: a program that
- * links service_loop.c runs what lives on loops without threads. A turn is as in the real one:
- * timers, what was posted, the local queue, the end of the turn. When a loop wakes is drawn, so
- * that two loops never keep step.
+/* The loops of base/event/loop.h and the wake-ups of base/event/wakeup.h in virtual time: a
+ * program that links service_loop.c runs what lives on loops without threads. A turn is as in
+ * the real one: timers, what was posted, the local queue, the end of the turn. When a loop
+ * wakes is drawn, so that two loops never keep step.
  *
- * Here too: the clocks of base/monoclock.h and getrandom(), which belong to the simulation.
+ * Here too: the clocks of base/sys/monoclock.h and getrandom(), which belong to the simulation.
  *
  * Single-threaded; one simulation at a time. */
 #pragma once
@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/loop.h"
+#include "base/event/loop.h"
 #include "tests/sim/sim_clock.h"
 
 /* Before the first loop is made. The clock is borrowed until the last one is freed. */

@@ -4,17 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/im/live.h"
-#include "node/im/marks.h"
-#include "node/im/outlet.h"
-#include "node/im/passage.h"
-#include "node/im/session_state.h"
-#include "replication/applier.h"
-#include "replication/apply.h"
-#include "replication/apply_message.h"
-#include "replication/read.h"
-#include "replication/read_feed.h"
-#include "replication/statedb_core.h"
+#include "node/im/core/live.h"
+#include "node/im/core/session_state.h"
+#include "node/im/stream/marks.h"
+#include "node/im/stream/passage.h"
+#include "node/im/sync/outlet.h"
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/read/read.h"
+#include "replication/read/read_feed.h"
+#include "replication/state/statedb_core.h"
 
 enum { CURSOR_ROWS = 64, FEED_JUMP = 8 };
 

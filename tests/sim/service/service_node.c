@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/err.h"
-#include "base/mem.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "node/im/im_lifecycle.h"
-#include "node/im/im_peer.h"
+#include "node/im/sync/im_peer.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"

@@ -3,15 +3,15 @@
 
 #include <stdlib.h>
 
-#include "base/err.h"
-#include "base/loop.h"
-#include "base/mem.h"
-#include "base/wakeup.h"
-#include "replication/command.h"
+#include "base/event/loop.h"
+#include "base/event/wakeup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "replication/listeners.h"
-#include "replication/proposalqueue.h"
+#include "replication/raft/command.h"
+#include "replication/raft/proposalqueue.h"
 #include "replication/replicator.h"
-#include "replication/statedb.h"
+#include "replication/state/statedb.h"
 #include "tests/sim/service/service_mutant.h"
 
 enum {

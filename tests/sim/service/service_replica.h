@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replication/readindex.h"
+#include "replication/raft/readindex.h"
 #include "replication/replica.h"
 #include "tests/sim/sim_node.h"
 

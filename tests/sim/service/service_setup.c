@@ -3,8 +3,8 @@
  * and their rosters. */
 #include <stdlib.h>
 
-#include "base/mem.h"
-#include "cluster/voterplan.h"
+#include "base/util/mem.h"
+#include "cluster/ha/voterplan.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 

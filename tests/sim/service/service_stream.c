@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "node/im/front.h"
-#include "node/im/session_state.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/front.h"
+#include "node/im/core/session_state.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
 

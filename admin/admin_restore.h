@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* BackupService.BeginRestore and ContinueRestore handlers (admin_api.h): restore a backup as a
- * new cluster with this node as its first member (replication/refounding.h). */
-#pragma once
-
-#include "proto/rpc/rpc_call.h"
-
-void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_restore_go_on(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,7 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* The `certs` family of checks: the certificates that clients see. It reads files. */
-#pragma once
-
-#include "admin/admin_check.h"
-
-void check_certs_run(struct admin_check *c);

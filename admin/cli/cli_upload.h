@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl bulk insert and import-contacts: Cisco's CSV layouts, uploaded as a job. Both
- * return an exit code. */
-#pragma once
-
-#include "admin/cli/cli_command.h"
-
-int cli_upload_users(struct cli_command *command);
-int cli_upload_contacts(struct cli_command *command);

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_backupfile.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/sys/dirtree.h"
+#include "base/sys/sealing.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 2 };
+
+struct cli_backupfile {
+    char *path;
+    struct strbuf beside; /* where it is written; empty: it is in its place, or being read */
+    FILE *file;
+    struct sealing *sealing;
+    struct strbuf sealed, plain; /* bytes on their way */
+    Presenced__Admin__V1__Backup *about;
+    uint64_t left; /* bytes of the files that are to come */
+};
+
+static int file_failed(const char *path)
+{
+    cli_output_error(NULL, "%s: %s", path, strerror(errno));
+    return CLI_EXIT_REFUSED;
+}
+
+int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *ret_passphrase)
+{
+    const char *path = command->passphrase_file;
+    if (!path) {
+        cli_output_error("a file whose first line is the passphrase",
+                         "--passphrase-file is missing");
+        return CLI_EXIT_USAGE;
+    }
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return file_failed(path);
+    char *line = strbuf_reserve(ret_passphrase, PASSPHRASE_MAX);
+    const ssize_t got = read(fd, line, PASSPHRASE_MAX); /* no buffer keeps a copy */
+    (void)close(fd);
+    line[got > 0 ? got : 0] = '\0';
+    ret_passphrase->size = strcspn(line, "\r\n");
+    if (ret_passphrase->size > 0 && ret_passphrase->size < PASSPHRASE_MAX)
+        return CLI_EXIT_OK;
+    cli_output_error(NULL, "%s: the first line must be a passphrase of 1 to %d bytes", path,
+                     PASSPHRASE_MAX - 1);
+    return CLI_EXIT_USAGE;
+}
+
+void cli_backupfile_close(struct cli_backupfile *f)
+{
+    if (!f)
+        return;
+    if (f->file)
+        (void)fclose(f->file);
+    if (f->beside.size > 0)
+        (void)unlink(f->beside.data);
+    sealing_free(f->sealing);
+    if (f->about)
+        presenced__admin__v1__backup__free_unpacked(f->about, NULL);
+    strbuf_done(&f->beside);
+    strbuf_done(&f->sealed);
+    strbuf_wipe(&f->plain);
+    free(f->path);
+    free(f);
+}
+
+static void free_backupfile(struct cli_backupfile **f)
+{
+    cli_backupfile_close(*f);
+}
+
+static struct cli_backupfile *backupfile_new(const char *path)
+{
+    struct cli_backupfile *f = mem_zeroed(1, sizeof(*f));
+    f->path = mem_text(path, strlen(path));
+    return f;
+}
+
+/* ---- Writing ---------------------------------------------------------------------------- */
+
+static int file_write_sealed(struct cli_backupfile *f)
+{
+    const bool is_done = fwrite(f->sealed.data, 1, f->sealed.size, f->file) == f->sealed.size;
+    strbuf_clear(&f->sealed);
+    return is_done ? CLI_EXIT_OK : file_failed(f->path);
+}
+
+int cli_backupfile_create(const char *path, struct span passphrase,
+                          struct cli_backupfile **ret_file)
+{
+    if (access(path, F_OK) == 0) {
+        cli_output_error("name a file that does not exist yet", "%s already exists", path);
+        return CLI_EXIT_USAGE;
+    }
+    CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
+    strbuf_printf(&f->beside, "%s.XXXXXX", path);
+    const int fd = mkostemp(f->beside.data, O_CLOEXEC); /* mode 0600 */
+    if (fd < 0) {
+        strbuf_clear(&f->beside);
+        return file_failed(path);
+    }
+    f->file = fdopen(fd, "w");
+    if (!f->file)
+        return file_failed(path);
+    f->sealing = sealing_new(passphrase, SEALING_COST, &f->sealed);
+    *ret_file = STEAL(f);
+    return CLI_EXIT_OK;
+}
+
+int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last)
+{
+    sealing_add(f->sealing, piece, is_last, &f->sealed);
+    return file_write_sealed(f);
+}
+
+int cli_backupfile_finish(struct cli_backupfile *f)
+{
+    CLEANUP(strbuf_done) struct strbuf folder = {0};
+    const char *slash = strrchr(f->path, '/');
+    strbuf_add(&folder, slash ? span_of(f->path, (size_t)(slash + 1 - f->path)) : SPAN("."));
+    if (fflush(f->file) != 0 || fsync(fileno(f->file)) != 0 ||
+        rename(f->beside.data, f->path) != 0)
+        return file_failed(f->path);
+    strbuf_clear(&f->beside);
+    return dirtree_sync(folder.data) < 0 ? file_failed(folder.data) : CLI_EXIT_OK;
+}
+
+/* ---- Reading ---------------------------------------------------------------------------- */
+
+static int file_is_damaged(const struct cli_backupfile *f)
+{
+    cli_output_error("use another copy of the backup", "%s is damaged or truncated", f->path);
+    return CLI_EXIT_REFUSED;
+}
+
+static int file_is_refused(const struct cli_backupfile *f, int rc)
+{
+    if (rc == ERR_DENIED)
+        cli_output_error(NULL, "%s: wrong passphrase", f->path);
+    else if (rc == ERR_FOREIGN)
+        cli_output_error("update presencectl", "%s was created by a newer version", f->path);
+    else if (rc == ERR_PROTOCOL)
+        cli_output_error(NULL, "%s is not a backup", f->path);
+    else
+        return file_is_damaged(f);
+    return CLI_EXIT_REFUSED;
+}
+
+/* Reads more into sealed; false at the end of the file, or when it cannot be read. */
+static bool file_read_more(struct cli_backupfile *f)
+{
+    const size_t got = fread(strbuf_reserve(&f->sealed, READ_SIZE), 1, READ_SIZE, f->file);
+    f->sealed.size += got;
+    return got > 0;
+}
+
+/* The next piece into plain. */
+static int file_next_piece(struct cli_backupfile *f)
+{
+    int rc = 0;
+    do {
+        struct cursor in = cursor_of(f->sealed.data, f->sealed.size);
+        rc = sealing_next(f->sealing, &in, &f->plain);
+        strbuf_consume(&f->sealed, f->sealed.size - cursor_left(&in));
+    } while (rc == 0 && file_read_more(f));
+    if (ferror(f->file))
+        return file_failed(f->path);
+    return rc == 1 ? CLI_EXIT_OK : file_is_damaged(f);
+}
+
+/* Nothing may follow the last piece. */
+static bool file_is_over(struct cli_backupfile *f)
+{
+    return sealing_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);
+}
+
+static int file_read_about(struct cli_backupfile *f)
+{
+    const int exit_code = file_next_piece(f);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    f->about = presenced__admin__v1__backup__unpack(NULL, f->plain.size,
+                                                    (const uint8_t *)f->plain.data);
+    if (!f->about)
+        return file_is_damaged(f);
+    f->left = f->about->size;
+    return f->about->format > BACKUP_FORMAT ? file_is_refused(f, ERR_FOREIGN) : CLI_EXIT_OK;
+}
+
+int cli_backupfile_open(const char *path, struct span passphrase,
+                        struct cli_backupfile **ret_file)
+{
+    CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
+    f->file = fopen(path, "re");
+    if (!f->file)
+        return file_failed(path); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
+    while (f->sealed.size < SEALING_HEAD_SIZE && file_read_more(f)) {
+    }
+    const int rc = sealing_open(
+        passphrase, span_first(strbuf_span(&f->sealed), SEALING_HEAD_SIZE), &f->sealing);
+    if (rc < 0)
+        return file_is_refused(f, rc);
+    strbuf_consume(&f->sealed, SEALING_HEAD_SIZE);
+    const int exit_code = file_read_about(f);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    *ret_file = STEAL(f);
+    return CLI_EXIT_OK;
+}
+
+const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f)
+{
+    return f->about;
+}
+
+int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes)
+{
+    const int exit_code = file_next_piece(f);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    const bool is_last = f->plain.size == 0;
+    if (f->plain.size > f->left || (is_last && (f->left > 0 || !file_is_over(f))))
+        return file_is_damaged(f);
+    f->left -= f->plain.size;
+    *ret_bytes = strbuf_span(&f->plain);
+    return CLI_EXIT_OK;
+}

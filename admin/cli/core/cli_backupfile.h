@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Encrypted backup file (base/sys/sealing.h), streamed in chunks so that it is never fully in
+ * memory. The first chunk is a Presenced__Admin__V1__Backup, followed by the concatenated
+ * contents of its files and an empty final chunk.
+ *
+ * Functions print their own errors and return an exit code, CLI_EXIT_OK on success. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+#include "base/util/strbuf.h"
+#include "presenced/admin/v1/backup.pb-c.h"
+
+struct cli_backupfile; /* opaque */
+
+/* Reads the first line of the --passphrase-file. The caller wipes it. */
+int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *ret_passphrase);
+
+/* Creates a file with mode 0600, under a temporary name until it is complete. */
+int cli_backupfile_create(const char *path, struct span passphrase,
+                          struct cli_backupfile **ret_file);
+int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last);
+/* Syncs the file to disk and gives it its final name. */
+int cli_backupfile_finish(struct cli_backupfile *f);
+
+/* Opens a backup for reading. The Backup message is valid until the file is closed. */
+int cli_backupfile_open(const char *path, struct span passphrase,
+                        struct cli_backupfile **ret_file);
+const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f);
+/* The next bytes, borrowed until the next call. None marks the end of a complete backup. */
+int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes);
+
+/* Closes the file and deletes it if it is unfinished. Accepts NULL. */
+void cli_backupfile_close(struct cli_backupfile *f);

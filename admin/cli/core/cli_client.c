@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_client.h"
+
+#include "admin/cli/core/cli_transport.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "proto/http/h2_client.h"
+#include "proto/rpc/rpc_client.h"
+
+enum { ANSWER_MAX = 64 << 20 }; /* bytes: the node's lists are in pages far smaller */
+
+struct cli_client {
+    struct cli_transport *transport;
+    struct h2_client *http;
+    uint32_t timeout_ms;
+    bool is_consistent;
+    const ProtobufCMessageDescriptor *type; /* of the answer under way */
+    struct cli_reply *reply;
+    bool is_over;
+};
+
+static void client_wrote(void *arg)
+{
+    (void)arg; /* client_run() looks for output itself */
+}
+
+struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strbuf *why,
+                                   struct strbuf *hint)
+{
+    struct cli_transport *transport = cli_transport_open(where, why, hint);
+    if (!transport)
+        return NULL;
+    struct cli_client *c = mem_zeroed(1, sizeof(*c));
+    const struct h2_client_events events = {.wrote = client_wrote};
+    c->transport = transport;
+    c->timeout_ms = where->timeout_ms;
+    c->is_consistent = where->is_consistent;
+    c->http = h2_client_new(&events);
+    return c;
+}
+
+void cli_client_free(struct cli_client *c)
+{
+    if (!c)
+        return;
+    h2_client_free(c->http);
+    cli_transport_free(c->transport);
+    free(c);
+}
+
+/* The one message of an answer. */
+static void client_received(struct span message, void *arg)
+{
+    struct cli_client *c = arg;
+    if (!c->reply->answer)
+        c->reply->answer = protobuf_c_message_unpack(c->type, NULL, message.size,
+                                                     (const uint8_t *)message.ptr);
+}
+
+static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
+{
+    struct cli_client *c = arg;
+    struct cli_reply *reply = c->reply;
+    c->is_over = true;
+    reply->status = (int)outcome->status;
+    if (reply->status == RPC_STATUS_OK && reply->answer)
+        return;
+    if (reply->status == RPC_STATUS_OK) {
+        reply->status = RPC_STATUS_INTERNAL;
+        strbuf_add_text(&reply->message, "cannot parse the node's response");
+        return;
+    }
+    strbuf_add(&reply->message, outcome->message);
+    if (!span_is_none(outcome->hint))
+        strbuf_add(&reply->hint, outcome->hint);
+}
+
+/* Sends and receives until the call has ended. Returns 0; or a gRPC status. */
+static int client_run(struct cli_client *c)
+{
+    CLEANUP(strbuf_wipe) struct strbuf out = {0};
+    while (!c->is_over) {
+        do {
+            strbuf_clear(&out);
+            if (h2_client_fetch(c->http, &out) < 0 ||
+                cli_transport_write(c->transport, out.data, out.size) < 0)
+                return RPC_STATUS_UNAVAILABLE;
+        } while (out.size > 0);
+        if (c->is_over)
+            break;
+        char buffer[16384];
+        const ssize_t got = cli_transport_read(c->transport, buffer, sizeof(buffer));
+        if (got == -2)
+            return RPC_STATUS_DEADLINE_EXCEEDED;
+        if (got <= 0 || h2_client_receive(c->http, span_of(buffer, (size_t)got)) < 0)
+            return RPC_STATUS_UNAVAILABLE;
+    }
+    return 0;
+}
+
+void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
+                     const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply)
+{
+    static const struct rpc_client_events events = {.received = client_received,
+                                                    .ended = client_ended};
+    static const struct httpmsg_field consistent = {{"presenced-consistent", 20}, {"1", 1}};
+    const struct rpc_client_config config = {.path = path,
+                                             .authority = cli_transport_authority(c->transport),
+                                             .agent = "presencectl",
+                                             .timeout_ms = c->timeout_ms,
+                                             .message_max = ANSWER_MAX,
+                                             .field = c->is_consistent ? &consistent : NULL,
+                                             .events = &events,
+                                             .arg = c};
+    *ret_reply = (struct cli_reply){0};
+    c->reply = ret_reply;
+    c->type = answer;
+    c->is_over = false;
+    struct rpc_client *call = rpc_client_begin(c->http, &config);
+    if (call) {
+        rpc_client_send(call, request);
+        rpc_client_finish(call);
+    }
+    const int rc = call ? client_run(c) : RPC_STATUS_UNAVAILABLE;
+    if (c->is_over)
+        return;
+    if (call)
+        rpc_client_cancel(call);
+    cli_client_reply_done(ret_reply);
+    ret_reply->status = rc;
+    strbuf_add_text(&ret_reply->message, rc == RPC_STATUS_DEADLINE_EXCEEDED
+                                             ? "the node did not answer in time"
+                                             : "the connection to the node was lost");
+    strbuf_add_text(&ret_reply->hint, "check whether the change was applied before you retry");
+}
+
+void cli_client_reply_done(struct cli_reply *reply)
+{
+    if (reply->answer)
+        protobuf_c_message_free_unpacked(reply->answer, NULL);
+    strbuf_done(&reply->message);
+    strbuf_done(&reply->hint);
+    *reply = (struct cli_reply){0};
+}

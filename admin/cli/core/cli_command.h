@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Command-line parsing for presencectl: global options, then a verb and its options. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "admin/cli/core/cli_client.h"
+#include "admin/cli/core/cli_output.h"
+#include "base/util/arena.h"
+
+enum { CLI_ARGS_MAX = 16, CLI_GIVEN_MAX = 128, CLI_SOCKET_SIZE = 256 };
+
+/* An option of one verb. It follows the verb, and hides a general option of the same name. */
+struct cli_flag {
+    const char *name;  /* without "--"; NULL ends a list */
+    const char *value; /* in the help: "FILE"; NULL: it takes none */
+    const char *help;
+    const void *data; /* for use by the verb */
+};
+
+/* As cli_flag.value: the option alone means true. */
+#define CLI_FLAG_BOOLEAN "[true|false]"
+
+struct cli_given {
+    const struct cli_flag *flag;
+    const char *value; /* "true" for an option without one */
+};
+
+/* The parsed command line. Strings point into argv and the environment. */
+struct cli_command {
+    const struct cli_verb *verb;
+    const char *args[CLI_ARGS_MAX]; /* after the verb */
+    size_t arg_count;
+    enum cli_format format;
+    struct cli_endpoint where;
+    char socket[CLI_SOCKET_SIZE]; /* storage for the default path */
+    bool is_yes, is_password_stdin, is_revoke, is_standard;
+    bool is_daily, is_welcome, is_quiet; /* for announcements */
+    const char *domain, *token, *valid;
+    const char *mode, *ha, *fallback; /* for groups */
+    const char *subject, *before, *format_of_file;
+    const char *passphrase_file;
+    struct cli_given given[CLI_GIVEN_MAX]; /* the verb's own options, in their order */
+    size_t given_count;
+    struct cli_client *client;
+};
+
+/* Options that only some verbs take. */
+enum {
+    CLI_OPTION_YES = 1,
+    CLI_OPTION_PASSWORD_STDIN = 2,
+    CLI_OPTION_REVOKE = 4,
+    CLI_OPTION_DOMAIN = 8,
+    CLI_OPTION_STANDARD = 16,
+    CLI_OPTION_TOKEN = 32,
+    CLI_OPTION_VALID = 64,
+    CLI_OPTION_GROUP = 128,    /* --mode, --ha, --fallback */
+    CLI_OPTION_ANNOUNCE = 256, /* --subject, --daily, --welcome, --quiet */
+    CLI_OPTION_BEFORE = 512,
+    CLI_OPTION_FORMAT = 1024,
+    CLI_OPTION_PASSPHRASE = 2048,        /* --passphrase-file */
+    CLI_OPTION_OFFLINE = 4096,           /* not an option: the verb needs no node */
+    CLI_OPTION_OFFLINE_WITH_ARGS = 8192, /* the same, when it has arguments */
+};
+
+struct cli_verb {
+    const char *noun, *word; /* "user", "add"; word "" for a verb of one word */
+    const char *usage;       /* arguments: "USER [--password-stdin]" */
+    const char *help;        /* one sentence */
+    unsigned options;
+    size_t args_min, args_max;
+    int (*run)(struct cli_command *command); /* returns an exit code */
+    const struct cli_flag *flags;            /* or NULL */
+    const void *data;
+    /* Alternative to flags for a computed list, allocated in the arena. */
+    const struct cli_flag *(*make_flags)(struct arena *arena);
+};
+
+struct cli_verb_table {
+    const struct cli_verb *verbs;
+    size_t count;
+};
+
+#define CLI_VERBS(array)                                                                       \
+    {                                                                                          \
+        .verbs = (array), .count = sizeof(array) / sizeof((array)[0])                          \
+    }
+
+/* The last value given for one of the verb's own options, or NULL. */
+const char *cli_command_flag(const struct cli_command *command, const char *name);
+
+/* Parses argv. Returns -1 to continue, or an exit code after printing help or a usage error. */
+int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs, size_t count,
+                      int argc, char **argv);
+
+/* Selects the endpoint: --socket, --node, PRESENCECTL_NODE, or the only admin socket in
+ * /run/presenced. Returns -1 to continue, or an exit code after printing what is missing. */
+int cli_command_find_node(struct cli_command *command);
+
+/* Calls a method and returns the response, which the caller frees with
+ * protobuf_c_message_free_unpacked(). On failure prints the error, sets *ret_exit and returns
+ * NULL. */
+void *cli_command_call(struct cli_command *command, const char *path,
+                       const ProtobufCMessage *request,
+                       const ProtobufCMessageDescriptor *answer, int *ret_exit);
+
+/* CLEANUP() function for such a response. */
+void cli_command_release(void *answer);
+
+/* If JSON or YAML output is selected, prints the response and returns true. */
+bool cli_command_print(const struct cli_command *command, const void *answer);
+
+/* Asks the user to confirm by typing the name, unless --yes. Returns 0 or an exit code. */
+int cli_command_confirm(const struct cli_command *command, const char *what, const char *name);
+
+/* Reads a password from standard input, or prompts twice on the terminal. Returns 0 or an exit
+ * code. The caller wipes it. */
+enum { CLI_PASSWORD_SIZE = 1025 };
+int cli_command_password(const struct cli_command *command, const char *user, char *ret_text);

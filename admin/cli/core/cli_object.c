@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_object.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "admin/cli/core/cli_object_options.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/object/object_value.h"
+
+enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PATH_SIZE = 128 };
+
+/* ---- Output ----------------------------------------------------------------------------- */
+
+static bool verb_shows(const struct object_field *field)
+{
+    return !(field->flags & (OBJECT_SECRET | OBJECT_PASSWORD | OBJECT_INPUT_ONLY)) &&
+           strcmp(field->name, "name") != 0;
+}
+
+static const char *verb_cell(const struct object_field *field, const void *object,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf cell = {0};
+    char time[CLI_OUTPUT_CELL];
+
+    if (field->flags & (OBJECT_FILE | OBJECT_TIME)) {
+        if (object_value_is_empty(object, field->name))
+            return "-";
+        if (field->flags & OBJECT_FILE)
+            return "(set; see -o yaml)";
+        strbuf_add_text(
+            &cell, cli_output_time(time, *(uint64_t *)object_value_at(object, field->name)));
+        return arena_text(arena, strbuf_span(&cell));
+    }
+    for (size_t i = 0; i < object_value_count(object, field->name); i++)
+        strbuf_printf(&cell, "%s%s", i ? ", " : "",
+                      object_value_text(object, field->name, i, arena));
+    return cell.size ? arena_text(arena, strbuf_span(&cell)) : "-";
+}
+
+void cli_object_print(const struct cli_command *command, const struct object_kind *kind,
+                      const void *object)
+{
+    static const char *const headers[] = {"FIELD", "VALUE"};
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (cli_command_print(command, object))
+        return;
+    struct cli_table *table = cli_output_table(headers, 2);
+    if (!object_kind_is_singleton(kind))
+        cli_output_row(table, (const char *[]){"name", *object_value_name(object)});
+    for (size_t i = 0; i < kind->field_count; i++) {
+        const struct object_field *field = &kind->fields[i];
+        if (verb_shows(field))
+            cli_output_row(table, (const char *[]){cli_object_options_name(field, &arena),
+                                                   verb_cell(field, object, &arena)});
+    }
+    if (command->format == CLI_WIDE)
+        cli_output_row(table, (const char *[]){"uuid", *object_value_uuid(object)});
+    cli_output_print(table);
+}
+
+/* ---- Calls ------------------------------------------------------------------------------ */
+
+static const char *verb_path(char room[OBJECT_PATH_SIZE], const struct object_kind *kind,
+                             const char *method)
+{
+    (void)snprintf(room, OBJECT_PATH_SIZE, "/presenced.admin.v1.%s/%s", kind->service, method);
+    return room;
+}
+
+/* done: "added"; NULL prints the whole object. */
+static int verb_call(struct cli_command *command, const char *method, const void *request,
+                     const char *done)
+{
+    const struct object_kind *kind = command->verb->data;
+    char path[OBJECT_PATH_SIZE];
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    ProtobufCMessage *object = cli_command_call(command, verb_path(path, kind, method), request,
+                                                kind->type, &exit_code);
+
+    if (object && !done)
+        cli_object_print(command, kind, object);
+    if (!object || !done || cli_command_print(command, object))
+        return exit_code;
+    const bool is_named = !object_kind_is_singleton(kind);
+    (void)printf("%s%s%s %s\n", kind->title, is_named ? " " : "",
+                 is_named ? *object_value_name(object) : "", done);
+    if (!object_value_is_empty(object, "notice"))
+        (void)printf("note: %s\n", object_value_text(object, "notice", 0, NULL));
+    return exit_code;
+}
+
+static int verb_change(struct cli_command *command, bool is_new)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct object_kind *kind = command->verb->data;
+    void *request = object_value_new(kind->request, &arena);
+    struct cli_object_input input;
+
+    const int refused = cli_object_options_read(command, kind, is_new, &arena, &input);
+    if (refused != 0)
+        return refused;
+    if (input.field_count == 0) {
+        cli_output_error("--help lists the fields", "no field to change was given");
+        return CLI_EXIT_USAGE;
+    }
+    if (command->arg_count > 0)
+        *object_value_name(request) = arena_text(&arena, span_text(command->args[0]));
+    memcpy(object_value_at(request, "object"), &input.object, sizeof(input.object));
+    *(char ***)object_value_at(request, "fields") = input.fields;
+    *object_value_count_at(request, "fields") = input.field_count;
+    return verb_call(command, is_new ? "Create" : "Update", request,
+                     is_new ? "added" : "updated");
+}
+
+static int verb_add(struct cli_command *command)
+{
+    return verb_change(command, true);
+}
+
+static int verb_update(struct cli_command *command)
+{
+    return verb_change(command, false);
+}
+
+static int verb_by_name(struct cli_command *command, const char *method, const char *done)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+
+    if (command->arg_count > 0)
+        request.name = (char *)(uintptr_t)command->args[0];
+    return verb_call(command, method, &request, done);
+}
+
+static int verb_show(struct cli_command *command)
+{
+    return verb_by_name(command, "Get", NULL);
+}
+
+static int verb_remove(struct cli_command *command)
+{
+    const struct object_kind *kind = command->verb->data;
+    char what[OBJECT_PATH_SIZE];
+
+    (void)snprintf(what, sizeof(what), "remove %s", kind->title);
+    const int refused = cli_command_confirm(command, what, command->args[0]);
+    return refused != 0 ? refused : verb_by_name(command, "Delete", "removed");
+}
+
+/* ---- Lists ------------------------------------------------------------------------------ */
+
+struct verb_columns {
+    const struct object_field *fields[OBJECT_COLUMNS_MAX];
+    size_t count;
+};
+
+static void verb_add_rows(struct cli_table *table, const void *page, const void *arg)
+{
+    const struct verb_columns *columns = arg;
+    void **objects = NULL;
+
+    memcpy(&objects, object_value_at(page, "objects"), sizeof(objects));
+    for (size_t i = 0; i < object_value_count(page, "objects"); i++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        const char *cells[OBJECT_COLUMNS_MAX + 1] = {*object_value_name(objects[i])};
+        for (size_t k = 0; k < columns->count; k++)
+            cells[k + 1] = verb_cell(columns->fields[k], objects[i], &arena);
+        cli_output_row(table, cells);
+    }
+}
+
+static int verb_list(struct cli_command *command)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct object_kind *kind = command->verb->data;
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    const char *headers[OBJECT_COLUMNS_MAX + 1] = {"NAME"};
+    struct verb_columns columns = {0};
+    char path[OBJECT_PATH_SIZE];
+
+    for (size_t i = 0; i < kind->field_count && columns.count < OBJECT_COLUMNS_MAX; i++) {
+        const struct object_field *field = &kind->fields[i];
+        if (!verb_shows(field) ||
+            (!(field->flags & OBJECT_COLUMN) && command->format != CLI_WIDE))
+            continue;
+        char *header = arena_text(&arena, span_text(cli_object_options_name(field, &arena)));
+        for (char *c = header; *c; c++)
+            *c = (char)toupper((unsigned char)*c);
+        columns.fields[columns.count++] = field;
+        headers[columns.count] = header;
+    }
+    request.page_size = 1000;
+    return cli_pages_print(command, &(struct cli_pages){.path = verb_path(path, kind, "List"),
+                                                        .request = &request.base,
+                                                        .answer = kind->list,
+                                                        .name = "objects",
+                                                        .headers = headers,
+                                                        .header_count = columns.count + 1,
+                                                        .add_rows_with = verb_add_rows,
+                                                        .arg = &columns});
+}
+
+/* "Add an LDAP directory.", "List the LDAP directories." */
+static const char *verb_help(const struct object_kind *kind, const char *action,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf help = {0};
+    const char *title = kind->title;
+    const int size = (int)strlen(title);
+    const bool is_y = title[size - 1] == 'y';
+
+    if (object_kind_is_singleton(kind))
+        strbuf_printf(&help, "%s the %s.", action, title);
+    else if (strcmp(action, "List") == 0)
+        strbuf_printf(&help, "List the %.*s%s.", size - is_y, title, is_y ? "ies" : "s");
+    else
+        strbuf_printf(&help, "%s %s %s.", action, strchr("aeioAEILO", title[0]) ? "an" : "a",
+                      title);
+    return arena_text(arena, strbuf_span(&help));
+}
+
+size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
+                        struct cli_verb *ret_verbs)
+{
+    const bool is_single = object_kind_is_singleton(kind);
+    const size_t names = is_single ? 0 : 1;
+    const struct cli_verb verbs[CLI_OBJECT_VERBS_MAX] = {
+        {kind->noun, "add", "NAME [OPTION...]", "Add", 0, 1, 1, verb_add,
+         .flags = cli_object_options(kind, true, arena)},
+        {kind->noun, "list", "", "List", 0, 0, 0, .run = verb_list},
+        {kind->noun, "remove", "NAME [--yes]", "Remove", CLI_OPTION_YES, 1, 1,
+         .run = verb_remove},
+        {kind->noun, "show", is_single ? "" : "NAME", "Show", 0, names, names,
+         .run = verb_show},
+        {kind->noun, "update", is_single ? "OPTION..." : "NAME OPTION...", "Change", 0, names,
+         names, verb_update, .flags = cli_object_options(kind, false, arena)},
+    };
+    size_t count = 0;
+
+    for (size_t i = is_single ? 3 : 0; i < CLI_OBJECT_VERBS_MAX; i++) {
+        ret_verbs[count] = verbs[i];
+        ret_verbs[count].help = verb_help(kind, verbs[i].help, arena);
+        ret_verbs[count++].data = kind;
+    }
+    return count;
+}

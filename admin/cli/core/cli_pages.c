@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_pages.h"
+
+#include "base/util/cleanup.h"
+#include "proto/rpc/rpc_json.h"
+
+/* A text field of a message, by its name. */
+static char **pages_field(const ProtobufCMessage *message, const char *name)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
+    return (char **)(void *)((char *)(uintptr_t)message + field->offset);
+}
+
+int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
+{
+    const bool is_table = command->format == CLI_TABLE || command->format == CLI_WIDE;
+    struct cli_table *table =
+        is_table ? cli_output_table(pages->headers, pages->header_count) : NULL;
+    json_t *list = json_array();
+    CLEANUP(strbuf_done) struct strbuf token = {0};
+    int exit_code = CLI_EXIT_OK;
+
+    strbuf_add_text(&token, "");
+    do {
+        *pages_field(pages->request, "page_token") = token.data;
+        CLEANUP(cli_command_release)
+        ProtobufCMessage *page =
+            cli_command_call(command, pages->path, pages->request, pages->answer, &exit_code);
+        if (!page)
+            break;
+        if (table && pages->add_rows_with) {
+            pages->add_rows_with(table, page, pages->arg);
+        } else if (table) {
+            pages->add_rows(table, page);
+        } else {
+            json_t *part = rpc_json_of(page);
+            (void)json_array_extend(list, json_object_get(part, pages->name));
+            json_decref(part);
+        }
+        strbuf_clear(&token);
+        strbuf_add_text(&token, *pages_field(page, "next_page_token"));
+    } while (token.size > 0);
+    if (table)
+        cli_output_print(table);
+    else if (exit_code == CLI_EXIT_OK)
+        cli_output_json(json_pack("{s:O}", pages->name, list), command->format);
+    json_decref(list);
+    return exit_code;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches all pages of a list and prints them as one table or document. For methods with
+ * page_token and next_page_token. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+
+struct cli_pages {
+    const char *path;
+    ProtobufCMessage *request; /* its page_token is filled in */
+    const ProtobufCMessageDescriptor *answer;
+    const char *name; /* of the list field in the response */
+    const char *const *headers;
+    size_t header_count;
+    void (*add_rows)(struct cli_table *table, const void *page);
+    /* Alternative to add_rows. */
+    void (*add_rows_with)(struct cli_table *table, const void *page, const void *arg);
+    const void *arg;
+};
+
+/* Returns an exit code. */
+int cli_pages_print(struct cli_command *command, const struct cli_pages *pages);

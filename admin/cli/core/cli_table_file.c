@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_table_file.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+
+enum { TABLE_FILE_MAX = 64 << 20 }; /* bytes: a million accounts */
+
+static bool table_file_read(const char *path, struct strbuf *out)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (!file) {
+        cli_output_error(NULL, "%s: %s", path, strerror(errno));
+        return false;
+    }
+    size_t got;
+    do {
+        char *room = strbuf_reserve(out, 65536);
+        got = fread(room, 1, 65536, file);
+        out->size += got;
+    } while (got > 0 && out->size <= TABLE_FILE_MAX);
+    const char *fault = ferror(file)                 ? strerror(errno)
+                        : out->size > TABLE_FILE_MAX ? "larger than 64 MiB"
+                                                     : NULL;
+    if (file != stdin)
+        (void)fclose(file);
+    if (fault)
+        cli_output_error(NULL, "%s: %s", path, fault);
+    return !fault;
+}
+
+char **cli_table_file_ignored(const struct table_reader *reader, struct arena *arena,
+                              size_t *ret_count)
+{
+    char **names = arena_zeroed(arena, CSV_FIELDS_MAX * sizeof(char *));
+    *ret_count = 0;
+    for (struct span rest = strbuf_span(&reader->ignored); rest.size > 0;) {
+        const size_t end = span_index(rest, '\n');
+        names[(*ret_count)++] = arena_text(arena, span_first(rest, end));
+        rest = span_from(rest, end + 1);
+    }
+    return names;
+}
+
+int cli_table_file_open(const struct cli_command *command, const struct table_layout *layout,
+                        struct table_reader *ret_reader)
+{
+    const char *path = command->args[0];
+    CLEANUP(strbuf_wipe) struct strbuf bytes = {0};
+    *ret_reader = (struct table_reader){0};
+    if (!table_file_read(path, &bytes))
+        return CLI_EXIT_USAGE;
+    if (table_reader_open(ret_reader, layout, strbuf_span(&bytes),
+                          cli_command_flag(command, "encoding")) < 0) {
+        if (command->format == CLI_JSON || command->format == CLI_YAML)
+            cli_output_json(json_pack("{s:{s:s,s:s?,s:s}}", "error", "code", "INVALID_ARGUMENT",
+                                      "message", ret_reader->error.data, "hint", ""),
+                            command->format);
+        cli_output_error("nothing was imported", "%s: %s", path, ret_reader->error.data);
+        return CLI_EXIT_REFUSED;
+    }
+    if (ret_reader->warning)
+        cli_output_error(NULL, "%s: warning: %s", path, ret_reader->warning);
+    CLEANUP(strbuf_done) struct strbuf list = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    size_t count = 0;
+    char **ignored = cli_table_file_ignored(ret_reader, &arena, &count);
+    for (size_t i = 0; i < count; i++)
+        strbuf_printf(&list, "%s%s", i ? ", " : "", ignored[i]);
+    if (count > 0)
+        cli_output_error(NULL, "%s: ignored columns: %s", path, list.data);
+    return 0;
+}
+
+struct span cli_table_file_user(const struct cli_command *command, size_t line,
+                                struct span cell)
+{
+    static const char *const escapes[] = {"20", "22", "26", "27", "2f",
+                                          "3a", "3c", "3e", "40", "5c"};
+    const size_t backslash = span_index(cell, '\\');
+    const struct span name = span_from(cell, backslash + 1);
+    if (backslash == 0 || name.size == 0)
+        return cell;
+    for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++)
+        if (span_has_prefix(name, span_text(escapes[i]))) /* XEP-0106 */
+            return cell;
+    cli_output_error(NULL, "%s:%zu: warning: %.*s is read as %.*s, without its Windows domain",
+                     command->args[0], line, SPAN_ARG(cell), SPAN_ARG(name));
+    return name;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Table files given to presencectl, read through base/table/table_reader.h. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+#include "base/table/table_reader.h"
+
+#define CLI_TABLE_FILE_ENCODING                                                                \
+    {                                                                                          \
+        "encoding", "NAME", "The file's encoding, such as CP949. Default: detected.", NULL     \
+    }
+
+/* Headers that name the user and the password, besides USER ID and PASSWORD. */
+#define CLI_TABLE_FILE_USER                                                                    \
+    "user|user name|sAMAccountName|uid|login|login name|account|jid|Benutzer|Benutzername"
+#define CLI_TABLE_FILE_PASSWORD "pass|pwd|passwd|user password|Passwort|Kennwort"
+
+/* Reads the command's first argument ("-": standard input), and prints warnings and the ignored
+ * columns. Returns 0, or an exit code after printing the error. Call table_reader_done(). */
+int cli_table_file_open(const struct cli_command *command, const struct table_layout *layout,
+                        struct table_reader *ret_reader);
+
+/* The ignored columns, in the arena. */
+char **cli_table_file_ignored(const struct table_reader *reader, struct arena *arena,
+                              size_t *ret_count);
+
+/* A user cell without a Windows domain ("CORP\user"); prints a warning if it had one. */
+struct span cli_table_file_user(const struct cli_command *command, size_t line,
+                                struct span cell);

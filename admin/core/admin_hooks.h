@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Callbacks from the admin layer into the running node. The node provides one struct
+ * admin_hooks (node/presence_node.c), so admin/ does not depend on it.
+ *
+ * A session query is a message that the node passes from worker to worker, each adding its
+ * rows. The node then calls admin_hooks_answer() exactly once, on any thread. There are no
+ * locks and no worker blocks. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/loop.h"
+#include "base/event/mailbox.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct arena;
+struct statedb_view;
+
+enum {
+    ADMIN_HOOKS_ID_SIZE = 16,        /* bytes of a session id */
+    ADMIN_HOOKS_SESSIONS_MAX = 2000, /* rows per answer: < 1 MiB */
+    ADMIN_HOOKS_CHECKS_MAX = 32
+};
+
+/* One live session as its worker sees it. Connection details are unknown for sessions on other
+ * nodes. A query's strings are borrowed until its answer; admin_hooks_add() copies its
+ * input. */
+struct admin_hooks_session {
+    uint8_t id[ADMIN_HOOKS_ID_SIZE];
+    char *user; /* bare JID */
+    char *resource;
+    char *protocol; /* "xmpp" */
+    char *address;  /* of the client, "192.0.2.1:50000"; "" while disconnected */
+    char *tls;      /* "TLSv1.3", or "" */
+    char *show;     /* "available", "away", …, "" before the first presence */
+    int priority;
+    uint64_t node_id;  /* the serving node */
+    uint64_t since_us; /* login time, wall clock */
+    uint64_t unacked_count;
+    bool is_online; /* false: disconnected and resumable */
+};
+
+enum admin_hooks_verb {
+    ADMIN_HOOKS_LIST,   /* add a row for each matching session */
+    ADMIN_HOOKS_END,    /* end and count each; the client may log in again */
+    ADMIN_HOOKS_REVOKE, /* end each with not-authorized, and count it */
+    ADMIN_HOOKS_COUNT,  /* count the matching users */
+};
+
+struct admin_hooks_ask {
+    struct message message; /* for the callee, to pass the query on */
+    unsigned worker_index;  /* for the callee: the current worker */
+    struct loop *home;      /* the originating loop, which gets the answer */
+    enum admin_hooks_verb verb;
+    const char *user;     /* bare JID; NULL for all users */
+    const char *resource; /* NULL: any */
+    size_t rows_max;
+    struct admin_hooks_session *rows; /* filled by admin_hooks_add() */
+    size_t row_count, row_capacity;
+    bool has_more; /* rows_max was reached */
+    uint64_t ended_count;
+    uint64_t online_count, active_count; /* users; active: with an available client */
+    int rc;                              /* 0, or why the workers could not be queried */
+    void (*answered)(struct admin_hooks_ask *ask, void *owner); /* on home */
+};
+
+/* Whether a session matches the query. */
+bool admin_hooks_matches(const struct admin_hooks_ask *ask, const char *user,
+                         const char *resource);
+
+/* Adds a copy of a row. Returns false if rows_max is already reached. */
+bool admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row);
+
+/* Returns the query to its originating loop. Any thread. */
+void admin_hooks_answer(struct admin_hooks_ask *ask);
+
+/* Frees the rows. Called by the requester. */
+void admin_hooks_ask_done(struct admin_hooks_ask *ask);
+
+/* One line of /readyz and of `presencectl check`. */
+struct admin_hooks_check {
+    const char *name; /* stable name: "workers", "listeners" */
+    bool is_ok;
+    char text[160]; /* the finding */
+};
+
+/* Message trace: the nodes' recent routing decisions for a user (node/im/message/trace.h). */
+enum {
+    ADMIN_HOOKS_STEPS_MAX = 500,
+    ADMIN_HOOKS_ADDRESS_SIZE = 96,
+    ADMIN_HOOKS_RESOURCE_SIZE = 48,
+};
+struct admin_hooks_step {
+    uint64_t time_us, node_id;
+    uint64_t index;   /* log index of a stored message, or 0 */
+    const char *what; /* static description */
+    char from[ADMIN_HOOKS_ADDRESS_SIZE], to[ADMIN_HOOKS_ADDRESS_SIZE];
+    char resource[ADMIN_HOOKS_RESOURCE_SIZE]; /* or "" */
+};
+struct admin_hooks_trace {
+    struct message message; /* for the callee, to pass the query on */
+    struct loop *home;      /* the originating loop, which gets the answer */
+    const char *user;       /* bare JID; borrowed until the answer */
+    struct admin_hooks_step steps[ADMIN_HOOKS_STEPS_MAX]; /* unordered */
+    size_t step_count;
+    size_t silent_count;                                          /* nodes that did not reply */
+    void (*answered)(struct admin_hooks_trace *ask, void *owner); /* on home */
+};
+/* Returns the query to its originating loop. Any thread. */
+void admin_hooks_trace_answer(struct admin_hooks_trace *ask);
+
+/* XEP-0227 export and import of a user: node/xmpp/portable_out.h, portable_in.h. */
+struct admin_hooks_piece {
+    struct span user, cursor;
+    bool is_archive_only;
+    struct strbuf xml, next; /* output; owned by the requester */
+};
+struct admin_hooks_restore {
+    struct arena *arena;
+    const char *user;
+    struct span xml;
+    Store__Command **commands; /* output, in the arena */
+    size_t command_count;
+    const char **refused; /* output, in the arena: what cannot be imported, and why */
+    size_t refused_count;
+};
+
+/* Hooks must not block. Any may be NULL if the node lacks the feature. They run on the admin
+ * loop; session_count() and checks() also run on the cluster loop. */
+struct admin_hooks {
+    void *arg;
+    /* Accepts the query and returns 0, or rejects it with a negative error. */
+    int (*ask)(struct admin_hooks_ask *ask, void *arg);
+    /* Counts this node's live sessions; *ret_clients of them are connected. */
+    uint64_t (*session_count)(uint64_t *ret_clients, void *arg);
+    /* Fills in at most max rows and returns their count. The node is ready if all are ok. */
+    size_t (*checks)(struct admin_hooks_check *rows, size_t max, void *arg);
+    /* A sentence naming the default listeners that could not be opened; "" if none. */
+    const char *(*listener_warning)(void *arg);
+    /* 0, or a negative error. */
+    int (*write_piece)(struct admin_hooks_piece *piece, const struct statedb_view *view);
+    int (*read_piece)(struct admin_hooks_restore *piece);
+    /* Accepts the query and returns 0, or rejects it with a negative error. */
+    int (*trace)(struct admin_hooks_trace *ask, void *arg);
+    /* `cluster init` has been applied: the node starts serving this domain. */
+    void (*cluster_initialised)(const char *domain, void *arg);
+};

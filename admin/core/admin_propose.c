@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/core/admin_propose.h"
+
+#include "admin/core/admin_api.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/raft/command.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+struct admin_errand {
+    struct proposal proposal; /* must stay first */
+    struct admin_api *api;
+    admin_propose_fn done;
+    void *arg;
+};
+
+struct errand_of_call {
+    struct rpc_call *call;
+    void (*done)(struct rpc_call *call, const Store__Result *result);
+};
+
+static void errand_fail(struct rpc_call *call, int rc)
+{
+    switch (rc) {
+    case ERR_UNKNOWN:
+        rpc_call_fail(call, RPC_STATUS_UNKNOWN,
+                      "check whether the change was applied before you retry",
+                      "the outcome of the change is unknown");
+        return;
+    case ERR_NO_SPACE:
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
+                      "this node's disk is nearly full; changes are refused");
+        return;
+    case ERR_FULL:
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many changes are pending");
+        return;
+    case ERR_DENIED:
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
+                      "this node is a witness: it has no users");
+        return;
+    case ERR_NOT_LEADER:
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",
+                      "the cluster has no leader at the moment");
+        return;
+    default:
+        rpc_call_fail(call, rpc_status_of_err(rc), "presencectl cluster status",
+                      "the store refused the change: %s", err_name(rc));
+    }
+}
+
+static bool errand_name_old_node(const Store__NodeRow *row, void *arg)
+{
+    struct strbuf *names = arg;
+    if (!row->is_removed && row->epoch > 0 && row->level < COMMAND_LEVEL)
+        strbuf_printf(names, "%s%s", names->size ? ", " : "", row->name);
+    return true;
+}
+
+bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result)
+{
+    CLEANUP(strbuf_done) struct strbuf old = {0};
+
+    if (rc < 0) {
+        errand_fail(call, rc);
+        return false;
+    }
+    if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
+        return true;
+    (void)read_node_table(replica_view(admin_api_of(call)->replica), errand_name_old_node,
+                          &old);
+    if (old.size > 0)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
+                      "this needs the new version on every node; not upgraded yet: %s",
+                      old.data);
+    else
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
+                      "the store does not support this command");
+    return false;
+}
+
+static void errand_answered(struct proposal *p, void *owner)
+{
+    struct admin_errand *errand = (struct admin_errand *)(void *)p;
+    struct admin_api *api = errand->api;
+    (void)owner;
+    errand->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, errand->arg);
+    proposal_release(p);
+    free(errand);
+    admin_api_release(api);
+}
+
+void admin_propose_for(struct admin_api *api, const Store__Command *command,
+                       admin_propose_fn done, void *arg)
+{
+    struct admin_errand *errand = mem_zeroed(1, sizeof(*errand));
+    errand->api = api;
+    errand->done = done;
+    errand->arg = arg;
+    errand->proposal.home = api->loop;
+    errand->proposal.answered = errand_answered;
+    proposal_fill(&errand->proposal, command);
+    admin_api_hold(api);
+    const int rc = replica_propose(api->replica, &errand->proposal);
+    if (rc < 0) {
+        errand->proposal.rc = rc;
+        errand_answered(&errand->proposal, NULL);
+    }
+}
+
+static void errand_answer_call(int rc, const Store__Result *result, void *arg)
+{
+    const struct errand_of_call *errand = arg;
+    if (admin_propose_succeeded(errand->call, rc, result))
+        errand->done(errand->call, result);
+}
+
+void admin_propose(struct rpc_call *call, const Store__Command *command,
+                   void (*done)(struct rpc_call *call, const Store__Result *result))
+{
+    struct errand_of_call *errand = arena_zeroed(&call->arena, sizeof(*errand));
+    *errand = (struct errand_of_call){.call = call, .done = done};
+    admin_propose_for(admin_api_of(call), command, errand_answer_call, errand);
+}

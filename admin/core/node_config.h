@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Node configuration: node.yaml holds the minimum that a node needs to start. Everything else
+ * is replicated and changed at run time (admin_settings.h).
+ *
+ * One table of keys drives the parser, the defaults, --print-config and the manual page. The
+ * parser reports all errors in a file at once, each as
+ *
+ *   FILE:LINE:COLUMN: what is wrong
+ *       the line
+ *       ^~~~~ default is …, or: did you mean …
+ *
+ * Unknown and duplicate keys, aliases, an empty file, a second document and numbers that YAML
+ * would read as octal are errors.
+ *
+ * Threads: blocking; the main thread, at start and on reload. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+
+enum node_config_kind { NODE_CONFIG_CENTRAL, NODE_CONFIG_TELEPHONY };
+enum node_config_role { NODE_CONFIG_FULL, NODE_CONFIG_WITNESS };
+
+enum {
+    NODE_CONFIG_NAME_SIZE = 64, /* a DNS label and its NUL */
+    NODE_CONFIG_DOMAIN_SIZE = 256,
+    NODE_CONFIG_ADDRESS_SIZE = 46, /* INET6_ADDRSTRLEN */
+    NODE_CONFIG_PATH_SIZE = 1024,
+    NODE_CONFIG_ADDRESSES_MAX = 16,   /* addresses per node */
+    NODE_CONFIG_FILE_MAX = 256 << 10, /* bytes of node.yaml; ours need less than 2 KiB */
+    NODE_CONFIG_FAULTS_MAX = 50       /* errors reported per file */
+};
+
+struct node_config_listener {
+    bool is_enabled;
+    bool is_optional; /* the node starts without it if the port is taken */
+    uint32_t port;    /* 1..65535, or 0 to let the kernel choose (tests) */
+    char address[NODE_CONFIG_ADDRESS_SIZE]; /* never empty once read */
+};
+
+/* Plain data. Optional strings are empty if unset. */
+struct node_config {
+    char file[NODE_CONFIG_PATH_SIZE]; /* path of the source file */
+    char name[NODE_CONFIG_NAME_SIZE];
+    uint32_t kind;                        /* enum node_config_kind */
+    uint32_t role;                        /* enum node_config_role */
+    char domain[NODE_CONFIG_DOMAIN_SIZE]; /* optional: cluster init must match it */
+    char addresses[NODE_CONFIG_ADDRESSES_MAX][NODE_CONFIG_ADDRESS_SIZE];
+    size_t address_count;                 /* >= 1 once read */
+    char data_dir[NODE_CONFIG_PATH_SIZE]; /* default /var/lib/presenced/NAME */
+    char run_dir[NODE_CONFIG_PATH_SIZE];  /* default /run/presenced/NAME; for admin.sock */
+    struct {
+        char cert[NODE_CONFIG_PATH_SIZE], key[NODE_CONFIG_PATH_SIZE]; /* PEM, for clients */
+        char sni_dir[NODE_CONFIG_PATH_SIZE];   /* optional: further certificates (tlssni.h) */
+        char client_ca[NODE_CONFIG_PATH_SIZE]; /* optional: CA of user certificates */
+        char admin_ca[NODE_CONFIG_PATH_SIZE];  /* optional: CA of admin certificates */
+    } tls;
+    struct {
+        struct node_config_listener xmpp;      /* STARTTLS, 5222; first of addresses */
+        struct node_config_listener xmpps;     /* direct TLS, 5223; first of addresses */
+        struct node_config_listener web;       /* HTTPS, 5443; first of addresses */
+        struct node_config_listener component; /* XEP-0114, 5275, no TLS; address as admin */
+        /* gRPC, /metrics and health, 9443. Defaults to the first of addresses if that is a
+         * loopback address, otherwise 127.0.0.1. */
+        struct node_config_listener admin;
+        struct node_config_listener link;          /* other nodes, 7500; first of addresses */
+        struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
+        struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
+        struct node_config_listener profiles_http; /* the same without TLS: 6970; off */
+    } listeners;
+    struct {
+        uint32_t level;  /* enum log_level */
+        uint32_t format; /* 0 auto (logfmt on a terminal, else JSON), 1 logfmt, 2 json */
+    } log;
+    struct {
+        uint32_t workers;                     /* 0: one per core */
+        uint32_t connections_max;             /* client connections on all listeners */
+        uint32_t connections_per_address_max; /* per client IP address; 0: no limit */
+        uint32_t header_seconds; /* deadline from accept to the end of authentication */
+        uint32_t log_entries;    /* Raft entries retained for lagging nodes */
+    } limits;
+    struct {
+        bool is_enabled; /* admin_probe.h */
+    } probe;
+};
+
+/* Reads a file. Returns 0 and a configuration to free with node_config_free(); or ERR_INVALID
+ * (bad content), ERR_TOO_BIG, or the error from opening it. All error messages are appended to
+ * ret_faults as complete lines. */
+int node_config_read(const char *file, struct node_config **ret_config,
+                     struct strbuf *ret_faults);
+
+/* The same from memory. file is the name used in error messages. */
+int node_config_parse(const char *file, struct span text, struct node_config **ret_config,
+                      struct strbuf *ret_faults);
+
+/* Accepts NULL. */
+void node_config_free(struct node_config *config);
+
+/* Prints the effective configuration as YAML that parses back to the same values. */
+void node_config_print(const struct node_config *config, struct strbuf *out);
+
+/* The addresses at which other nodes reach this one, with the link listener's first unless it
+ * is a wildcard. Returns their count; the strings are borrowed. */
+size_t node_config_link_addresses(const struct node_config *config,
+                                  const char *ret_addresses[NODE_CONFIG_ADDRESSES_MAX]);
+
+/* The address at which clients reach this node: the listener's, or the node's first if that is
+ * a wildcard. "" for a witness or if no client port is open. Clients of a telephony node use
+ * the services listener. Borrowed. */
+const char *node_config_client_address(const struct node_config *config);
+
+/* "central" or "telephony". */
+const char *node_config_kind_name(const struct node_config *config);
+
+/* Appends the path of the admin socket. */
+void node_config_socket(const struct node_config *config, struct strbuf *out);
+
+/* Writes the key table for the manual page, one scdoc paragraph per key. */
+void node_config_manual(struct strbuf *out);

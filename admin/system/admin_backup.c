@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_backup.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/object/object_store.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/backup.pb-c.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/depot.h"
+#include "replication/raft/readindex.h"
+#include "replication/replica.h"
+#include "replication/snapshot/checkpoint.h"
+
+/* One question to the depot, on behalf of a call. */
+struct backup_ask {
+    struct depot_question question; /* first */
+    struct readindex_read read;     /* before it: what was acknowledged so far is in the copy */
+    struct rpc_call *call;
+    void (*answered)(struct backup_ask *ask);
+};
+
+static void backup_ask_done(struct depot_question *q)
+{
+    strbuf_done(&q->bytes);
+    free(q);
+}
+
+static void backup_answered(struct depot_question *q, void *owner)
+{
+    struct backup_ask *ask = (struct backup_ask *)q;
+    (void)owner;
+    if (q->rc == ERR_NOT_FOUND && q->id)
+        rpc_call_fail(ask->call, RPC_STATUS_NOT_FOUND, "start again, or use another node",
+                      "the checkpoint is gone: it expired or was replaced by a newer one");
+    else if (q->rc < 0)
+        rpc_call_fail(ask->call, rpc_status_of_err(q->rc), "try again, or use another node",
+                      "this node cannot create a checkpoint: %s", err_name(q->rc));
+    else
+        ask->answered(ask);
+    backup_ask_done(q);
+}
+
+static void backup_ask_depot(struct backup_ask *ask)
+{
+    const int rc = replica_give(admin_api_of(ask->call)->replica, &ask->question);
+    if (rc == 0)
+        return;
+    ask->question.rc = rc;
+    backup_answered(&ask->question, NULL);
+}
+
+static struct backup_ask *backup_ask_new(struct rpc_call *call,
+                                         void (*answered)(struct backup_ask *ask))
+{
+    struct backup_ask *ask = mem_zeroed(1, sizeof(*ask));
+    ask->question.job.home = admin_api_of(call)->loop;
+    ask->question.answered = backup_answered;
+    ask->question.dropped = backup_ask_done;
+    ask->call = call;
+    ask->answered = answered;
+    return ask;
+}
+
+/* ---- What there is ---------------------------------------------------------------------- */
+
+static void backup_free_checkpoint(Store__Checkpoint **c)
+{
+    checkpoint_free(*c);
+}
+
+static void backup_describe(struct backup_ask *ask)
+{
+    struct rpc_call *call = ask->call;
+    const struct span manifest = strbuf_span(&ask->question.bytes);
+    const char *domain = admin_api_domain(call);
+    CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
+    Presenced__Admin__V1__Backup answer = PRESENCED__ADMIN__V1__BACKUP__INIT;
+    if (!domain || checkpoint_parse(manifest, &c) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
+        return;
+    }
+    /* Read after the copy was made, so that it is never too low. */
+    answer.format = object_store_is_writable(replica_view(admin_api_of(call)->replica)) ? 2 : 1;
+    answer.domain = (char *)(uintptr_t)domain;
+    answer.version = (char *)(uintptr_t)admin_api_of(call)->version;
+    answer.index = c->index;
+    answer.taken_us = monoclock_wall_us();
+    answer.size = checkpoint_size(c);
+    answer.id = checkpoint_id(manifest);
+    answer.is_alone = ask->read.rc < 0;
+    answer.manifest = (ProtobufCBinaryData){.len = manifest.size,
+                                            .data = (uint8_t *)ask->question.bytes.data};
+    answer.n_file_sizes = c->n_files;
+    answer.file_sizes = arena_zeroed(&call->arena, c->n_files * sizeof(uint64_t));
+    for (size_t i = 0; i < c->n_files; i++)
+        answer.file_sizes[i] = c->files[i]->size;
+    /* It has to come back as one message when it is restored. */
+    if (presenced__admin__v1__backup__get_packed_size(&answer) > RPC_MESSAGE_SIZE_MAX - 64)
+        rpc_call_fail(call, RPC_STATUS_OUT_OF_RANGE,
+                      "copy the data directory of a stopped node",
+                      "the store has too many files for a backup");
+    else
+        rpc_call_finish(call, &answer.base);
+}
+
+/* Without a leader nobody knows what else was acknowledged; a copy may be wanted all the more.
+ */
+static void backup_is_up_to_date(struct readindex_read *read, void *owner)
+{
+    struct backup_ask *ask =
+        (struct backup_ask *)((char *)read - offsetof(struct backup_ask, read));
+    (void)owner;
+    ask->question.index = replica_applied(admin_api_of(ask->call)->replica);
+    backup_ask_depot(ask);
+}
+
+void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct admin_api *api = admin_api_of(call);
+    (void)request;
+    if (!admin_api_has_people(call))
+        return;
+    if (!admin_api_is_initialised(api)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
+                      "this node is not in a cluster yet");
+        return;
+    }
+    struct backup_ask *ask = backup_ask_new(call, backup_describe);
+    ask->read.home = api->loop;
+    ask->read.ready = backup_is_up_to_date;
+    ask->read.rc = replica_read(api->replica, &ask->read);
+    if (ask->read.rc < 0)
+        backup_is_up_to_date(&ask->read, NULL);
+}
+
+/* ---- Piece by piece --------------------------------------------------------------------- */
+
+static void backup_give_piece(struct backup_ask *ask)
+{
+    Presenced__Admin__V1__BackupPiece answer = PRESENCED__ADMIN__V1__BACKUP_PIECE__INIT;
+    answer.data = (ProtobufCBinaryData){.len = ask->question.bytes.size,
+                                        .data = (uint8_t *)ask->question.bytes.data};
+    rpc_call_finish(ask->call, &answer.base);
+}
+
+void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ReadBackupRequest *asked = (const void *)request;
+    if (asked->id == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
+        return;
+    }
+    struct backup_ask *ask = backup_ask_new(call, backup_give_piece);
+    ask->question.id = asked->id;
+    ask->question.file = asked->file;
+    ask->question.offset = asked->offset;
+    backup_ask_depot(ask);
+}

@@ -1,0 +1,501 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_check.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+#include "admin/admin_module.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/node_config.h"
+#include "admin/system/admin_status.h"
+#include "admin/system/check_certs.h"
+#include "admin/system/check_dns.h"
+#include "admin/system/clusterhealth.h"
+#include "base/event/pool.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "base/util/utf8.h"
+#include "cluster/cluster.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/replica.h"
+
+enum {
+    FINDINGS_MAX = 512,
+    CONNECT_MS = 1000,   /* to our own ports */
+    FSYNC_SLOW_MS = 100, /* a synced write: a commit costs as much */
+    CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
+    CLOCK_FAIL_MS = 2000,
+    FILES_MIN = 4096, /* open files that a server should be allowed */
+};
+
+#define PASS ADMIN_CHECK_PASS
+#define WARN ADMIN_CHECK_WARN
+#define FAIL ADMIN_CHECK_FAIL
+
+struct admin_check {
+    struct pool_job job; /* must stay first */
+    struct rpc_call *call;
+    struct admin_api *api;
+    const Presenced__Admin__V1__RunChecksRequest *ask;
+    char *domain; /* NULL: not initialised */
+    struct admin_status_nodes all;
+    struct clusterhealth health;
+    Presenced__Admin__V1__Finding *findings[FINDINGS_MAX];
+    size_t count, hold_count;
+};
+
+struct admin_api *admin_check_api(const struct admin_check *c)
+{
+    return c->api;
+}
+
+const Presenced__Admin__V1__RunChecksRequest *admin_check_request(const struct admin_check *c)
+{
+    return c->ask;
+}
+
+/* Runs where the check has the call on loan, so its arena is ours. */
+void admin_check_found(struct admin_check *c, const char *id,
+                       Presenced__Admin__V1__Finding__State state, const char *fix,
+                       const char *format, ...)
+{
+    if (c->count == FINDINGS_MAX)
+        return;
+    struct arena *arena = &c->call->arena;
+    char text[400];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    utf8_repair(text);
+    Presenced__Admin__V1__Finding *finding = arena_zeroed(arena, sizeof(*finding));
+    presenced__admin__v1__finding__init(finding);
+    finding->id = (char *)(uintptr_t)id;
+    finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
+    finding->state = state;
+    finding->node = (char *)(uintptr_t)c->api->node->name;
+    finding->seen = arena_text(arena, span_text(text));
+    if (state != PASS && fix)
+        finding->fix = arena_text(arena, span_text(fix));
+    c->findings[c->count++] = finding;
+}
+
+/* ---- config --------------------------------------------------------------------------- */
+
+static void check_config(struct admin_check *c)
+{
+    const struct node_config *node = c->api->node;
+    struct node_config *fresh = NULL;
+    CLEANUP(strbuf_done) struct strbuf faults = {0};
+    if (node_config_read(node->file, &fresh, &faults) < 0) {
+        admin_check_found(c, "config.file", FAIL, "fix the file before the next start", "%.*s",
+                          (int)strcspn(faults.data ? faults.data : "", "\n"),
+                          faults.data ? faults.data : "");
+    } else {
+        CLEANUP(strbuf_done) struct strbuf then = {0};
+        CLEANUP(strbuf_done) struct strbuf now = {0};
+        node_config_print(node, &then);
+        node_config_print(fresh, &now);
+        if (span_equal(strbuf_span(&then), strbuf_span(&now)))
+            admin_check_found(c, "config.file", PASS, NULL,
+                              "%s matches the running configuration", node->file);
+        else
+            admin_check_found(c, "config.file", WARN, "restart the node to apply it",
+                              "%s has changed since the node started", node->file);
+    }
+    node_config_free(fresh);
+
+    struct stat info;
+    if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
+        admin_check_found(c, "config.key_mode", WARN, "chmod o-rwx the key file",
+                          "%s is world-readable", node->tls.key);
+    else
+        admin_check_found(c, "config.key_mode", PASS, NULL,
+                          "the private key is not world-readable");
+}
+
+/* ---- ports ---------------------------------------------------------------------------- */
+
+static void close_socket(const int *fd)
+{
+    if (*fd >= 0)
+        (void)close(*fd);
+}
+
+static bool socket_address(const char *address, uint16_t port, struct sockaddr_storage *ret,
+                           socklen_t *ret_size)
+{
+    struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)ret;
+    struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)(void *)ret;
+    *ret = (struct sockaddr_storage){0};
+    if (inet_pton(AF_INET, address, &v4->sin_addr) == 1) {
+        v4->sin_family = AF_INET;
+        v4->sin_port = htons(port);
+        *ret_size = sizeof(*v4);
+        return true;
+    }
+    v6->sin6_family = AF_INET6;
+    v6->sin6_port = htons(port);
+    *ret_size = sizeof(*v6);
+    return inet_pton(AF_INET6, address, &v6->sin6_addr) == 1;
+}
+
+/* Whether somebody accepts there. Returns 0 or an errno. */
+static int port_try(const char *address, uint16_t port)
+{
+    struct sockaddr_storage where;
+    socklen_t size = 0;
+    if (!socket_address(address, port, &where, &size))
+        return EINVAL;
+    CLEANUP(close_socket)
+    const int fd =
+        socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
+    if (fd < 0)
+        return errno;
+    if (connect(fd, (struct sockaddr *)&where, size) == 0)
+        return 0;
+    if (errno != EINPROGRESS)
+        return errno;
+    struct pollfd wait = {.fd = fd, .events = POLLOUT};
+    if (poll(&wait, 1, CONNECT_MS) != 1)
+        return ETIMEDOUT;
+    int result = 0;
+    socklen_t result_size = sizeof(result);
+    (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &result, &result_size);
+    return result;
+}
+
+static void check_port(struct admin_check *c, const char *id, const char *what,
+                       const struct node_config_listener *listener, uint16_t port)
+{
+    if (!listener->is_enabled || port == 0)
+        return;
+    const int rc = port_try(listener->address, port);
+    if (rc == 0)
+        admin_check_found(c, id, PASS, NULL, "%s answers on %s port %u", what,
+                          listener->address, port);
+    else
+        admin_check_found(c, id, FAIL,
+                          "check the log; ss -ltnp shows which process holds the port",
+                          "%s does not answer on %s port %u: %s", what, listener->address, port,
+                          strerror(rc));
+}
+
+static void check_ports(struct admin_check *c)
+{
+    const struct node_config *node = c->api->node;
+    if (node->role == NODE_CONFIG_FULL) {
+        check_port(c, "ports.xmpp", "XMPP", &node->listeners.xmpp,
+                   (uint16_t)node->listeners.xmpp.port);
+        check_port(c, "ports.xmpps", "XMPP over TLS", &node->listeners.xmpps,
+                   (uint16_t)node->listeners.xmpps.port);
+        check_port(c, "ports.web", "XMPP over WebSocket and BOSH", &node->listeners.web,
+                   (uint16_t)node->listeners.web.port);
+    }
+    check_port(c, "ports.admin", "administration", &node->listeners.admin, c->api->admin_port);
+    if (c->api->cluster)
+        check_port(c, "ports.link", "the link port", &node->listeners.link,
+                   cluster_port(c->api->cluster));
+}
+
+/* ---- clock, disk, limits -------------------------------------------------------------- */
+
+static void check_clock(struct admin_check *c)
+{
+    const int64_t wall_ms = (int64_t)(wallclock_us() - c->api->started_us) / 1000;
+    const int64_t boot_ms = (int64_t)(monoclock_ms() - c->api->started_ms);
+    const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
+    admin_check_found(c, "clock.jump",
+                      jump_ms > CLOCK_FAIL_MS   ? FAIL
+                      : jump_ms > CLOCK_WARN_MS ? WARN
+                                                : PASS,
+                      "run a time service such as chrony",
+                      "the clock has jumped by %lld ms since the node started",
+                      (long long)jump_ms);
+
+    const struct cluster_node *worst = &c->all.nodes[0];
+    for (size_t i = 1; i < c->all.count; i++)
+        if (llabs(c->all.nodes[i].clock_ahead_ms) > llabs(worst->clock_ahead_ms))
+            worst = &c->all.nodes[i];
+    const long long apart_ms = llabs(worst->clock_ahead_ms);
+    if (c->all.count > 1)
+        admin_check_found(c, "clock.nodes",
+                          apart_ms > CLOCK_FAIL_MS   ? FAIL
+                          : apart_ms > CLOCK_WARN_MS ? WARN
+                                                     : PASS,
+                          "run a time service such as chrony on every node",
+                          "the node clocks differ by at most %lld ms (%s)", apart_ms,
+                          worst->name);
+}
+
+static int64_t synced_write_ms(const char *directory)
+{
+    char path[NODE_CONFIG_PATH_SIZE + 32];
+    (void)snprintf(path, sizeof(path), "%s/.check-%ld", directory, (long)getpid());
+    CLEANUP(close_socket)
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return -errno;
+    static const char page[4096];
+    const uint64_t before_ms = monoclock_ms();
+    int64_t result = 0;
+    if (write(fd, page, sizeof(page)) != (ssize_t)sizeof(page) || fdatasync(fd) != 0)
+        result = errno ? -errno : -EIO;
+    (void)unlink(path);
+    return result < 0 ? result : (int64_t)(monoclock_ms() - before_ms);
+}
+
+static void check_disk(struct admin_check *c)
+{
+    const char *directory = c->api->node->data_dir;
+    struct replica_status status;
+    replica_status(c->api->replica, &status);
+    const bool is_low = status.disk_free < status.free_space_min;
+    const bool is_near = status.disk_free < status.free_space_min * 2;
+    admin_check_found(c, "disk.free",
+                      is_low    ? FAIL
+                      : is_near ? WARN
+                                : PASS,
+                      "free up disk space for data_dir",
+                      "%llu MiB free, writes stop below %llu MiB",
+                      (unsigned long long)status.disk_free >> 20,
+                      (unsigned long long)status.free_space_min >> 20);
+
+    const int64_t took_ms = synced_write_ms(directory);
+    if (took_ms < 0)
+        admin_check_found(c, "disk.write", FAIL, "check the owner and mode of data_dir",
+                          "%s cannot be written: %s", directory, strerror((int)-took_ms));
+    else
+        admin_check_found(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
+                          "every write waits this long: use a faster disk",
+                          "a synced write takes %lld ms", (long long)took_ms);
+
+    struct statfs fs;
+    const bool is_known = statfs(directory, &fs) == 0;
+    if (is_known && (fs.f_type == TMPFS_MAGIC || fs.f_type == NFS_SUPER_MAGIC))
+        admin_check_found(c, "disk.kind", WARN, "put data_dir on a local disk",
+                          "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
+    else
+        admin_check_found(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
+}
+
+static void check_limits(struct admin_check *c)
+{
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    admin_check_found(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
+                      "raise LimitNOFILE in the unit", "%llu open files allowed",
+                      (unsigned long long)files.rlim_cur);
+}
+
+/* ---- raft, node: on the admin loop ---------------------------------------------------- */
+
+/* Whether changes can be made, and still could after one failure more. */
+static void check_quorum(struct admin_check *c)
+{
+    const size_t voters = c->health.voter_count, up = c->health.voters_up;
+    if (!c->domain || voters == 0)
+        return;
+    const size_t needed = voters / 2 + 1;
+    admin_check_found(
+        c, "raft.quorum",
+        up < needed                  ? FAIL
+        : up == needed && voters > 2 ? WARN
+                                     : PASS,
+        up < needed ? "restart the nodes that are down: presencectl cluster status"
+                    : "one more failure loses the quorum: restart the nodes that are down",
+        "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
+    if (c->all.count == 2)
+        admin_check_found(c, "raft.failover", WARN,
+                          "add a third node, or a witness: presencectl node token",
+                          "two nodes: failover is not automatic");
+}
+
+static void check_raft(struct admin_check *c)
+{
+    struct replica_status status;
+    replica_status(c->api->replica, &status);
+    if (status.is_failed)
+        admin_check_found(c, "raft.store", FAIL,
+                          "check the log, repair the disk, restart the node",
+                          "the store has failed");
+    admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL,
+                      "wait a moment, then check the log", "%s",
+                      status.is_ready ? "there is a leader" : "no leader: changes are refused");
+    admin_check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
+                      "presencectl cluster init --domain DOMAIN", "%s%s",
+                      c->domain ? "the cluster serves " : "the cluster is not initialised",
+                      c->domain ? c->domain : "");
+    check_quorum(c);
+}
+
+static void check_others(struct admin_check *c)
+{
+    const char *version = c->api->version;
+    size_t well = 0;
+    for (size_t i = 0; i < c->all.count; i++) {
+        const struct cluster_node *node = &c->all.nodes[i];
+        const struct clusterhealth_node *health = &c->health.nodes[i];
+        if (health->state == CLUSTERHEALTH_OK)
+            well++;
+        else if (!node->is_self)
+            admin_check_found(c, "node.others",
+                              health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
+                              health->why.hint, "%s: %s", node->name, health->why.text);
+        if (node->report.version[0] && strcmp(node->report.version, version) != 0)
+            version = node->report.version;
+    }
+    if (c->all.count < 2)
+        return;
+    if (well == c->all.count)
+        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are healthy", well);
+    if (version == c->api->version)
+        admin_check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
+    else
+        admin_check_found(c, "node.versions", WARN,
+                          "finish the upgrade: run one version on all nodes",
+                          "this node runs %s, another runs %s", c->api->version, version);
+}
+
+static void check_node(struct admin_check *c)
+{
+    check_others(c);
+    static const char *const fix = "check the log; restart the node if this persists";
+    struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
+    const struct admin_hooks *hooks = c->api->hooks;
+    const size_t count =
+        hooks->checks ? hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
+    for (size_t i = 0; i < count; i++)
+        admin_check_found(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s",
+                          rows[i].name, rows[i].text[0] ? rows[i].text : "ok");
+}
+
+/* ---- Running -------------------------------------------------------------------------- */
+
+static const struct admin_check_family families[] = {
+    {"raft", check_raft, true},      {"node", check_node, true},
+    {"config", check_config, false}, {"certs", check_certs_run, false},
+    {"ports", check_ports, false},   {"dns", check_dns_run, false},
+    {"clock", check_clock, false},   {"disk", check_disk, false},
+    {"limits", check_limits, false},
+};
+enum { FAMILY_COUNT = sizeof(families) / sizeof(families[0]) };
+
+/* The nth family, those of the modules last; NULL after the last. */
+static const struct admin_check_family *check_family_at(size_t n)
+{
+    if (n < FAMILY_COUNT)
+        return &families[n];
+    n -= FAMILY_COUNT;
+    for (size_t i = 0; admin_module_at(i); i++) {
+        if (n < admin_module_at(i)->check_count)
+            return &admin_module_at(i)->checks[n];
+        n -= admin_module_at(i)->check_count;
+    }
+    return NULL;
+}
+
+static bool check_is_wanted(const struct admin_check *c, const char *family)
+{
+    for (size_t i = 0; i < c->ask->n_families; i++)
+        if (strcmp(c->ask->families[i], family) == 0)
+            return true;
+    return c->ask->n_families == 0;
+}
+
+static void check_run_those(struct admin_check *c, bool is_on_loop)
+{
+    const bool has_directory = c->domain && c->api->node->role == NODE_CONFIG_FULL;
+    const struct admin_check_family *family = NULL;
+    for (size_t i = 0; (family = check_family_at(i)) && (i < FAMILY_COUNT || has_directory);
+         i++)
+        if (family->is_on_loop == is_on_loop && check_is_wanted(c, family->name))
+            family->run(c);
+}
+
+static void check_work(struct pool_job *job)
+{
+    check_run_those((struct admin_check *)(void *)job, false);
+}
+
+static void check_worked(struct message *message, void *owner)
+{
+    struct admin_check *c = (struct admin_check *)(void *)message;
+    (void)owner;
+    Presenced__Admin__V1__RunChecksResponse answer =
+        PRESENCED__ADMIN__V1__RUN_CHECKS_RESPONSE__INIT;
+    answer.findings = c->findings;
+    answer.n_findings = c->count;
+    rpc_call_finish(c->call, &answer.base);
+    free(c);
+}
+
+static void check_discarded(struct message *message)
+{
+    free(message);
+}
+
+void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RunChecksRequest *ask = (const void *)request;
+    for (size_t i = 0; i < ask->n_families; i++) {
+        CLEANUP(strbuf_done) struct strbuf names = {0};
+        bool is_known = false;
+        for (size_t k = 0; check_family_at(k); k++) {
+            const char *name = check_family_at(k)->name;
+            is_known = is_known || strcmp(ask->families[i], name) == 0;
+            if (!names.data || !strstr(names.data, name))
+                strbuf_printf(&names, "%s%s", k ? " " : "", name);
+        }
+        if (!is_known) {
+            rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data,
+                          "unknown check \"%.40s\"", ask->families[i]);
+            return;
+        }
+    }
+    struct admin_api *api = admin_api_of(call);
+    struct admin_check *c = mem_zeroed(1, sizeof(*c));
+    c->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
+    c->job.work = check_work;
+    c->job.home = api->loop;
+    c->call = call;
+    c->api = api;
+    c->ask = ask;
+    c->domain = (char *)(uintptr_t)admin_api_domain(call);
+    admin_status_collect(call, &c->all);
+    clusterhealth_judge(c->all.nodes, c->all.count, c->all.leader_id != 0, &c->health);
+    admin_check_hold(c);
+    check_run_those(c, true);
+    admin_check_release(c);
+}
+
+void admin_check_hold(struct admin_check *c)
+{
+    c->hold_count++;
+}
+
+void admin_check_release(struct admin_check *c)
+{
+    struct rpc_call *call = c->call;
+    if (--c->hold_count > 0)
+        return;
+    const int rc = pool_submit(c->api->check_pool, &c->job);
+    if (rc < 0) {
+        free(c);
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "the thread pool is busy: %s", err_name(rc));
+    }
+}

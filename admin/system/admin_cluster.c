@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_cluster.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_wait.h"
+#include "admin/core/node_config.h"
+#include "admin/system/admin_status.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "cluster/cluster.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/address.h"
+#include "replication/replica.h"
+
+struct cluster_init {
+    struct admin_wait wait; /* for the first leader; must stay first */
+    uint8_t id[ADMIN_CLUSTER_ID_SIZE];
+    struct address_part domain;
+};
+
+void admin_cluster_begun(const struct rpc_call *call, const char *domain)
+{
+    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
+    if (hooks->cluster_initialised)
+        hooks->cluster_initialised(domain, hooks->arg);
+}
+
+static void cluster_initialised(struct rpc_call *call, const Store__Result *result)
+{
+    const struct admin_api *api = admin_api_of(call);
+    struct cluster_init *init = call->user;
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        const char *domain = admin_api_domain(call);
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
+                      "the cluster is already initialised for %s",
+                      domain ? domain : "another domain");
+        return;
+    }
+    log_info("admin: cluster initialised", LOG_STR("domain", init->domain.bytes));
+    admin_cluster_begun(call, init->domain.bytes);
+
+    Presenced__Admin__V1__ClusterInitResponse answer =
+        PRESENCED__ADMIN__V1__CLUSTER_INIT_RESPONSE__INIT;
+    answer.cluster_id = (ProtobufCBinaryData){.len = sizeof(init->id), .data = init->id};
+    answer.domain = init->domain.bytes;
+    answer.node_name = (char *)(uintptr_t)api->node->name;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* A node that was let in and has no data yet must not found a rival; the call is failed then.
+ */
+static bool cluster_is_joined(struct rpc_call *call)
+{
+    struct admin_status_nodes all;
+    admin_status_collect(call, &all);
+    if (!all.is_joined)
+        return false;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
+                  "this node has joined a cluster and is waiting for its data");
+    return true;
+}
+
+static Store__NodeData *cluster_first_node(struct rpc_call *call)
+{
+    const struct admin_api *api = admin_api_of(call);
+    const char **addresses =
+        arena_zeroed(&call->arena, NODE_CONFIG_ADDRESSES_MAX * sizeof(*addresses));
+    Store__NodeData *data = arena_zeroed(&call->arena, sizeof(*data));
+    store__node_data__init(data);
+    data->n_addresses = node_config_link_addresses(api->node, addresses);
+    data->addresses = (char **)(uintptr_t)addresses;
+    data->port = api->cluster ? cluster_port(api->cluster) : api->node->listeners.link.port;
+    data->version = (char *)(uintptr_t)api->version;
+    return data;
+}
+
+const Store__Command *admin_cluster_founding(struct rpc_call *call, const uint8_t *cluster_id,
+                                             const char *domain)
+{
+    const struct admin_api *api = admin_api_of(call);
+    Store__ClusterInit *body = arena_zeroed(&call->arena, sizeof(*body));
+    Store__Command *command = arena_zeroed(&call->arena, sizeof(*command));
+    struct replica_status status;
+    replica_status(api->replica, &status);
+    store__cluster_init__init(body);
+    store__command__init(command);
+    body->cluster_id = (ProtobufCBinaryData){.len = ADMIN_CLUSTER_ID_SIZE,
+                                             .data = (uint8_t *)(uintptr_t)cluster_id};
+    body->domain = (char *)(uintptr_t)domain;
+    body->node_id = status.node_id;
+    body->node_name = (char *)(uintptr_t)api->node->name;
+    body->node = cluster_first_node(call);
+    command->body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
+    command->cluster_init = body;
+    return command;
+}
+
+static bool cluster_propose(struct rpc_call *call)
+{
+    struct cluster_init *init = call->user;
+    struct replica_status status;
+    replica_status(admin_api_of(call)->replica, &status);
+    if (!status.is_ready)
+        return false;
+    admin_propose(call, admin_cluster_founding(call, init->id, init->domain.bytes),
+                  cluster_initialised);
+    return true;
+}
+
+bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
+{
+    const struct admin_api *api = admin_api_of(call);
+    const char *wanted = api->node->domain;
+    if (wanted[0] && !span_is(domain, wanted)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "use that domain, or change node.yaml", "node.yaml sets the domain %s",
+                      wanted);
+        return false;
+    }
+    return admin_api_is_initialised(api) || !cluster_is_joined(call);
+}
+
+void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ClusterInitRequest *ask = (const void *)request;
+    struct cluster_init *init = arena_zeroed(&call->arena, sizeof(*init));
+    struct span domain;
+    if (address_domain(span_text(ask->domain), &init->domain, &domain) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "give a domain such as example.com",
+                      "invalid domain");
+        return;
+    }
+    if (!admin_cluster_may_begin(call, domain))
+        return;
+    entropy_fill(init->id, sizeof(init->id));
+    call->user = init;
+    /* Until now there was no log, so that the node could as well have joined a cluster. */
+    replica_found(admin_api_of(call)->replica);
+    admin_wait_start(call, cluster_propose, "the store does not accept changes");
+}

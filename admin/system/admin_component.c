@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_component.h"
+
+#include <openssl/crypto.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/directory/directory_domain.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+#include "replication/read/realm.h"
+#include "replication/replica.h"
+
+bool admin_component_is(const char *name)
+{
+    return span_has_prefix(span_text(name), SPAN(REALM_SETTING));
+}
+
+static Presenced__Admin__V1__Setting *component_make(struct rpc_call *call, struct span name)
+{
+    Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
+    presenced__admin__v1__setting__init(setting);
+    setting->name = arena_text(&call->arena, name);
+    setting->value = (char *)(uintptr_t) "(hidden)";
+    setting->help = (char *)(uintptr_t) "Secret of the component that serves this domain.";
+    setting->is_set = true;
+    return setting;
+}
+
+void admin_component_get(struct rpc_call *call, const char *name)
+{
+    Store__SettingRow *row = NULL;
+    if (read_setting(replica_view(admin_api_of(call)->replica), name, &row) < 1) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list",
+                      "unknown component");
+        return;
+    }
+    OPENSSL_cleanse(row->value, strlen(row->value));
+    store__setting_row__free_unpacked(row, NULL);
+    rpc_call_finish(call, &component_make(call, span_text(name))->base);
+}
+
+struct component_list {
+    struct rpc_call *call;
+    Presenced__Admin__V1__ListSettingsResponse *list;
+    size_t left;
+};
+
+static bool component_add(struct span name, const Store__SettingRow *row, void *arg)
+{
+    struct component_list *l = arg;
+    (void)row;
+    if (span_has_prefix(name, SPAN(REALM_SETTING)) && l->left > 0) {
+        l->left--;
+        l->list->settings[l->list->n_settings++] = component_make(l->call, name);
+    }
+    return true;
+}
+
+void admin_component_list(struct rpc_call *call,
+                          Presenced__Admin__V1__ListSettingsResponse *list)
+{
+    struct component_list l = {call, list, ADMIN_COMPONENT_MAX};
+    (void)read_settings(replica_view(admin_api_of(call)->replica), component_add, &l);
+}
+
+/* The cluster's domain, and those of its own services. */
+static bool component_is_ours(struct span domain, struct span ours)
+{
+    static const char *const services[] = {"", READ_ROOM_SERVICE, "upload."};
+    for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
+        const struct span service = span_text(services[i]);
+        if (span_has_prefix(domain, service) &&
+            span_equal(span_from(domain, service.size), ours))
+            return true;
+    }
+    return false;
+}
+
+/* Why the domain cannot be a component's, or NULL. */
+static const char *component_fault(struct rpc_call *call, struct span domain)
+{
+    struct address_part part;
+    struct span prepared;
+    const char *ours = admin_api_domain(call);
+    if (address_domain(domain, &part, &prepared) < 0 || !span_equal(prepared, domain))
+        return "the component name must be a lower-case domain";
+    if (ours && (component_is_ours(domain, span_text(ours)) ||
+                 directory_domain_is_served(replica_view(admin_api_of(call)->replica), domain)))
+        return "the cluster serves this domain itself";
+    return NULL;
+}
+
+static void component_was_set(struct rpc_call *call, const Store__Result *result)
+{
+    const char *name = call->user;
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        rpc_call_finish(call, &component_make(call, span_text(name))->base);
+    else
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the name or the secret is too long");
+}
+
+void admin_component_set(struct rpc_call *call,
+                         const Presenced__Admin__V1__SetSettingRequest *request)
+{
+    const struct span name = span_text(request->name);
+    const char *fault = component_fault(call, span_from(name, sizeof(REALM_SETTING) - 1));
+    const size_t size = strlen(request->value);
+    if (!fault && size > 0 && size < ADMIN_COMPONENT_SECRET_MIN)
+        fault = "the secret must have at least 8 characters";
+    if (fault) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "presencectl setting set component.gateway.example", "%s", fault);
+        return;
+    }
+    Store__SettingSet body = STORE__SETTING_SET__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.name = request->name;
+    body.value = request->value;
+    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
+    command.setting_set = &body;
+    call->user = request->name;
+    admin_propose(call, &command, component_was_set);
+}

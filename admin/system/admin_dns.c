@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_dns.h"
+
+#include <arpa/inet.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/directory/directory_domain.h"
+#include "base/net/uds_srv_check.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
+#include "cluster/ha/signpost.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum { DNS_WEIGHT = 10, DNS_RECORDS_MAX = 4096 };
+
+unsigned admin_dns_priority(const struct signpost *s, uint64_t id)
+{
+    for (size_t i = 0; i < s->placement.count; i++) {
+        const struct placement_node *node = &s->placement.nodes[i];
+        if (node->id != id)
+            continue;
+        if (s->placement.has_groups && (node->group == 0 || node->is_by_hand))
+            return ADMIN_DNS_LAST;
+        return node->is_active_standby && !node->is_first ? ADMIN_DNS_SECOND : ADMIN_DNS_FIRST;
+    }
+    return ADMIN_DNS_LAST;
+}
+
+struct dns_list {
+    struct rpc_call *call;
+    const char *domain;
+    Presenced__Admin__V1__DnsRecord *records[DNS_RECORDS_MAX];
+    size_t count;
+};
+
+static char *dns_text(struct dns_list *list, const struct strbuf *text)
+{
+    return arena_text(&list->call->arena, strbuf_span(text));
+}
+
+static void dns_add(struct dns_list *list, const char *type, const struct strbuf *name,
+                    const struct strbuf *value)
+{
+    if (list->count == DNS_RECORDS_MAX)
+        return;
+    Presenced__Admin__V1__DnsRecord *record = arena_zeroed(&list->call->arena, sizeof(*record));
+    presenced__admin__v1__dns_record__init(record);
+    record->name = dns_text(list, name);
+    record->type = (char *)(uintptr_t)type;
+    record->value = dns_text(list, value);
+    list->records[list->count++] = record;
+}
+
+static void dns_add_service(struct dns_list *list, const struct signpost *s,
+                            const char *service, const char *domain, bool is_direct_tls)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const struct signpost_node *node = &s->nodes[i];
+        const unsigned port = is_direct_tls ? node->tls_port : node->port;
+        CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
+        if (port == 0)
+            continue;
+        strbuf_printf(&name, "%s.%s.", service, domain);
+        strbuf_printf(&value, "%u %u %u %s.%s.", admin_dns_priority(s, node->id),
+                      (unsigned)DNS_WEIGHT, port, node->name, list->domain);
+        dns_add(list, "SRV", &name, &value);
+    }
+}
+
+/* host: NULL: each node has its name; else one that stands for all. */
+static void dns_add_hosts(struct dns_list *list, const struct signpost *s, const char *host)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
+        strbuf_printf(&name, "%s.%s.", host ? host : s->nodes[i].name, list->domain);
+        strbuf_add_text(&value, s->nodes[i].address);
+        dns_add(list, strchr(value.data, ':') ? "AAAA" : "A", &name, &value);
+    }
+}
+
+struct dns_uds_walk {
+    struct admin_dns_uds *uds;
+    struct arena *arena;
+};
+
+static bool dns_uds_add_node(const Store__NodeRow *row, void *arg)
+{
+    const struct dns_uds_walk *walk = arg;
+    struct admin_dns_uds *uds = walk->uds;
+
+    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || row->n_addresses == 0)
+        return true;
+    uds->names[uds->count] = arena_text(walk->arena, span_text(row->name));
+    uds->hosts[uds->count++] =
+        arena_text(walk->arena,
+                   span_text(row->client_address[0] ? row->client_address : row->addresses[0]));
+    return uds->count < PLACEMENT_NODES_MAX;
+}
+
+struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(api->replica);
+    Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
+    void **profiles = NULL;
+    struct admin_dns_uds uds = {0};
+    struct admin_settings settings;
+    size_t profile_count = 0;
+
+    (void)admin_settings_load(&settings, view);
+    (void)object_store_all(view, &kinds_telephony_profile, arena, &profiles, &profile_count);
+    (void)object_store_all(view, &kinds_telephony_cluster, arena, &clusters, &uds.count);
+    uds.is_remote = uds.count > 0;
+    uds.names = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
+    uds.hosts = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
+    for (size_t i = 0; i < uds.count; i++) {
+        char *label = object_rules_fold(span_first(span_text(clusters[i]->name), 63), arena);
+        for (char *c = label; *c; c++)
+            if (!strchr("abcdefghijklmnopqrstuvwxyz0123456789", *c))
+                *c = '-';
+        uds.names[i] = label;
+        uds.hosts[i] = clusters[i]->address;
+    }
+    if (!uds.is_remote && (api->node->kind == NODE_CONFIG_TELEPHONY || settings.oauth_enabled ||
+                           profile_count > 0))
+        (void)read_node_table(view, dns_uds_add_node, &(struct dns_uds_walk){&uds, arena});
+    return uds;
+}
+
+/* A server known only by its address gets a name in the default domain. */
+static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
+                        const struct directory_domain_list *domains, bool needs_hosts)
+{
+    for (size_t i = 0; i < uds->count; i++) {
+        CLEANUP(strbuf_done) struct strbuf host = {0}, value = {0};
+        const bool is_v6 = strchr(uds->hosts[i], ':') != NULL;
+        struct in6_addr literal;
+        const bool is_address =
+            inet_pton(is_v6 ? AF_INET6 : AF_INET, uds->hosts[i], &literal) == 1;
+        strbuf_printf(&host, "%s.", is_address ? uds->names[i] : uds->hosts[i]);
+        if (is_address || !strchr(uds->hosts[i], '.'))
+            strbuf_printf(&host, "%s.", list->domain);
+        strbuf_printf(&value, "%d %d %d %s", ADMIN_DNS_FIRST, DNS_WEIGHT, UDS_SRV_CHECK_PORT,
+                      host.data);
+        for (size_t k = 0; k < domains->count; k++) {
+            CLEANUP(strbuf_done) struct strbuf name = {0};
+            strbuf_printf(&name, UDS_SRV_CHECK_SERVICE ".%s.", domains->names[k]);
+            dns_add(list, "SRV", &name, &value);
+        }
+        strbuf_clear(&value);
+        strbuf_add_text(&value, uds->hosts[i]);
+        if (is_address && needs_hosts)
+            dns_add(list, is_v6 ? "AAAA" : "A", &host, &value);
+    }
+}
+
+void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct dns_list list = {.call = call, .domain = admin_api_domain(call)};
+    struct signpost s;
+    (void)request;
+    if (!list.domain) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl cluster init --domain DOMAIN",
+                      "this node is not in a cluster yet");
+        return;
+    }
+    const int rc = signpost_read(replica_view(admin_api_of(call)->replica), 0, &s);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    const struct admin_api *api = admin_api_of(call);
+    const struct directory_domain_list domains =
+        directory_domain_all(replica_view(api->replica), &call->arena);
+    const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &call->arena);
+    if (api->node->kind == NODE_CONFIG_TELEPHONY)
+        s.count = 0;
+    for (size_t i = 0; i < domains.count; i++) {
+        dns_add_service(&list, &s, "_xmpp-client._tcp", domains.names[i], false);
+        dns_add_service(&list, &s, "_xmpps-client._tcp", domains.names[i], true);
+    }
+    dns_add_hosts(&list, &s, NULL);
+    dns_add_hosts(&list, &s, "upload"); /* where uploaded files are, at any node */
+    dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
+    Presenced__Admin__V1__ListDnsResponse answer =
+        PRESENCED__ADMIN__V1__LIST_DNS_RESPONSE__INIT;
+    answer.records = list.records;
+    answer.n_records = list.count;
+    rpc_call_finish(call, &answer.base);
+}

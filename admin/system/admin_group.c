@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_group.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/ha/failover.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/apply/apply_group.h"
+#include "replication/read/read.h"
+#include "replication/read/read_group.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum { GROUP_FALLBACK_S = 300, GROUP_FALLBACK_MAX_S = 7 * 24 * 3600, GROUPS_MAX = 64 };
+
+static void group_row_free(Store__GroupRow **row)
+{
+    if (*row)
+        store__group_row__free_unpacked(*row, NULL);
+}
+
+static void group_node_free(Store__NodeRow **row)
+{
+    if (*row)
+        store__node_row__free_unpacked(*row, NULL);
+}
+
+static const struct statedb_view *group_view(const struct rpc_call *call)
+{
+    return replica_view(admin_api_of(call)->replica);
+}
+
+static char *group_copy(struct rpc_call *call, const char *text)
+{
+    return arena_text(&call->arena, span_text(text));
+}
+
+/* ---- Telling ---------------------------------------------------------------------------- */
+
+static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
+                                                   const Store__GroupRow *row)
+{
+    Presenced__Admin__V1__Group *group = arena_zeroed(&call->arena, sizeof(*group));
+    presenced__admin__v1__group__init(group);
+    group->name = group_copy(call, row->name);
+    group->is_ha = row->is_ha;
+    group->mode = (Presenced__Admin__V1__GroupMode)(row->assignment + 1);
+    group->fallback_seconds = row->fallback_s ? (int64_t)row->fallback_s : -1;
+    group->nodes = arena_zeroed(&call->arena, row->n_node_ids * sizeof(void *));
+    for (size_t i = 0; i < row->n_node_ids; i++) {
+        CLEANUP(group_node_free) Store__NodeRow *node = NULL;
+        if (read_node(group_view(call), row->node_ids[i], &node) != 1)
+            continue;
+        Presenced__Admin__V1__GroupNode *told = arena_zeroed(&call->arena, sizeof(*told));
+        presenced__admin__v1__group_node__init(told);
+        told->name = group_copy(call, node->name);
+        told->state =
+            group_copy(call, failover_state_text((enum failover_state)node->condition));
+        told->state_reason =
+            group_copy(call, failover_reason_text((enum failover_reason)node->reason));
+        group->nodes[group->n_nodes++] = told;
+    }
+    return group;
+}
+
+struct group_listing {
+    struct rpc_call *call;
+    Presenced__Admin__V1__Group *groups[GROUPS_MAX];
+    size_t count;
+};
+
+static bool group_list_add(const Store__GroupRow *row, void *arg)
+{
+    struct group_listing *list = arg;
+    list->groups[list->count++] = group_describe(list->call, row);
+    return list->count < GROUPS_MAX;
+}
+
+void admin_group_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    struct group_listing list = {.call = call};
+    Presenced__Admin__V1__ListGroupsResponse answer =
+        PRESENCED__ADMIN__V1__LIST_GROUPS_RESPONSE__INIT;
+    const int rc = read_group_table(group_view(call), group_list_add, &list);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    answer.groups = list.groups;
+    answer.n_groups = list.count;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- Changing --------------------------------------------------------------------------- */
+
+static void group_stored(struct rpc_call *call, const Store__Result *result)
+{
+    const char *name = call->user;
+    CLEANUP(group_row_free) Store__GroupRow *row = NULL;
+    if (result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl group set",
+                      "group %s already exists", name);
+    } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        const bool is_taken = strcmp(result->reason, "node-taken") == 0;
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      is_taken ? "presencectl group list" : "presencectl node list",
+                      is_taken ? "a node is in another group"
+                               : "a node is a witness or was removed");
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE ||
+               read_group(group_view(call), name, &row) != 1) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
+                      "there is no group %s", name);
+    } else {
+        log_info("admin: group set", LOG_STR("group", name));
+        rpc_call_finish(call, &group_describe(call, row)->base);
+    }
+}
+
+/* Puts the ids of the named nodes into the command; false, and the call has failed, when there
+ * is none of a name. */
+static bool group_find_nodes(struct rpc_call *call,
+                             const Presenced__Admin__V1__GroupRequest *ask,
+                             Store__GroupPut *put)
+{
+    if (ask->n_nodes > APPLY_GROUP_NODES_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "create one group for each pair",
+                      "a group has one or two nodes");
+        return false;
+    }
+    put->node_ids = arena_zeroed(&call->arena, ask->n_nodes * sizeof(uint64_t));
+    for (put->n_node_ids = 0; put->n_node_ids < ask->n_nodes; put->n_node_ids++) {
+        const char *name = ask->nodes[put->n_node_ids];
+        CLEANUP(group_node_free) Store__NodeRow *node = NULL;
+        if (read_node_named(group_view(call), name, &node) != 1) {
+            rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
+                          "the cluster has no node %s", name);
+            return false;
+        }
+        put->node_ids[put->n_node_ids] = node->node_id;
+    }
+    if (ask->n_nodes == 2 && put->node_ids[0] == put->node_ids[1]) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two nodes, or one",
+                      "the two nodes of a group must differ");
+        return false;
+    }
+    return true;
+}
+
+static void group_fill(const Presenced__Admin__V1__GroupRequest *ask, Store__GroupPut *put)
+{
+    if (ask->mode != PRESENCED__ADMIN__V1__GROUP_MODE__GROUP_MODE_UNSPECIFIED)
+        put->assignment = (Store__GroupAssignment)(ask->mode - 1);
+    if (ask->ha != PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__SWITCH_UNSPECIFIED)
+        put->is_ha = ask->ha == PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON;
+    if (ask->fallback_seconds != 0)
+        put->fallback_s = ask->fallback_seconds < 0 ? 0 : (uint32_t)ask->fallback_seconds;
+}
+
+/* put: what is so if the request does not say otherwise. */
+static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__GroupRequest *ask,
+                          Store__GroupPut *put)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    if (!ask->name[0] || strlen(ask->name) > APPLY_GROUP_NAME_MAX ||
+        strspn(ask->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-") !=
+            strlen(ask->name)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "for example pair1",
+                      "a group name has up to 128 letters, digits, - and _");
+        return;
+    }
+    if (ask->fallback_seconds > GROUP_FALLBACK_MAX_S || (unsigned)ask->mode > 3) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "use --fallback never for manual fallback",
+                      "the mode is invalid, or the fallback delay exceeds one week");
+        return;
+    }
+    group_fill(ask, put);
+    put->name = ask->name;
+    call->user = ask->name;
+    command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
+    command.group_put = put;
+    admin_propose(call, &command, group_stored);
+}
+
+void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__GroupRequest *ask = (const void *)request;
+    Store__GroupPut put = STORE__GROUP_PUT__INIT;
+    if (ask->n_nodes == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl group add pair1 n1 n2",
+                      "a group has one or two nodes");
+        return;
+    }
+    if (!group_find_nodes(call, ask, &put))
+        return;
+    put.is_ha = true;
+    put.fallback_s = GROUP_FALLBACK_S;
+    group_propose(call, ask, &put);
+}
+
+void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__GroupRequest *ask = (const void *)request;
+    CLEANUP(group_row_free) Store__GroupRow *row = NULL;
+    Store__GroupPut put = STORE__GROUP_PUT__INIT;
+    if (read_group(group_view(call), ask->name, &row) != 1) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
+                      "there is no group %.128s", ask->name);
+        return;
+    }
+    if (!group_find_nodes(call, ask, &put))
+        return;
+    if (ask->n_nodes == 0) {
+        put.node_ids = row->node_ids;
+        put.n_node_ids = row->n_node_ids;
+    }
+    put.mode = STORE__GROUP_PUT__MODE__REPLACE;
+    put.is_ha = row->is_ha;
+    put.assignment = row->assignment;
+    put.fallback_s = row->fallback_s;
+    group_propose(call, ask, &put);
+}
+
+static void group_removed(struct rpc_call *call, const Store__Result *result)
+{
+    const Presenced__Admin__V1__RemoveGroupResponse answer =
+        PRESENCED__ADMIN__V1__REMOVE_GROUP_RESPONSE__INIT;
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
+                      "there is no group %.128s", (const char *)call->user);
+        return;
+    }
+    log_info("admin: group removed", LOG_STR("group", call->user));
+    rpc_call_finish(call, &answer.base);
+}
+
+void admin_group_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RemoveGroupRequest *ask = (const void *)request;
+    Store__GroupRemove body = STORE__GROUP_REMOVE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.name = ask->name;
+    call->user = ask->name;
+    command.body_case = STORE__COMMAND__BODY_GROUP_REMOVE;
+    command.group_remove = &body;
+    admin_propose(call, &command, group_removed);
+}

@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_node.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_wait.h"
+#include "admin/core/node_config.h"
+#include "admin/system/admin_status.h"
+#include "admin/system/clusterhealth.h"
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "cluster/cluster.h"
+#include "cluster/pki/jointoken.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum {
+    TOKEN_VALID_S = 3600,
+    TOKEN_VALID_MAX_S = 30 * 24 * 3600,
+    LINK_PORT = 7500,
+};
+
+/* Both fail the call when they return false. */
+static bool node_has_links(struct rpc_call *call)
+{
+    if (admin_api_of(call)->cluster)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "set listeners.link.enabled in node.yaml and restart the node",
+                  "this node's link listener is disabled");
+    return false;
+}
+
+static bool node_is_in_cluster(struct rpc_call *call)
+{
+    if (admin_api_is_initialised(admin_api_of(call)))
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                  "presencectl cluster init --domain DOMAIN", "the cluster is not initialised");
+    return false;
+}
+
+/* ---- CreateToken ------------------------------------------------------------------------ */
+
+struct token_maker {
+    struct admin_wait wait; /* until a new cluster has its CA; must stay first */
+    uint64_t valid_us, expires_us;
+    struct jointoken token;
+};
+
+static void token_stored(struct rpc_call *call, const Store__Result *result)
+{
+    const struct admin_api *api = admin_api_of(call);
+    struct token_maker *maker = call->user;
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        jointoken_done(&maker->token);
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
+                      "use an existing token, or wait until one expires",
+                      "too many unused join tokens");
+        return;
+    }
+    CLEANUP(strbuf_wipe) struct strbuf word = {0};
+    const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
+    Presenced__Admin__V1__NodeToken answer = PRESENCED__ADMIN__V1__NODE_TOKEN__INIT;
+    jointoken_format(&maker->token, &word);
+    jointoken_done(&maker->token);
+    answer.token = word.data;
+    answer.expires_us = maker->expires_us;
+    answer.n_addresses = node_config_link_addresses(api->node, addresses);
+    answer.addresses = (char **)(uintptr_t)addresses;
+    answer.port = cluster_port(api->cluster);
+    rpc_call_finish(call, &answer.base);
+}
+
+/* Whether this node has its certificate: else who comes with the token finds no door. */
+static bool token_can_be_used(struct cluster *cluster)
+{
+    struct cluster_nodes *known = cluster_nodes(cluster);
+    const bool is_joined = known && known->is_joined;
+    if (known)
+        published_unref(&known->value);
+    return is_joined;
+}
+
+static bool token_propose(struct rpc_call *call)
+{
+    struct token_maker *maker = call->user;
+    if (!token_can_be_used(admin_api_of(call)->cluster))
+        return false;
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
+    if (read_node_authority(replica_view(admin_api_of(call)->replica), &authority) != 1 ||
+        authority->fingerprint.len != JOINTOKEN_FINGERPRINT_SIZE)
+        return false;
+
+    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    char caller[64];
+    memcpy(maker->token.fingerprint, authority->fingerprint.data, JOINTOKEN_FINGERPRINT_SIZE);
+    entropy_fill(maker->token.secret, sizeof(maker->token.secret));
+    jointoken_hash(maker->token.secret, hash);
+    (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
+    utf8_repair(caller);
+    maker->expires_us = wallclock_us() + maker->valid_us;
+
+    Store__JoinTokenPut body = STORE__JOIN_TOKEN_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
+    body.expires_us = maker->expires_us;
+    body.created_by = caller;
+    command.body_case = STORE__COMMAND__BODY_JOIN_TOKEN_PUT;
+    command.join_token_put = &body;
+    admin_propose(call, &command, token_stored);
+    return true;
+}
+
+void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__CreateNodeTokenRequest *ask = (const void *)request;
+    if (!node_has_links(call) || !node_is_in_cluster(call))
+        return;
+    if (ask->valid_seconds > TOKEN_VALID_MAX_S) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "create the token when the new node is ready",
+                      "a token is valid for at most 30 days");
+        return;
+    }
+    struct token_maker *maker = arena_zeroed(&call->arena, sizeof(*maker));
+    maker->valid_us = (ask->valid_seconds ? ask->valid_seconds : TOKEN_VALID_S) * 1000000;
+    call->user = maker;
+    admin_wait_start(call, token_propose, "the cluster has no CA yet");
+}
+
+/* ---- Join ------------------------------------------------------------------------------- */
+
+struct node_joining {
+    struct cluster_join join; /* must stay first */
+    struct rpc_call *call;
+};
+
+static void node_joined(struct cluster_join *join, void *owner)
+{
+    struct node_joining *joining = (struct node_joining *)join;
+    struct rpc_call *call = joining->call;
+    const struct admin_api *api = admin_api_of(call);
+    (void)owner;
+    if (join->rc < 0) {
+        rpc_call_fail(call,
+                      join->rc == ERR_DENIED ? RPC_STATUS_FAILED_PRECONDITION
+                                             : rpc_status_of_err(join->rc),
+                      join->hint.data, "%s",
+                      join->why.data ? join->why.data : err_name(join->rc));
+    } else {
+        Presenced__Admin__V1__JoinNodeResponse answer =
+            PRESENCED__ADMIN__V1__JOIN_NODE_RESPONSE__INIT;
+        answer.domain = join->domain.data;
+        answer.node_name = (char *)(uintptr_t)api->node->name;
+        log_info("admin: joined a cluster", LOG_STR("domain", join->domain.data));
+        rpc_call_finish(call, &answer.base);
+    }
+    cluster_join_done(join);
+    free(joining);
+}
+
+/* Copies the addresses of the cluster; false when one is none. */
+static bool join_add_addresses(const Presenced__Admin__V1__JoinNodeRequest *ask,
+                               struct cluster_join *join)
+{
+    if (ask->n_addresses == 0 || ask->n_addresses > CLUSTER_ADDRESSES_MAX)
+        return false;
+    for (; join->address_count < ask->n_addresses; join->address_count++) {
+        const char *address = ask->addresses[join->address_count];
+        uint8_t bytes[16];
+        if (inet_pton(AF_INET, address, bytes) != 1 && inet_pton(AF_INET6, address, bytes) != 1)
+            return false;
+        (void)snprintf(join->addresses[join->address_count], CLUSTER_ADDRESS_SIZE, "%s",
+                       address);
+    }
+    return true;
+}
+
+/* Whether the node is free to join; else the call has been failed. */
+static bool join_is_possible(struct rpc_call *call)
+{
+    const char *domain = admin_api_domain(call);
+    if (domain)
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            "to leave that cluster permanently: stop the node, empty its data_dir, start it",
+            "this node is already in the cluster %s", domain);
+    return !domain && node_has_links(call);
+}
+
+void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__JoinNodeRequest *ask = (const void *)request;
+    const struct admin_api *api = admin_api_of(call);
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (!join_is_possible(call))
+        return;
+    struct node_joining *joining = mem_zeroed(1, sizeof(*joining));
+    struct cluster_join *join = &joining->join;
+    if (jointoken_parse(span_text(ask->token), &join->token, &why) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "copy the whole token that `presencectl node token` printed", "%s",
+                      why.data);
+    } else if (!join_add_addresses(ask, join) || ask->port > UINT16_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "give the address of any node of the cluster", "invalid node address");
+    } else {
+        join->port = ask->port ? (uint16_t)ask->port : LINK_PORT;
+        join->home = api->loop;
+        join->joined = node_joined;
+        joining->call = call;
+        cluster_join(api->cluster, join);
+        return;
+    }
+    jointoken_done(&join->token);
+    free(joining);
+}
+
+/* ---- List ------------------------------------------------------------------------------- */
+
+struct node_list {
+    struct arena *arena;
+    Presenced__Admin__V1__Node *nodes[CLUSTER_NODES_MAX];
+    size_t count;
+};
+
+static char *node_list_copy(struct node_list *list, const char *text)
+{
+    return arena_text(list->arena, span_text(text));
+}
+
+static bool node_list_add(const Store__NodeRow *row, void *arg)
+{
+    struct node_list *list = arg;
+    if (row->is_removed)
+        return true;
+    Presenced__Admin__V1__Node *node = arena_zeroed(list->arena, sizeof(*node));
+    presenced__admin__v1__node__init(node);
+    node->node_id = row->node_id;
+    node->name = node_list_copy(list, row->name);
+    node->role =
+        (char *)(uintptr_t)(row->role == STORE__NODE_ROLE__NODE_WITNESS ? "witness" : "full");
+    node->addresses = arena_zeroed(list->arena, row->n_addresses * sizeof(char *));
+    for (; node->n_addresses < row->n_addresses; node->n_addresses++)
+        node->addresses[node->n_addresses] =
+            node_list_copy(list, row->addresses[node->n_addresses]);
+    node->port = row->port;
+    node->group = node_list_copy(list, row->group);
+    node->version = node_list_copy(list, row->version);
+    node->joined_us = row->joined_us;
+    node->epoch = row->epoch;
+    node->is_down = row->is_down;
+    node->down_us = row->down_us;
+    node->up_us = row->up_us;
+    list->nodes[list->count++] = node;
+    return list->count < CLUSTER_NODES_MAX;
+}
+
+static int node_by_name(const void *a, const void *b)
+{
+    const Presenced__Admin__V1__Node *const *one = a, *const *other = b;
+    return strcmp((*one)->name, (*other)->name);
+}
+
+void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (!node_is_in_cluster(call))
+        return;
+    struct node_list list = {.arena = &call->arena};
+    const int rc =
+        read_node_table(replica_view(admin_api_of(call)->replica), node_list_add, &list);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    Presenced__Admin__V1__ListNodesResponse answer =
+        PRESENCED__ADMIN__V1__LIST_NODES_RESPONSE__INIT;
+    qsort(list.nodes, list.count, sizeof(void *), node_by_name);
+    answer.nodes = list.nodes;
+    answer.n_nodes = list.count;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- Remove ----------------------------------------------------------------------------- */
+
+struct node_removal {
+    struct admin_wait wait; /* until the log does not count it any more; must stay first */
+    const char *name;
+    uint64_t id; /* 0: it is this one, or unknown */
+    uint64_t patience_ms;
+};
+
+/* Who stops the removed node too early takes a vote from the others. */
+static bool removal_is_over(struct rpc_call *call)
+{
+    const struct admin_api *api = admin_api_of(call);
+    const struct node_removal *removal = call->user;
+    struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
+    bool is_there = false;
+    for (size_t i = 0; known && i < known->count; i++)
+        is_there = is_there || known->nodes[i].id == removal->id;
+    if (known)
+        published_unref(&known->value);
+    if (is_there && loop_now_ms(api->loop) < removal->patience_ms)
+        return false;
+    const Presenced__Admin__V1__RemoveNodeResponse answer =
+        PRESENCED__ADMIN__V1__REMOVE_NODE_RESPONSE__INIT;
+    rpc_call_finish(call, &answer.base);
+    return true;
+}
+
+static void node_removed(struct rpc_call *call, const Store__Result *result)
+{
+    struct node_removal *removal = call->user;
+    const char *name = removal->name;
+    if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
+                      "the cluster has no node %s", name);
+        return;
+    }
+    if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "add another full node first",
+                      "%s is the last full node", name);
+        return;
+    }
+    log_info("admin: node removed", LOG_STR("node", name));
+    removal->patience_ms = loop_now_ms(admin_api_of(call)->loop) + ADMIN_WAIT_MS / 2;
+    admin_wait_start(call, removal_is_over,
+                     "the node is removed but still in the Raft configuration");
+}
+
+void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RemoveNodeRequest *ask = (const void *)request;
+    struct admin_status_nodes all;
+    if (!node_is_in_cluster(call))
+        return;
+    admin_status_collect(call, &all);
+    if (all.count > 1 && !clusterhealth_can_spare(all.nodes, all.count, ask->name)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "start the nodes that are down, or remove them first",
+                      "removing %.64s would lose the quorum: too many nodes are down",
+                      ask->name);
+        return;
+    }
+    struct node_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
+    removal->name = ask->name;
+    for (size_t i = 0; i < all.count; i++)
+        if (!all.nodes[i].is_self && strcmp(all.nodes[i].name, ask->name) == 0)
+            removal->id = all.nodes[i].id;
+    call->user = removal;
+
+    Store__NodeRemove body = STORE__NODE_REMOVE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.node_name = ask->name;
+    command.body_case = STORE__COMMAND__BODY_NODE_REMOVE;
+    command.node_remove = &body;
+    admin_propose(call, &command, node_removed);
+}

@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_restore.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_wait.h"
+#include "admin/core/node_config.h"
+#include "admin/system/admin_cluster.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/backup.pb-c.h"
+#include "replication/log/crc32c.h"
+#include "replication/raft/command.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+#include "replication/snapshot/taker.h"
+
+enum { RESTORE_FORMAT = 2 }; /* the highest known one: backup.proto */
+
+/* The last piece is taken: the cluster is there in a moment. */
+struct restore_end {
+    struct admin_wait wait; /* must stay first */
+    struct span cluster_id;
+};
+
+struct restore_piece {
+    struct taker_piece piece; /* first */
+    struct rpc_call *call;
+    uint8_t cluster_id[ADMIN_CLUSTER_ID_SIZE];
+};
+
+static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64_t received,
+                           bool is_over)
+{
+    Presenced__Admin__V1__RestoreState answer = PRESENCED__ADMIN__V1__RESTORE_STATE__INIT;
+    answer.cluster_id = (ProtobufCBinaryData){.len = cluster_id.size,
+                                              .data = (uint8_t *)(uintptr_t)cluster_id.ptr};
+    answer.received = received;
+    answer.is_over = is_over;
+    answer.node_name = (char *)(uintptr_t)admin_api_of(call)->node->name;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- The end ---------------------------------------------------------------------------- */
+
+static bool restore_is_there(struct rpc_call *call)
+{
+    const struct restore_end *end = call->user;
+    struct replica *replica = admin_api_of(call)->replica;
+    struct replica_status status;
+    Store__ClusterRow *row = NULL;
+    replica_status(replica, &status);
+    if (!status.is_ready || read_cluster(replica_view(replica), &row) != 1)
+        return false;
+    const bool is_ours =
+        span_equal(end->cluster_id, span_of(row->cluster_id.data, row->cluster_id.len));
+    if (is_ours) {
+        log_info("admin: cluster restored", LOG_STR("domain", row->domain));
+        admin_cluster_begun(call, row->domain);
+        restore_answer(call, end->cluster_id, 0, true);
+    } else {
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
+                      "another cluster was created on this node in the meantime");
+    }
+    store__cluster_row__free_unpacked(row, NULL);
+    return true;
+}
+
+static void restore_finish(struct rpc_call *call, const uint8_t *cluster_id)
+{
+    struct restore_end *end = arena_zeroed(&call->arena, sizeof(*end));
+    end->cluster_id = arena_copy(&call->arena, span_of(cluster_id, ADMIN_CLUSTER_ID_SIZE));
+    call->user = end;
+    admin_wait_start(call, restore_is_there, "the new cluster has no leader yet");
+}
+
+/* ---- Pieces ----------------------------------------------------------------------------- */
+
+static void restore_piece_done(struct taker_piece *p)
+{
+    strbuf_done(&p->bytes);
+    strbuf_done(&p->founding);
+    free(p);
+}
+
+static void restore_fail(struct rpc_call *call, int rc)
+{
+    if (rc == ERR_NO_SPACE)
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
+                      "not enough disk space on this node for the backup");
+    else if (rc == ERR_PROTOCOL || rc == ERR_CORRUPT)
+        rpc_call_fail(call, RPC_STATUS_DATA_LOSS,
+                      "start the restore again; nothing has changed",
+                      "the received data does not match the backup's manifest");
+    else
+        rpc_call_fail(call, rpc_status_of_err(rc), "check the node's log",
+                      "this node cannot restore the backup: %s", err_name(rc));
+}
+
+static void restore_taken(struct taker_piece *p, void *owner)
+{
+    const struct restore_piece *piece = (const struct restore_piece *)p;
+    (void)owner;
+    if (p->rc < 0)
+        restore_fail(piece->call, p->rc);
+    else if (p->is_over)
+        restore_finish(piece->call, piece->cluster_id);
+    else
+        restore_answer(piece->call, span_of(piece->cluster_id, ADMIN_CLUSTER_ID_SIZE),
+                       p->received, false);
+    restore_piece_done(p);
+}
+
+static struct restore_piece *restore_piece_new(struct rpc_call *call, ProtobufCBinaryData bytes)
+{
+    struct restore_piece *piece = mem_zeroed(1, sizeof(*piece));
+    piece->piece.job.home = admin_api_of(call)->loop;
+    piece->piece.taken = restore_taken;
+    piece->piece.dropped = restore_piece_done;
+    piece->call = call;
+    strbuf_add(&piece->piece.bytes, span_of(bytes.data, bytes.len));
+    return piece;
+}
+
+static void restore_take(struct restore_piece *piece)
+{
+    const int rc = replica_take(admin_api_of(piece->call)->replica, &piece->piece);
+    if (rc == 0)
+        return;
+    piece->piece.rc = rc;
+    restore_taken(&piece->piece, NULL);
+}
+
+/* Whether this node can begin anew with a backup; else the call has failed. */
+static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
+{
+    const char *domain = admin_api_domain(call);
+    if (!admin_api_has_people(call))
+        return false;
+    if (domain) {
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
+                      "restore into a node with an empty data_dir",
+                      "the cluster is already initialised for %s", domain);
+        return false;
+    }
+    if (backup->format == 0 || backup->format > RESTORE_FORMAT) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "update presenced",
+                      "the backup was created by a newer version, %s", backup->version);
+        return false;
+    }
+    return admin_cluster_may_begin(call, span_text(backup->domain));
+}
+
+void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__Backup *backup = (const void *)request;
+    const struct command_header header = {.stamp_us = monoclock_wall_us()};
+    if (!restore_may_begin(call, backup))
+        return;
+    struct restore_piece *piece = restore_piece_new(call, backup->manifest);
+    entropy_fill(piece->cluster_id, sizeof(piece->cluster_id));
+    piece->piece.is_manifest = true;
+    (void)command_format(&piece->piece.founding, &header,
+                         admin_cluster_founding(call, piece->cluster_id, backup->domain));
+    restore_take(piece);
+}
+
+void admin_restore_go_on(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RestorePiece *asked = (const void *)request;
+    if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
+        admin_api_is_initialised(admin_api_of(call))) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "call BeginRestore first");
+        return;
+    }
+    struct restore_piece *piece = restore_piece_new(call, asked->data);
+    memcpy(piece->cluster_id, asked->cluster_id.data, sizeof(piece->cluster_id));
+    piece->piece.crc = crc32c_add(0, strbuf_span(&piece->piece.bytes));
+    restore_take(piece);
+}

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/node_config.h"
+#include "admin/system/clusterhealth.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/cluster.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+static void cluster_row_free(Store__ClusterRow **row)
+{
+    store__cluster_row__free_unpacked(*row, NULL);
+}
+
+/* ---- This node -------------------------------------------------------------------------- */
+
+static void report_trouble(struct cluster_report *report, const char *text, const char *hint)
+{
+    (void)snprintf(report->trouble, sizeof(report->trouble), "%s", text);
+    (void)snprintf(report->hint, sizeof(report->hint), "%s", hint);
+}
+
+/* Whether others have put this node out for good. */
+static bool report_is_removed(struct replica *replica, uint64_t node_id)
+{
+    Store__NodeRow *row = NULL;
+    const bool is_removed =
+        read_node(replica_view(replica), node_id, &row) == 1 && row->is_removed;
+    store__node_row__free_unpacked(row, NULL);
+    return is_removed;
+}
+
+static void report_checks(const struct admin_hooks *hooks, struct cluster_report *report)
+{
+    struct admin_hooks_check checks[ADMIN_HOOKS_CHECKS_MAX] = {0};
+    const size_t count =
+        hooks->checks ? hooks->checks(checks, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
+    for (size_t i = 0; i < count; i++)
+        if (!checks[i].is_ok) {
+            report_trouble(report, checks[i].text, "presencectl check");
+            return;
+        }
+}
+
+void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
+                       struct cluster_report *report)
+{
+    CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
+    struct replica_status status;
+    replica_status(replica, &status);
+    if (hooks->session_count)
+        report->session_count = hooks->session_count(&report->client_count, hooks->arg);
+    report_trouble(report, "", "");
+    if (status.is_failed)
+        report_trouble(report, "the store has failed",
+                       "check the log, repair the disk, restart the node");
+    else if (read_cluster(replica_view(replica), &row) != 1)
+        report_trouble(
+            report, "waiting for the cluster's data",
+            "wait a moment; if no data arrives, check on another node: presencectl node list");
+    else if (report_is_removed(replica, status.node_id))
+        report_trouble(report, "removed from the cluster",
+                       "stop the node; it can join again with an empty data_dir");
+    else if (status.leader_id == 0)
+        report_trouble(report, "no leader: changes are refused",
+                       "wait a moment; presencectl check shows what is missing");
+    else if (!status.is_ready)
+        report_trouble(report, "starting up", "wait a moment");
+    else if (status.disk_free < status.free_space_min)
+        report_trouble(report, "the disk is nearly full: changes are refused",
+                       "free up disk space for data_dir");
+    else if (report->still_ms >= LIVENESS_STILL_MS)
+        report_trouble(report, "a thread is stalled",
+                       "check the node's log; restart the node if this persists");
+    else
+        report_checks(hooks, report);
+}
+
+static void status_fill_self(const struct admin_api *api, const struct replica_status *status,
+                             struct cluster_node *self)
+{
+    struct cluster_report *report = &self->report;
+    self->id = status->node_id;
+    self->is_self = self->is_up = true;
+    self->silent_ms = 0;
+    self->clock_ahead_ms = 0;
+    self->is_witness = api->node->role == NODE_CONFIG_WITNESS;
+    self->is_member = self->is_member || status->is_leader;
+    self->is_voter = self->is_voter || status->is_leader;
+    (void)snprintf(self->name, sizeof(self->name), "%s", api->node->name);
+    (void)snprintf(self->address, sizeof(self->address), "%s", api->node->addresses[0]);
+    (void)snprintf(report->version, sizeof(report->version), "%s", api->version);
+    report->applied_index = status->applied_index;
+    report->commit_index = status->commit_index;
+    report->behind = status->commit_index > status->applied_index
+                         ? status->commit_index - status->applied_index
+                         : 0;
+    report->term = status->term;
+    report->leader_id = status->leader_id;
+    report->epoch = status->epoch;
+    report->is_ready = status->is_ready;
+    report->store_size = status->store_size;
+    report->disk_free = status->disk_free;
+    report->disk_size = status->disk_size;
+    report->up_seconds = (monoclock_ms() - api->started_ms) / 1000;
+    admin_status_look(api->hooks, api->replica, report);
+}
+
+/* ---- All of them ------------------------------------------------------------------------ */
+
+static int by_name(const void *a, const void *b)
+{
+    const struct cluster_node *one = a, *other = b;
+    return strcmp(one->name, other->name);
+}
+
+void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
+{
+    const struct admin_api *api = admin_api_of(call);
+    struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
+    const size_t known_count = known ? known->count : 0;
+    const bool is_joined = known && known->is_joined;
+    struct cluster_node *nodes = arena_zeroed(&call->arena, (known_count + 1) * sizeof(*nodes));
+    struct replica_status status;
+    size_t self = known_count;
+    replica_status(api->replica, &status);
+    for (size_t i = 0; i < known_count; i++) {
+        nodes[i] = known->nodes[i];
+        if (nodes[i].is_self)
+            self = i;
+    }
+    if (known)
+        published_unref(&known->value);
+    status_fill_self(api, &status, &nodes[self]);
+
+    *ret_nodes = (struct admin_status_nodes){.nodes = nodes,
+                                             .count = known_count + (self == known_count),
+                                             .leader_id = status.leader_id,
+                                             .is_joined = is_joined,
+                                             .is_initialised = admin_api_is_initialised(api)};
+    if (!ret_nodes->is_initialised && !is_joined)
+        report_trouble(&nodes[self].report, "the cluster is not initialised",
+                       "presencectl cluster init --domain DOMAIN, or: presencectl node join "
+                       "ADDRESS --token TOKEN");
+    qsort(nodes, ret_nodes->count, sizeof(*nodes), by_name);
+}
+
+/* ---- GetStatus -------------------------------------------------------------------------- */
+
+/* What the API hands out is never written to. */
+static char *status_text(const char *constant)
+{
+    return (char *)(uintptr_t)constant;
+}
+
+static void status_fill_node(const struct cluster_node *from,
+                             const struct clusterhealth_node *health, uint64_t leader_id,
+                             uint64_t now_us, Presenced__Admin__V1__NodeStatus *node)
+{
+    const struct cluster_report *report = &from->report;
+    node->name = status_text(from->name);
+    node->health = (Presenced__Admin__V1__NodeStatus__Health)health->state;
+    node->reason = status_text(health->why.text);
+    node->hint = status_text(health->why.hint);
+    node->role = status_text(from->is_witness ? "witness" : "full");
+    node->vote = status_text(clusterhealth_vote(from));
+    node->group = status_text(from->group);
+    node->is_leader = from->id == leader_id;
+    node->term = report->term;
+    node->commit_index = report->commit_index;
+    node->applied_index = report->applied_index;
+    node->trails_by = health->trails_by;
+    node->sessions = report->session_count;
+    node->clients = report->client_count;
+    node->is_away = from->state_us && !failover_is_serving(from->state);
+    node->address = status_text(from->address);
+    node->store_size = report->store_size;
+    node->disk_free = report->disk_free;
+    node->disk_size = report->disk_size;
+    node->up_seconds = report->up_seconds;
+    node->epoch = report->epoch;
+    node->version = status_text(report->version);
+    node->state = status_text(from->state_us ? failover_state_text(from->state) : "");
+    node->state_reason = status_text(failover_reason_text(from->state_reason));
+    node->state_us = from->state_us;
+    node->heard_us = from->silent_ms == UINT64_MAX ? 0 : now_us - from->silent_ms * 1000;
+    node->clock_ahead_ms = from->clock_ahead_ms;
+}
+
+static void status_fill_words(struct rpc_call *call, const struct clusterhealth *health,
+                              Presenced__Admin__V1__ClusterStatus *answer)
+{
+    answer->is_degraded = health->is_degraded;
+    answer->reason = status_text(health->worst.text);
+    answer->hint = status_text(health->worst.hint);
+    answer->notes = arena_zeroed(&call->arena, health->note_count * sizeof(void *));
+    for (size_t i = 0; i < health->note_count; i++) {
+        Presenced__Admin__V1__ClusterNote *note = arena_zeroed(&call->arena, sizeof(*note));
+        presenced__admin__v1__cluster_note__init(note);
+        note->text = status_text(health->notes[i].text);
+        note->hint = status_text(health->notes[i].hint);
+        answer->notes[answer->n_notes++] = note;
+    }
+}
+
+void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    const struct admin_api *api = admin_api_of(call);
+    CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
+    struct admin_status_nodes all;
+    struct clusterhealth *health = arena_zeroed(&call->arena, sizeof(*health));
+    admin_status_collect(call, &all);
+    /* One without data yet cannot know a leader, and says so of itself. */
+    clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
+                        health);
+
+    Presenced__Admin__V1__ClusterStatus answer = PRESENCED__ADMIN__V1__CLUSTER_STATUS__INIT;
+    answer.node_name = status_text(api->node->name);
+    answer.version = status_text(api->version);
+    answer.now_us = wallclock_us();
+    answer.nodes = arena_zeroed(&call->arena, all.count * sizeof(void *));
+    for (size_t i = 0; i < all.count; i++) {
+        Presenced__Admin__V1__NodeStatus *node = arena_zeroed(&call->arena, sizeof(*node));
+        presenced__admin__v1__node_status__init(node);
+        status_fill_node(&all.nodes[i], &health->nodes[i], all.leader_id, answer.now_us, node);
+        if (!all.is_initialised && !all.is_joined)
+            node->vote = status_text("");
+        answer.nodes[answer.n_nodes++] = node;
+    }
+    status_fill_words(call, health, &answer);
+    if (read_cluster(replica_view(api->replica), &row) == 1) {
+        answer.is_initialised = true;
+        answer.cluster_id = row->cluster_id;
+        answer.domain = row->domain;
+        answer.created_us = row->created_us;
+    }
+    rpc_call_finish(call, &answer.base);
+}

@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The `certs` family of checks: the certificates that clients see. It reads files. */
+#pragma once
+
+#include "admin/system/admin_check.h"
+
+void check_certs_run(struct admin_check *c);

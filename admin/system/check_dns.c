@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/check_dns.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/directory/directory_domain.h"
+#include "admin/system/admin_dns.h"
+#include "base/net/dns_lookup.h"
+#include "base/net/uds_srv_check.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/ha/signpost.h"
+#include "replication/replica.h"
+
+enum { CHECK_DOMAINS_MAX = 16 }; /* the first so many are checked */
+
+/* RFC 6761 and RFC 6762: no public DNS knows such names. */
+static bool domain_is_private(const char *domain)
+{
+    static const char *const tops[] = {"example", "test", "invalid", "localhost", "local"};
+    const char *dot = strrchr(domain, '.');
+    const char *top = dot ? dot + 1 : domain;
+    for (size_t i = 0; i < sizeof(tops) / sizeof(tops[0]); i++)
+        if (strcmp(top, tops[i]) == 0)
+            return true;
+    return false;
+}
+
+static int check_dns_xmpp(struct admin_check *c, const char *servers, const char *domain,
+                          size_t nodes)
+{
+    struct dns_lookup_services found;
+    const int rc = dns_lookup_service(servers, "_xmpp-client._tcp", domain, &found);
+
+    if (rc < 0 && rc != ERR_NOT_FOUND)
+        return rc;
+    admin_check_found(c, "dns.clients",
+                      found.count < nodes ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
+                      "add what presencectl dns prints to the zone",
+                      "_xmpp-client._tcp.%s names %zu of %zu nodes", domain,
+                      found.count < nodes ? found.count : nodes, nodes);
+    return 0;
+}
+
+static void check_dns_uds_found(const char *text, const char *fix, void *arg)
+{
+    admin_check_found(arg, "dns.uds", fix ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS, fix, "%s",
+                      text);
+}
+
+void check_dns_run(struct admin_check *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct admin_api *api = admin_check_api(c);
+    const struct statedb_view *view = replica_view(api->replica);
+    const struct directory_domain_list domains = directory_domain_all(view, &arena);
+    const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &arena);
+    struct admin_settings settings;
+    struct signpost nodes = {0};
+    int rc = 0;
+
+    (void)admin_settings_load(&settings, view);
+    (void)signpost_read(view, 0, &nodes);
+    /* With one node, XMPP clients need no more than its address. */
+    const bool needs_xmpp = nodes.count > 1 && api->node->kind == NODE_CONFIG_CENTRAL;
+    const char *servers = settings.dns_servers;
+    for (size_t i = 0;
+         (needs_xmpp || uds.count > 0) && i < domains.count && i < CHECK_DOMAINS_MAX && rc >= 0;
+         i++) {
+        const char *domain = domains.names[i];
+        if (!servers[0] && domain_is_private(domain)) {
+            admin_check_found(c, "dns.clients", ADMIN_CHECK_PASS, NULL,
+                              "%s is not a public DNS name", domain);
+            continue;
+        }
+        if (uds.count > 0)
+            rc = uds_srv_check_run(&(struct uds_srv_check){
+                servers, domain, uds.hosts, uds.count,
+                uds.is_remote ? "a telephony cluster" : "a node of this cluster",
+                check_dns_uds_found, c});
+        if (needs_xmpp && rc >= 0)
+            rc = check_dns_xmpp(c, servers, domain, nodes.count);
+    }
+    if (rc < 0 && servers[0])
+        admin_check_found(c, "dns.clients", ADMIN_CHECK_WARN, "see the setting dns.servers",
+                          rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
+                                            : "%s does not answer",
+                          servers);
+    else if (rc < 0)
+        admin_check_found(c, "dns.clients", ADMIN_CHECK_PASS, NULL,
+                          "not looked at: no DNS server answers");
+}

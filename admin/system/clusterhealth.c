@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/clusterhealth.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+static void word_set(char *room, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static void word_set(char *room, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(room, CLUSTERHEALTH_TEXT_SIZE, format, arguments);
+    va_end(arguments);
+}
+
+/* "12 s", "3 min", "2 h", "5 days". */
+static const char *duration_format(char room[32], uint64_t ms)
+{
+    static const struct {
+        uint64_t ms;
+        const char *name;
+    } units[] = {{86400000, "days"}, {3600000, "h"}, {60000, "min"}, {1000, "s"}};
+    size_t i = 0;
+    while (i < 3 && ms < 2 * units[i].ms)
+        i++;
+    (void)snprintf(room, 32, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
+    return room;
+}
+
+/* ---- One node --------------------------------------------------------------------------- */
+
+/* Nothing was heard for long. */
+static void judge_silent(const struct cluster_node *node, struct clusterhealth_node *ret)
+{
+    char room[32];
+    ret->state = CLUSTERHEALTH_DOWN;
+    if (node->silent_ms == UINT64_MAX)
+        word_set(ret->why.text, "no heartbeat yet");
+    else
+        word_set(ret->why.text, "no heartbeat for %s",
+                 duration_format(room, node->silent_ms < 1000 ? 1000 : node->silent_ms));
+    if (node->why[0] && !node->is_up) {
+        const size_t size = strlen(ret->why.text);
+        (void)snprintf(ret->why.text + size, CLUSTERHEALTH_TEXT_SIZE - size, ": %s", node->why);
+    }
+    word_set(ret->why.hint, "restart %s; if it is permanently lost: presencectl node remove %s",
+             node->name, node->name);
+}
+
+/* The log says that it is down, and it is heard: it hangs, or has just come back. */
+static void judge_declared(const struct cluster_node *node, struct clusterhealth_node *ret)
+{
+    const struct cluster_report *report = &node->report;
+    ret->state = CLUSTERHEALTH_DOWN;
+    word_set(ret->why.text, "%s",
+             report->trouble[0] ? report->trouble : "still marked as down");
+    word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
+}
+
+/* up_ms: how long the node that judges has been listening. */
+static void judge_node(const struct cluster_node *node, uint64_t up_ms,
+                       struct clusterhealth_node *ret)
+{
+    const bool is_unheard = node->silent_ms == UINT64_MAX;
+    const struct cluster_report *report = &node->report;
+    const bool is_late = node->clock_ahead_ms < 0;
+    const int64_t apart_ms = is_late ? -node->clock_ahead_ms : node->clock_ahead_ms;
+
+    if (node->is_removed && !node->is_self) {
+        ret->state = CLUSTERHEALTH_DEGRADED;
+        word_set(ret->why.text, "removed, but still in the Raft configuration");
+        word_set(ret->why.hint, "wait a moment");
+        return;
+    }
+    if (!node->is_self && ((is_unheard ? up_ms : node->silent_ms) > CLUSTERHEALTH_SILENT_MS ||
+                           (node->is_down && !node->is_up))) {
+        judge_silent(node, ret);
+        return;
+    }
+    if (node->is_down) {
+        judge_declared(node, ret);
+        return;
+    }
+    ret->state = CLUSTERHEALTH_DEGRADED;
+    if (!node->is_up && !node->is_self) {
+        word_set(ret->why.text, "no link%s%s", node->why[0] ? ": " : "", node->why);
+        word_set(ret->why.hint, "check whether %s is running", node->name);
+    } else if (is_unheard && !node->is_self) {
+        word_set(ret->why.text, "no heartbeat yet");
+        word_set(ret->why.hint, "wait a moment");
+    } else if (report->trouble[0]) {
+        word_set(ret->why.text, "%s", report->trouble);
+        word_set(ret->why.hint, "%s", report->hint);
+    } else if (!node->is_member) {
+        word_set(ret->why.text, "joining: not yet in the Raft configuration");
+        word_set(ret->why.hint, "wait a moment");
+    } else if (ret->trails_by > CLUSTERHEALTH_BEHIND_MAX) {
+        word_set(ret->why.text, "%" PRIu64 " log entries behind", ret->trails_by);
+        word_set(ret->why.hint,
+                 "wait for it to catch up; if it never does, its disk is too slow");
+    } else if (apart_ms > CLUSTERHEALTH_CLOCK_MS) {
+        word_set(ret->why.text, "its clock is %.1f s %s", (double)apart_ms / 1000,
+                 is_late ? "late" : "ahead");
+        word_set(ret->why.hint, "run a time service such as chrony on every node");
+    } else {
+        ret->state = CLUSTERHEALTH_OK;
+    }
+}
+
+/* ---- All of them ------------------------------------------------------------------------ */
+
+static bool node_answers(const struct cluster_node *node)
+{
+    return node->is_self || (node->is_up && node->silent_ms <= CLUSTERHEALTH_SILENT_MS);
+}
+
+static void judge_votes(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
+{
+    for (size_t i = 0; i < count; i++) {
+        h->voter_count += nodes[i].is_voter;
+        h->voters_up += nodes[i].is_voter && node_answers(&nodes[i]);
+    }
+}
+
+/* Without a leader all that matters is who is missing. */
+static void judge_no_leader(const struct cluster_node *nodes, size_t count,
+                            struct clusterhealth *h)
+{
+    char names[CLUSTERHEALTH_TEXT_SIZE / 2] = "";
+    size_t size = 0;
+    h->is_degraded = true;
+    if (h->voters_up * 2 > h->voter_count || h->voter_count == 0) {
+        word_set(h->worst.text, "no leader: changes are refused");
+        word_set(h->worst.hint, "wait a moment; presencectl check shows what is missing");
+        return;
+    }
+    for (size_t i = 0; i < count && size < sizeof(names); i++)
+        if (nodes[i].is_voter && !node_answers(&nodes[i]))
+            size += (size_t)snprintf(names + size, sizeof(names) - size, "%s%s",
+                                     size ? " " : "", nodes[i].name);
+    word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
+             h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
+    word_set(h->worst.hint, "restart: %s", names);
+}
+
+static void judge_worst(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
+{
+    size_t worst = 0;
+    for (size_t i = 1; i < count; i++)
+        if (h->nodes[i].state > h->nodes[worst].state)
+            worst = i;
+    if (count == 0 || h->nodes[worst].state == CLUSTERHEALTH_OK)
+        return;
+    const struct clusterhealth_node *node = &h->nodes[worst];
+    h->is_degraded = true;
+    if (count == 1)
+        h->worst = node->why;
+    else
+        word_set(h->worst.text, "%s%s: %.300s", nodes[worst].name,
+                 node->state == CLUSTERHEALTH_DOWN ? " is down" : "", node->why.text);
+    word_set(h->worst.hint, "%s", node->why.hint);
+}
+
+static void judge_build(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < count; i++)
+        left += !nodes[i].is_removed;
+    if (left == 2) {
+        struct clusterhealth_word *note = &h->notes[h->note_count++];
+        word_set(note->text, "two nodes: failover is not automatic; when one is down, the "
+                             "other accepts no changes");
+        word_set(note->hint, "add a third node, or a witness: presencectl node token");
+    }
+    for (size_t i = 0; i < count && h->note_count < CLUSTERHEALTH_NOTES_MAX; i++)
+        if (nodes[i].is_witness) {
+            struct clusterhealth_word *note = &h->notes[h->note_count++];
+            word_set(note->text, "%s is a witness: it votes but serves no clients",
+                     nodes[i].name);
+            return;
+        }
+}
+
+void clusterhealth_judge(const struct cluster_node *nodes, size_t count, bool has_leader,
+                         struct clusterhealth *ret_health)
+{
+    uint64_t commit = 0, up_ms = 0;
+    memset(ret_health, 0, sizeof(*ret_health));
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i].report.commit_index > commit)
+            commit = nodes[i].report.commit_index;
+        if (nodes[i].is_self)
+            up_ms = nodes[i].report.up_seconds * 1000;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t applied = nodes[i].report.applied_index;
+        /* Reports are up to a second old, in which much is committed. */
+        ret_health->nodes[i].trails_by = nodes[i].report.behind;
+        if (nodes[i].silent_ms > CLUSTERHEALTH_SILENT_MS && nodes[i].silent_ms != UINT64_MAX &&
+            commit > applied)
+            ret_health->nodes[i].trails_by = commit - applied;
+        judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
+    }
+    judge_votes(nodes, count, ret_health);
+    if (has_leader || count < 2)
+        judge_worst(nodes, count, ret_health);
+    else
+        judge_no_leader(nodes, count, ret_health);
+    judge_build(nodes, count, ret_health);
+}
+
+bool clusterhealth_can_spare(const struct cluster_node *nodes, size_t count, const char *name)
+{
+    size_t voter_count = 0, voters_up = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!nodes[i].is_voter || strcmp(nodes[i].name, name) == 0)
+            continue;
+        voter_count++;
+        voters_up += node_answers(&nodes[i]);
+    }
+    return voters_up * 2 > voter_count;
+}
+
+const char *clusterhealth_vote(const struct cluster_node *node)
+{
+    if (node->is_removed)
+        return "leaving";
+    return node->is_voter ? "voter" : node->is_member ? "standby" : "joining";
+}

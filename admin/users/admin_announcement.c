@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_announcement.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read_note.h"
+#include "replication/replica.h"
+
+enum { ANNOUNCEMENT_TEXT_MAX = 10000 }; /* bytes: fits into the smallest stanza of a client */
+
+static void announcement_sent(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the store refused it: %s",
+                      result->reason);
+        return;
+    }
+    Presenced__Admin__V1__AnnounceResponse answer =
+        PRESENCED__ADMIN__V1__ANNOUNCE_RESPONSE__INIT;
+    rpc_call_finish(call, &answer.base);
+}
+
+void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__AnnounceRequest *ask = (const void *)request;
+    const bool is_now = ask->kind == PRESENCED__ADMIN__V1__ANNOUNCE_REQUEST__KIND__NOW;
+    if ((is_now && !ask->text[0]) || ask->kind > 2 ||
+        strlen(ask->subject) + strlen(ask->text) > ANNOUNCEMENT_TEXT_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "an announcement needs a text of at most %d bytes",
+                      (int)ANNOUNCEMENT_TEXT_MAX);
+        return;
+    }
+    Store__Announce body = STORE__ANNOUNCE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.kind = (Store__Announce__Kind)ask->kind; /* the same numbers */
+    body.subject = ask->subject;
+    body.text = ask->text;
+    body.is_quiet = ask->is_quiet;
+    command.body_case = STORE__COMMAND__BODY_ANNOUNCE;
+    command.announce = &body;
+    admin_propose(call, &command, announcement_sent);
+}
+
+void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    Presenced__Admin__V1__Announcement *rows[2];
+    Presenced__Admin__V1__ListAnnouncementsResponse answer =
+        PRESENCED__ADMIN__V1__LIST_ANNOUNCEMENTS_RESPONSE__INIT;
+    (void)request;
+    answer.announcements = rows;
+    for (int kind = STORE__ANNOUNCE__KIND__DAY; kind <= STORE__ANNOUNCE__KIND__WELCOME;
+         kind++) {
+        Store__AnnouncementRow *row = NULL;
+        if (read_note_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
+            continue;
+        Presenced__Admin__V1__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
+        presenced__admin__v1__announcement__init(made);
+        made->kind = (Presenced__Admin__V1__AnnounceRequest__Kind)kind;
+        made->subject = arena_text(&call->arena, span_text(row->announce->subject));
+        made->text = arena_text(&call->arena, span_text(row->announce->text));
+        made->since_us = row->stamp_us;
+        rows[answer.n_announcements++] = made;
+        store__announcement_row__free_unpacked(row, NULL);
+    }
+    rpc_call_finish(call, &answer.base);
+}

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_roster.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/admin_settings.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+/* ---- Link ----------------------------------------------------------------------------- */
+
+/* Each asks and the other says yes (RFC 6121, 3.1): both rosters change with each command,
+ * and a command that finds its change made already changes nothing. */
+static const struct roster_step {
+    bool is_from_user;
+    Store__SubscribeKind kind;
+} link_steps[] = {
+    {true, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK},
+    {false, STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT},
+    {false, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK},
+    {true, STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT},
+};
+
+struct roster_link {
+    const char *user, *contact;
+    uint32_t items_max;
+    size_t step;
+};
+
+static void roster_link_next(struct rpc_call *call);
+
+static void roster_linked(struct rpc_call *call, const Store__Result *result)
+{
+    struct roster_link *link = call->user;
+    if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl setting get roster.max", "the store refused it: %s",
+                      result->reason);
+        return;
+    }
+    if (++link->step < sizeof(link_steps) / sizeof(link_steps[0])) {
+        roster_link_next(call);
+        return;
+    }
+    Presenced__Admin__V1__LinkRosterResponse answer =
+        PRESENCED__ADMIN__V1__LINK_ROSTER_RESPONSE__INIT;
+    rpc_call_finish(call, &answer.base);
+}
+
+static void roster_link_next(struct rpc_call *call)
+{
+    const struct roster_link *link = call->user;
+    const struct roster_step *step = &link_steps[link->step];
+    const char *from = step->is_from_user ? link->user : link->contact;
+    const char *to = step->is_from_user ? link->contact : link->user;
+
+    Store__Subscribe body = STORE__SUBSCRIBE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.from = (char *)from;
+    body.to = (char *)to;
+    body.kind = step->kind;
+    body.items_max = link->items_max;
+    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
+    command.subscribe = &body;
+    admin_propose(call, &command, roster_linked);
+}
+
+void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LinkRosterRequest *ask = (const void *)request;
+    const char *user = admin_api_account(call, ask->user);
+    if (!user)
+        return;
+    const char *contact = admin_api_account(call, ask->contact);
+    if (!contact)
+        return;
+    if (span_is(span_text(user), contact)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
+                      "a user cannot be their own contact");
+        return;
+    }
+    struct admin_settings settings;
+    (void)admin_settings_load(&settings, replica_view(admin_api_of(call)->replica));
+    struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
+    link->user = user;
+    link->contact = contact;
+    link->items_max = settings.roster_max;
+    call->user = link;
+    roster_link_next(call);
+}
+
+/* ---- List ----------------------------------------------------------------------------- */
+
+enum { ROSTER_PAGE_MAX = 1000 };
+
+struct roster_page {
+    struct arena *arena;
+    struct span after;
+    Presenced__Admin__V1__Contact **contacts;
+    size_t count, max;
+    bool has_more;
+};
+
+static char *roster_text(struct arena *arena, const char *text)
+{
+    return arena_text(arena, span_text(text));
+}
+
+static bool roster_page_add(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    static const char *const subscriptions[] = {"none", "to", "from", "both"};
+    struct roster_page *page = arg;
+    if (!row->is_listed || span_compare(contact, page->after) <= 0)
+        return true;
+    if (page->count == page->max) {
+        page->has_more = true;
+        return false;
+    }
+    Presenced__Admin__V1__Contact *item = arena_zeroed(page->arena, sizeof(*item));
+    presenced__admin__v1__contact__init(item);
+    item->contact = arena_text(page->arena, contact);
+    item->name = roster_text(page->arena, row->name);
+    item->groups = arena_zeroed(page->arena, (row->n_groups + 1) * sizeof(char *));
+    for (size_t i = 0; i < row->n_groups; i++)
+        item->groups[item->n_groups++] = roster_text(page->arena, row->groups[i]);
+    item->subscription = (char *)(uintptr_t)subscriptions[row->is_to + 2 * row->is_from];
+    item->is_asked = row->is_pending_out;
+    page->contacts[page->count++] = item;
+    return true;
+}
+
+void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListRosterRequest *ask = (const void *)request;
+    const char *user = admin_api_account(call, ask->user);
+    if (!user)
+        return;
+    const bool is_small = ask->page_size > 0 && ask->page_size < ROSTER_PAGE_MAX;
+    struct roster_page page = {.arena = &call->arena,
+                               .after = span_text(ask->page_token),
+                               .max = is_small ? ask->page_size : ROSTER_PAGE_MAX};
+    page.contacts = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const int rc = read_roster(replica_view(admin_api_of(call)->replica), span_text(user),
+                               roster_page_add, &page);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
+    }
+    Presenced__Admin__V1__ListRosterResponse answer =
+        PRESENCED__ADMIN__V1__LIST_ROSTER_RESPONSE__INIT;
+    answer.contacts = page.contacts;
+    answer.n_contacts = page.count;
+    if (page.has_more)
+        answer.next_page_token = page.contacts[page.count - 1]->contact;
+    rpc_call_finish(call, &answer.base);
+}

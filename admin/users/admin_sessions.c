@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_sessions.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/node_config.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+struct session_ask {
+    struct admin_hooks_ask ask; /* must stay first */
+    struct rpc_call *call;
+    void (*counted)(struct rpc_call *call, const struct admin_hooks_ask *ask);
+};
+
+static struct session_ask *sessions_ask_new(struct rpc_call *call)
+{
+    struct session_ask *self = mem_zeroed(1, sizeof(*self));
+    self->call = call;
+    return self;
+}
+
+/* A question for the node's workers; without workers it is answered at once. */
+static void sessions_ask_node(struct session_ask *self, enum admin_hooks_verb verb,
+                              void (*answered)(struct admin_hooks_ask *ask, void *owner))
+{
+    struct admin_api *api = admin_api_of(self->call);
+    self->ask.home = api->loop;
+    self->ask.verb = verb;
+    self->ask.rows_max = ADMIN_HOOKS_SESSIONS_MAX;
+    self->ask.answered = answered;
+    const int rc = api->hooks->ask ? api->hooks->ask(&self->ask, api->hooks->arg) : 0;
+    if (rc < 0 || !api->hooks->ask) {
+        self->ask.rc = rc;
+        admin_hooks_answer(&self->ask);
+    }
+}
+
+static void sessions_ask(struct rpc_call *call, enum admin_hooks_verb verb, const char *user,
+                         const char *resource,
+                         void (*answered)(struct admin_hooks_ask *ask, void *owner))
+{
+    struct session_ask *self = sessions_ask_new(call);
+    self->ask.user = user;
+    self->ask.resource = resource;
+    sessions_ask_node(self, verb, answered);
+}
+
+static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
+{
+    struct rpc_call *call = ((struct session_ask *)(void *)ask)->call;
+    if (ask->rc == 0)
+        return call;
+    rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
+                  "cannot query the node's workers: %s", err_name(ask->rc));
+    admin_hooks_ask_done(ask);
+    free(ask);
+    return NULL;
+}
+
+/* ---- Count ---------------------------------------------------------------------------- */
+
+static void sessions_counted(struct admin_hooks_ask *ask, void *owner)
+{
+    (void)owner;
+    struct rpc_call *call = sessions_answered(ask);
+    if (!call)
+        return;
+    ((struct session_ask *)(void *)ask)->counted(call, ask);
+    free(ask);
+}
+
+void admin_sessions_count(struct rpc_call *call,
+                          void (*counted)(struct rpc_call *call,
+                                          const struct admin_hooks_ask *ask))
+{
+    struct session_ask *self = sessions_ask_new(call);
+    self->counted = counted;
+    sessions_ask_node(self, ADMIN_HOOKS_COUNT, sessions_counted);
+}
+
+/* ---- List ----------------------------------------------------------------------------- */
+
+struct session_list {
+    struct rpc_call *call;
+    const struct admin_hooks_ask *ask;
+    Presenced__Admin__V1__Session **sessions;
+    size_t count;
+    bool has_more;
+};
+
+static char *session_text(struct arena *arena, const char *text)
+{
+    return arena_text(arena, span_text(text ? text : ""));
+}
+
+static Presenced__Admin__V1__Session *session_add(struct session_list *list)
+{
+    if (list->count == ADMIN_HOOKS_SESSIONS_MAX) {
+        list->has_more = true;
+        return NULL;
+    }
+    Presenced__Admin__V1__Session *session = arena_zeroed(&list->call->arena, sizeof(*session));
+    presenced__admin__v1__session__init(session);
+    list->sessions[list->count++] = session;
+    return session;
+}
+
+/* The name of a node; "" for one that is gone. */
+static char *session_node(const struct session_list *list, uint64_t node_id)
+{
+    Store__NodeRow *row = NULL;
+    if (read_node(replica_view(admin_api_of(list->call)->replica), node_id, &row) < 1)
+        return session_text(&list->call->arena, "");
+    char *name = session_text(&list->call->arena, row->name);
+    store__node_row__free_unpacked(row, NULL);
+    return name;
+}
+
+static void session_add_live(struct session_list *list, const struct admin_hooks_session *row)
+{
+    struct arena *arena = &list->call->arena;
+    Presenced__Admin__V1__Session *session = session_add(list);
+    if (!session)
+        return;
+    session->session_id.len = sizeof(row->id);
+    session->session_id.data = arena_zeroed(arena, sizeof(row->id));
+    memcpy(session->session_id.data, row->id, sizeof(row->id));
+    session->user = session_text(arena, row->user);
+    session->resource = session_text(arena, row->resource);
+    session->node = session_node(list, row->node_id);
+    session->protocol = session_text(arena, row->protocol);
+    session->address = session_text(arena, row->address);
+    session->tls = session_text(arena, row->tls);
+    session->show = session_text(arena, row->show);
+    session->priority = row->priority;
+    session->since_us = row->since_us;
+    session->is_online = row->is_online;
+    session->unacked = row->unacked_count;
+}
+
+/* What the store has and no worker: waits for its client. */
+static bool session_add_stored(const Store__SessionRow *row, void *arg)
+{
+    struct session_list *list = arg;
+    struct arena *arena = &list->call->arena;
+    if (!admin_hooks_matches(list->ask, row->user, row->resource))
+        return true;
+    for (size_t i = 0; i < list->ask->row_count; i++)
+        if (row->session_id.len == ADMIN_HOOKS_ID_SIZE &&
+            memcmp(list->ask->rows[i].id, row->session_id.data, ADMIN_HOOKS_ID_SIZE) == 0)
+            return true;
+    Presenced__Admin__V1__Session *session = session_add(list);
+    if (!session)
+        return false;
+    const struct span id =
+        arena_copy(arena, span_of(row->session_id.data, row->session_id.len));
+    session->session_id =
+        (ProtobufCBinaryData){.len = id.size, .data = (uint8_t *)(uintptr_t)id.ptr};
+    session->user = session_text(arena, row->user);
+    session->resource = session_text(arena, row->resource);
+    session->node = session_node(list, row->node_id);
+    session->since_us = row->claimed_us;
+    return true;
+}
+
+static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
+{
+    (void)owner;
+    struct rpc_call *call = sessions_answered(ask);
+    if (!call)
+        return;
+    struct session_list list = {.call = call, .ask = ask, .has_more = ask->has_more};
+    list.sessions = arena_zeroed(&call->arena, ADMIN_HOOKS_SESSIONS_MAX * sizeof(void *));
+    for (size_t i = 0; i < ask->row_count; i++)
+        session_add_live(&list, &ask->rows[i]);
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const int rc = ask->user
+                       ? read_sessions_of(view, span_text(ask->user), session_add_stored, &list)
+                       : read_sessions(view, session_add_stored, &list);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    } else {
+        Presenced__Admin__V1__ListSessionsResponse answer =
+            PRESENCED__ADMIN__V1__LIST_SESSIONS_RESPONSE__INIT;
+        answer.sessions = list.sessions;
+        answer.n_sessions = list.count;
+        answer.has_more = list.has_more;
+        rpc_call_finish(call, &answer.base);
+    }
+    admin_hooks_ask_done(ask);
+    free(ask);
+}
+
+void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListSessionsRequest *ask = (const void *)request;
+    const char *user = NULL;
+    if (!admin_api_has_people(call))
+        return;
+    if (ask->user[0]) {
+        user = admin_api_user(call, ask->user);
+        if (!user)
+            return;
+    }
+    sessions_ask(call, ADMIN_HOOKS_LIST, user, NULL, sessions_listed);
+}
+
+/* ---- End ------------------------------------------------------------------------------ */
+
+enum { SESSIONS_OF_USER_MAX = 1000 };
+
+struct session_ending {
+    const char *user, *resource; /* resource NULL: all */
+    uint64_t ended;
+    struct session_ended {
+        uint8_t id[ADMIN_HOOKS_ID_SIZE];
+        uint64_t epoch;
+    } left[SESSIONS_OF_USER_MAX]; /* in the store, ended one by one */
+    size_t left_count, next;
+};
+
+static bool session_note_left(const Store__SessionRow *row, void *arg)
+{
+    struct session_ending *ending = arg;
+    if (ending->resource && strcmp(ending->resource, row->resource) != 0)
+        return true;
+    if (row->session_id.len != ADMIN_HOOKS_ID_SIZE)
+        return true;
+    struct session_ended *left = &ending->left[ending->left_count++];
+    memcpy(left->id, row->session_id.data, ADMIN_HOOKS_ID_SIZE);
+    left->epoch = row->epoch;
+    return ending->left_count < SESSIONS_OF_USER_MAX;
+}
+
+static void session_end_next(struct rpc_call *call);
+
+static void session_ended(struct rpc_call *call, const Store__Result *result)
+{
+    struct session_ending *ending = call->user;
+    ending->ended += result->outcome == STORE__RESULT__OUTCOME__DONE;
+    session_end_next(call);
+}
+
+static void session_end_next(struct rpc_call *call)
+{
+    struct session_ending *ending = call->user;
+    if (ending->next == ending->left_count) {
+        Presenced__Admin__V1__EndSessionsResponse answer =
+            PRESENCED__ADMIN__V1__END_SESSIONS_RESPONSE__INIT;
+        answer.ended = ending->ended;
+        rpc_call_finish(call, &answer.base);
+        return;
+    }
+    struct session_ended *left = &ending->left[ending->next++];
+    Store__SessionEnd body = STORE__SESSION_END__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.session_id = (ProtobufCBinaryData){.len = sizeof(left->id), .data = left->id};
+    body.epoch = left->epoch;
+    command.body_case = STORE__COMMAND__BODY_SESSION_END;
+    command.session_end = &body;
+    admin_propose(call, &command, session_ended);
+}
+
+static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
+{
+    (void)owner;
+    struct rpc_call *call = sessions_answered(ask);
+    if (!call)
+        return;
+    struct session_ending *ending = call->user;
+    ending->ended = ask->ended_count;
+    admin_hooks_ask_done(ask);
+    free(ask);
+    const int rc = read_sessions_of(replica_view(admin_api_of(call)->replica),
+                                    span_text(ending->user), session_note_left, ending);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        session_end_next(call);
+}
+
+static void session_tokens_gone(struct rpc_call *call, const Store__Result *result)
+{
+    const struct session_ending *ending = call->user;
+    (void)result;
+    sessions_ask(call, ADMIN_HOOKS_REVOKE, ending->user, ending->resource, sessions_ended);
+}
+
+/* First the tokens, of all clients: or one would be back before its turn comes. */
+static void session_revoke_tokens(struct rpc_call *call, const char *user)
+{
+    Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.user = (char *)(uintptr_t)user;
+    command.body_case = STORE__COMMAND__BODY_TOKENS_REVOKE;
+    command.tokens_revoke = &body;
+    admin_propose(call, &command, session_tokens_gone);
+}
+
+void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__EndSessionsRequest *ask = (const void *)request;
+    const char *user = admin_api_user(call, ask->user);
+    if (!user)
+        return;
+    struct session_ending *ending = arena_zeroed(&call->arena, sizeof(*ending));
+    ending->user = user;
+    ending->resource = ask->resource[0] ? ask->resource : NULL;
+    call->user = ending;
+    if (ask->revoke)
+        session_revoke_tokens(call, user);
+    else
+        sessions_ask(call, ADMIN_HOOKS_END, user, ending->resource, sessions_ended);
+}

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_trace.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
+#include "replication/read/read_archive.h"
+#include "replication/replica.h"
+
+enum {
+    TRACE_MESSAGES = 20, /* of a user: the newest in the archive */
+    TRACE_STEPS_MAX = 1000,
+};
+
+struct trace_call {
+    struct admin_hooks_trace ask; /* must stay first */
+    struct rpc_call *call;
+    const struct statedb_view *view;
+    uint64_t index;                   /* of the one message that is meant; 0: all */
+    const Store__MessageRow *message; /* whose steps are being added */
+    uint64_t message_index;
+    Presenced__Admin__V1__TraceStep *steps[TRACE_STEPS_MAX];
+    size_t count;
+};
+
+static char *trace_text(const struct trace_call *t, const char *text)
+{
+    return arena_text(&t->call->arena, span_text(text));
+}
+
+static Presenced__Admin__V1__TraceStep *trace_step(struct trace_call *t, uint64_t time_us,
+                                                   uint64_t index, const char *what)
+{
+    Presenced__Admin__V1__TraceStep *step = arena_zeroed(&t->call->arena, sizeof(*step));
+    char id[24] = "";
+    presenced__admin__v1__trace_step__init(step);
+    if (index)
+        (void)snprintf(id, sizeof(id), "%" PRIu64, index);
+    step->time_us = time_us;
+    step->message = trace_text(t, id);
+    step->what = (char *)(uintptr_t)what;
+    if (t->count < TRACE_STEPS_MAX)
+        t->steps[t->count++] = step;
+    return step;
+}
+
+/* ---- What the store says ---------------------------------------------------------------- */
+
+static Presenced__Admin__V1__TraceStep *trace_fact(struct trace_call *t, const char *what)
+{
+    Presenced__Admin__V1__TraceStep *step =
+        trace_step(t, t->message->stamp_us, t->message_index, what);
+    step->from = trace_text(t, t->message->from);
+    step->to = trace_text(t, t->message->to);
+    return step;
+}
+
+struct trace_session {
+    struct trace_call *t;
+    const Store__SessionRow *row;
+};
+
+/* The message has this number in the stream of a session. */
+static bool trace_mark(uint64_t seq, uint64_t message, void *arg)
+{
+    const struct trace_session *s = arg;
+    if (message != s->t->message_index)
+        return true;
+    trace_fact(s->t, seq <= s->row->client_h ? "delivered to the client"
+                                             : "sent to the client, not acknowledged")
+        ->resource = trace_text(s->t, s->row->resource);
+    return true;
+}
+
+static bool trace_client(const Store__SessionRow *row, void *arg)
+{
+    struct trace_session s = {.t = arg, .row = row};
+    (void)read_marks(s.t->view, span_of(row->session_id.data, row->session_id.len), trace_mark,
+                     &s);
+    return true;
+}
+
+struct trace_wait {
+    struct trace_call *t;
+    bool is_found;
+};
+
+static bool trace_inbox(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct trace_wait *wait = arg;
+    if (index != wait->t->message_index)
+        return false;
+    wait->is_found = true;
+    trace_fact(wait->t, row->kind == STORE__INBOX_ROW__KIND__BOUNCE
+                            ? "refused; the bounce is not yet delivered to the sender"
+                            : "waiting in the inbox");
+    return false;
+}
+
+static void trace_message(struct trace_call *t, uint64_t index, const Store__MessageRow *m)
+{
+    const struct span sides[] = {address_bare_of(span_text(m->from)),
+                                 address_bare_of(span_text(m->to))};
+    struct trace_wait wait = {.t = t};
+    t->message = m;
+    t->message_index = index;
+    trace_fact(t, m->is_past                                ? "imported from another server"
+                  : m->class_ == STORE__MESSAGE_CLASS__KEEP ? "stored: inbox and archive"
+                                                            : "stored: inbox only");
+    if (read_archive_has(t->view, sides[0], index) == 1)
+        trace_fact(t, "in the sender's archive");
+    if (read_archive_has(t->view, sides[1], index) == 1)
+        trace_fact(t, "in the recipient's archive");
+    for (size_t i = 0; i < 2 && !wait.is_found; i++)
+        (void)read_inbox(t->view, sides[i], index - 1, trace_inbox, &wait);
+    (void)read_sessions_of(t->view, sides[1], trace_client, t);
+}
+
+static bool trace_archived(const struct read_archive_row *row, void *arg)
+{
+    trace_message(arg, row->index, row->message);
+    return true;
+}
+
+/* ---- What the nodes remember ------------------------------------------------------------ */
+
+static int trace_order(const void *a, const void *b)
+{
+    const Presenced__Admin__V1__TraceStep *const *x = a, *const *y = b;
+    return ((*x)->time_us > (*y)->time_us) - ((*x)->time_us < (*y)->time_us);
+}
+
+static char *trace_node(const struct trace_call *t, uint64_t node_id)
+{
+    Store__NodeRow *row = NULL;
+    if (read_node(t->view, node_id, &row) != 1)
+        return trace_text(t, "?");
+    char *name = trace_text(t, row->name);
+    store__node_row__free_unpacked(row, NULL);
+    return name;
+}
+
+static void trace_answered(struct admin_hooks_trace *ask, void *owner)
+{
+    struct trace_call *t = (struct trace_call *)(void *)ask;
+    Presenced__Admin__V1__TraceResponse answer = PRESENCED__ADMIN__V1__TRACE_RESPONSE__INIT;
+    (void)owner;
+    for (size_t i = 0; i < ask->step_count; i++) {
+        const struct admin_hooks_step *from = &ask->steps[i];
+        if (t->index && from->index && from->index != t->index)
+            continue;
+        Presenced__Admin__V1__TraceStep *step =
+            trace_step(t, from->time_us, from->index, from->what);
+        step->from = trace_text(t, from->from);
+        step->to = trace_text(t, from->to);
+        step->resource = trace_text(t, from->resource);
+        step->node = trace_node(t, from->node_id);
+    }
+    qsort((void *)t->steps, t->count, sizeof(void *), trace_order);
+    answer.steps = t->steps;
+    answer.n_steps = t->count;
+    answer.silent = (uint32_t)ask->silent_count;
+    struct rpc_call *call = t->call;
+    rpc_call_finish(call, &answer.base);
+    free(t);
+}
+
+static void trace_ask_nodes(struct trace_call *t, const char *user)
+{
+    const struct admin_api *api = admin_api_of(t->call);
+    t->ask.home = api->loop;
+    t->ask.user = user;
+    t->ask.answered = trace_answered;
+    if (!api->hooks->trace || api->hooks->trace(&t->ask, api->hooks->arg) < 0)
+        admin_hooks_trace_answer(&t->ask);
+}
+
+/* ---- The question ----------------------------------------------------------------------- */
+
+static void trace_one(struct trace_call *t, const char *subject)
+{
+    Store__MessageRow *row = NULL;
+    t->index = strtoull(subject, NULL, 10);
+    if (read_message(t->view, t->index, &row) != 1) {
+        rpc_call_fail(t->call, RPC_STATUS_NOT_FOUND, "presencectl trace USER",
+                      "no stored message has the id %.30s", subject);
+        free(t);
+        return;
+    }
+    trace_message(t, t->index, row);
+    const char *user = arena_copy(&t->call->arena, address_bare_of(span_text(row->to))).ptr;
+    store__message_row__free_unpacked(row, NULL);
+    trace_ask_nodes(t, user);
+}
+
+void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__TraceRequest *ask = (const void *)request;
+    const struct read_archive_query newest = {
+        .with = SPAN_NONE, .max = TRACE_MESSAGES, .is_backwards = true};
+    const bool is_id =
+        ask->subject[0] && strspn(ask->subject, "0123456789") == strlen(ask->subject);
+    const char *user = NULL;
+    bool is_complete = false;
+    if (!admin_api_has_people(call))
+        return;
+    if (!is_id) {
+        user = admin_api_account(call, ask->subject);
+        if (!user)
+            return;
+    }
+    struct trace_call *t = mem_zeroed(1, sizeof(*t));
+    t->call = call;
+    t->view = replica_view(admin_api_of(call)->replica);
+    if (is_id) {
+        trace_one(t, ask->subject);
+        return;
+    }
+    (void)read_archive(t->view, span_text(user), &newest, trace_archived, t, &is_complete);
+    trace_ask_nodes(t, user);
+}

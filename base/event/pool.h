@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Thread pool for blocking or long jobs (password hashing, files).
+ *
+ * A job owns all the data it touches. It is queued, runs on a pool thread, and returns to its
+ * originating loop (home) as a message. The queue is bounded: when it is full, the submitter
+ * must shed load. Pool threads have a lower priority than the loops (base/event/standback.h).
+ *
+ * Threads: pool_submit() from any; work() runs on a pool thread, done.deliver on home. */
+#pragma once
+
+#include <stddef.h>
+
+#include "base/event/mailbox.h"
+
+struct loop;
+struct pool; /* opaque */
+
+/* Embed it, as the first member; fill in all four. */
+struct pool_job {
+    struct message done; /* deliver: on home when worked; discard: home or pool is closed */
+    void (*work)(struct pool_job *job);
+    struct loop *home;
+};
+
+/* threads >= 1, queue_max >= 1 (jobs that wait). Returns 0 or a negative error. */
+int pool_new(unsigned threads, size_t queue_max, struct pool **ret_pool);
+
+/* Returns 0, and the job is delivered or discarded exactly once; or ERR_FULL or ERR_CLOSED, and
+ * the caller keeps it. */
+int pool_submit(struct pool *pool, struct pool_job *job);
+
+/* Jobs that wait for a thread. Any thread. */
+size_t pool_waiting_count(struct pool *pool);
+
+/* Finishes running jobs, discards queued ones and joins the threads. Blocks. NULL is fine. The
+ * jobs' loops must still exist. */
+void pool_free(struct pool *pool);

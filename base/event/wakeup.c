@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/event/wakeup.h"
+
+#include <stdatomic.h>
+
+#include "base/event/bell.h"
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+
+struct wakeup {
+    struct bell bell;
+    void (*woken)(uint64_t value, void *arg); /* loop's thread, as is arg */
+    void *arg;
+    uint64_t told; /* loop's thread: the last value handed on */
+    atomic_uint ref_count;
+    atomic_uint_fast64_t value;
+};
+
+static void wakeup_rung(void *arg)
+{
+    struct wakeup *w = arg;
+    const uint64_t value = atomic_load(&w->value);
+    if (value == w->told)
+        return;
+    w->told = value;
+    w->woken(value, w->arg);
+}
+
+int wakeup_open(struct loop *loop, void (*woken)(uint64_t value, void *arg), void *arg,
+                struct wakeup **ret_wakeup)
+{
+    CLEANUP(mem_release) struct wakeup *w = mem_zeroed(1, sizeof(*w));
+    const int rc = bell_open(&w->bell, loop_uv(loop), wakeup_rung, w);
+    if (rc < 0)
+        return rc;
+    w->woken = woken;
+    w->arg = arg;
+    atomic_init(&w->ref_count, 1);
+    atomic_init(&w->value, 0);
+
+    *ret_wakeup = STEAL(w);
+    return 0;
+}
+
+void wakeup_send(struct wakeup *w, uint64_t value)
+{
+    uint64_t former = atomic_load(&w->value);
+    do {
+        if (value <= former)
+            return;
+    } while (!atomic_compare_exchange_weak(&w->value, &former, value));
+    bell_ring(&w->bell);
+}
+
+static void wakeup_bell_closed(uv_handle_t *handle)
+{
+    wakeup_unref(bell_arg(handle));
+}
+
+void wakeup_close(struct wakeup *w)
+{
+    if (!w)
+        return;
+    bell_close(&w->bell, wakeup_bell_closed);
+}
+
+struct wakeup *wakeup_ref(struct wakeup *w)
+{
+    atomic_fetch_add_explicit(&w->ref_count, 1, memory_order_relaxed);
+    return w;
+}
+
+void wakeup_unref(struct wakeup *w)
+{
+    if (atomic_fetch_sub_explicit(&w->ref_count, 1, memory_order_acq_rel) != 1)
+        return;
+    bell_done(&w->bell);
+    free(w);
+}

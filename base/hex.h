@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* Bytes as hexadecimal digits, in lower case. */
-#pragma once
-
-#include "base/span.h"
-
-/* Writes two digits a byte, and no NUL; returns them. */
-struct span hex_write(struct span bytes, char *ret_digits);

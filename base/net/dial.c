@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/net/dial.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+/*     start -> next -> (resolved) -> connect -> answered -> finish
+ *                ^-- refused, timed out, unreachable -/
+ *                        deadline_passed: gives up this one -> next */
+struct dial {
+    struct loop *loop;
+    char *addresses[DIAL_ADDRESSES_MAX]; /* not yet looked at: from address_index on */
+    size_t address_count, address_index;
+    struct sockaddr_storage candidates[DIAL_CANDIDATES_MAX]; /* of the address looked at */
+    size_t candidate_count, candidate_index;
+    uint16_t port;
+    uint64_t deadline_ms;
+    dial_done_fn done; /* NULL: cancelled, or called */
+    void *arg;
+    struct message turn; /* the next step, on a turn of its own */
+    struct wheel_timer timer;
+    uv_getaddrinfo_t resolve;
+    uv_poll_t poll;
+    int fd;         /* -1: none */
+    int rc;         /* the worst so far; 0: nothing was tried */
+    int held_count; /* of turn, resolve and poll, those that the loop has */
+    bool is_polling, is_poll_closing;
+};
+
+static void dial_next(struct dial *d);
+
+static void dial_release(struct dial *d)
+{
+    if (--d->held_count > 0 || d->done)
+        return;
+    for (size_t i = 0; i < d->address_count; i++)
+        free(d->addresses[i]);
+    free(d);
+}
+
+static void dial_turned(struct message *self, void *owner)
+{
+    struct dial *d = (struct dial *)((char *)self - offsetof(struct dial, turn));
+    (void)owner;
+    if (d->done)
+        dial_next(d);
+    dial_release(d);
+}
+
+static void dial_turn_discarded(struct message *self)
+{
+    struct dial *d = (struct dial *)((char *)self - offsetof(struct dial, turn));
+    d->done = NULL;
+    dial_release(d);
+}
+
+/* Goes on after the callback that we are in. */
+static void dial_go_on(struct dial *d)
+{
+    d->held_count++;
+    loop_later(d->loop, &d->turn);
+}
+
+static void dial_poll_closed(uv_handle_t *handle)
+{
+    struct dial *d = handle->data;
+    d->is_poll_closing = false;
+    if (d->done)
+        dial_next(d);
+    dial_release(d);
+}
+
+static void dial_stop_polling(struct dial *d)
+{
+    wheel_cancel(loop_wheel(d->loop), &d->timer);
+    if (d->is_polling) {
+        d->is_poll_closing = true;
+        uv_close((uv_handle_t *)&d->poll, dial_poll_closed);
+    }
+    d->is_polling = false;
+}
+
+static void dial_finish(struct dial *d, int result)
+{
+    const dial_done_fn done = d->done;
+    dial_stop_polling(d);
+    d->fd = -1;
+    d->done = NULL;
+    d->held_count++; /* done() may not outlive us */
+    done(result, d->arg);
+    dial_release(d);
+}
+
+/* Silence says less than a refusal: it outweighs one. */
+static void dial_failed(struct dial *d, int rc)
+{
+    dial_stop_polling(d);
+    if (d->fd >= 0)
+        (void)close(d->fd);
+    d->fd = -1;
+    if (d->rc == 0 || d->rc == UV_ECONNREFUSED || rc == ERR_TIMEOUT)
+        d->rc = rc;
+    if (!d->is_poll_closing) /* else its end goes on, when the handle is free again */
+        dial_go_on(d);
+}
+
+static void dial_answered(uv_poll_t *poll, int status, int events)
+{
+    struct dial *d = poll->data;
+    int error = 0;
+    socklen_t size = sizeof(error);
+    (void)events;
+    if (getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &error, &size) != 0)
+        error = errno;
+    if (error == 0 && status == 0)
+        dial_finish(d, d->fd);
+    else if (error == ETIMEDOUT)
+        dial_failed(d, ERR_TIMEOUT);
+    else
+        dial_failed(d, error ? -error : status);
+}
+
+static void dial_deadline_passed(struct wheel_timer *timer, void *arg)
+{
+    struct dial *d = arg;
+    (void)timer;
+    if (d->fd >= 0) {
+        dial_failed(d, ERR_TIMEOUT);
+        return;
+    }
+    (void)uv_cancel((uv_req_t *)&d->resolve); /* running ones end by themselves, unheard */
+    dial_finish(d, ERR_TIMEOUT);
+}
+
+static void dial_set_deadline(struct dial *d, uint64_t due_ms)
+{
+    wheel_set(loop_wheel(d->loop), &d->timer, due_ms);
+}
+
+static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
+{
+    const uint64_t now_ms = loop_now_ms(d->loop);
+    const uint64_t left_ms = d->deadline_ms > now_ms ? d->deadline_ms - now_ms : 0;
+    const uint64_t shares =
+        d->candidate_count - d->candidate_index + d->address_count - d->address_index + 1;
+    const int on = 1;
+    d->fd = socket(to->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (d->fd < 0) {
+        dial_failed(d, -errno);
+        return;
+    }
+    (void)setsockopt(d->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    const socklen_t size =
+        to->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    if (connect(d->fd, (const struct sockaddr *)to, size) != 0 && errno != EINPROGRESS) {
+        dial_failed(d, -errno);
+        return;
+    }
+    int rc = uv_poll_init(loop_uv(d->loop), &d->poll, d->fd);
+    if (rc == 0) {
+        d->poll.data = d;
+        d->is_polling = true;
+        d->held_count++;
+        rc = uv_poll_start(&d->poll, UV_WRITABLE, dial_answered);
+    }
+    if (rc < 0)
+        dial_failed(d, rc);
+    else
+        dial_set_deadline(d, now_ms + left_ms / shares);
+}
+
+static void dial_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *found)
+{
+    struct dial *d = resolve->data;
+    for (const struct addrinfo *a = found; a && d->candidate_count < DIAL_CANDIDATES_MAX;
+         a = a->ai_next) {
+        if (a->ai_addrlen > sizeof(d->candidates[0]))
+            continue;
+        memcpy(&d->candidates[d->candidate_count++], a->ai_addr, a->ai_addrlen);
+    }
+    uv_freeaddrinfo(found);
+    if (d->done && status < 0)
+        dial_failed(d, status);
+    else if (d->done)
+        dial_next(d);
+    dial_release(d);
+}
+
+static void dial_look_at(struct dial *d, const char *address)
+{
+    static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
+                                          .ai_flags = AI_NUMERICSERV | AI_ADDRCONFIG};
+    struct sockaddr_storage *first = &d->candidates[0];
+    d->candidate_count = d->candidate_index = 0;
+    if (uv_ip4_addr(address, d->port, (struct sockaddr_in *)first) == 0 ||
+        uv_ip6_addr(address, d->port, (struct sockaddr_in6 *)first) == 0) {
+        d->candidate_count = 1;
+        dial_next(d);
+        return;
+    }
+    char port[8];
+    (void)snprintf(port, sizeof(port), "%u", d->port);
+    d->resolve.data = d;
+    const int rc =
+        uv_getaddrinfo(loop_uv(d->loop), &d->resolve, dial_resolved, address, port, &hints);
+    if (rc < 0) {
+        dial_failed(d, rc);
+        return;
+    }
+    d->held_count++;
+    dial_set_deadline(d, d->deadline_ms);
+}
+
+static void dial_next(struct dial *d)
+{
+    if (d->rc != 0 && loop_now_ms(d->loop) >= d->deadline_ms)
+        dial_finish(d, d->rc);
+    else if (d->candidate_index < d->candidate_count)
+        dial_connect(d, &d->candidates[d->candidate_index++]);
+    else if (d->address_index < d->address_count)
+        dial_look_at(d, d->addresses[d->address_index++]);
+    else
+        dial_finish(d, d->rc ? d->rc : UV_EAI_NONAME);
+}
+
+/* Those that need no resolver come first: a dead one would use up the time. */
+static void dial_take_addresses(struct dial *d, const char *const *addresses, size_t count)
+{
+    for (int pass = 0; pass < 2; pass++)
+        for (size_t i = 0; i < count; i++) {
+            uint8_t bytes[16];
+            const bool is_literal = uv_inet_pton(AF_INET, addresses[i], bytes) == 0 ||
+                                    uv_inet_pton(AF_INET6, addresses[i], bytes) == 0;
+            if (is_literal == (pass == 0))
+                d->addresses[d->address_count++] = mem_text(addresses[i], strlen(addresses[i]));
+        }
+}
+
+int dial_start(struct loop *loop, const char *const *addresses, size_t count, uint16_t port,
+               uint32_t deadline_ms, dial_done_fn done, void *arg, struct dial **ret_dial)
+{
+    assert(done);
+    if (count == 0 || count > DIAL_ADDRESSES_MAX)
+        return ERR_INVALID;
+    struct dial *d = mem_zeroed(1, sizeof(*d));
+    d->loop = loop;
+    dial_take_addresses(d, addresses, count);
+    d->port = port;
+    d->deadline_ms = loop_now_ms(loop) + deadline_ms;
+    d->done = done;
+    d->arg = arg;
+    d->fd = -1;
+    d->timer = (struct wheel_timer){.expired = dial_deadline_passed, .arg = d};
+    d->turn = (struct message){.deliver = dial_turned, .discard = dial_turn_discarded};
+    dial_go_on(d);
+    *ret_dial = d;
+    return 0;
+}
+
+void dial_cancel(struct dial *d)
+{
+    if (!d)
+        return;
+    d->held_count++;
+    dial_stop_polling(d);
+    if (d->fd >= 0)
+        (void)close(d->fd);
+    d->fd = -1;
+    d->done = NULL;
+    dial_release(d);
+}

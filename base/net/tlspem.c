@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/net/tlspem.h"
+
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#include "base/net/tlsctx.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+
+static pthread_once_t pem_once = PTHREAD_ONCE_INIT;
+static int pem_index; /* of the fingerprint in an SSL_CTX; written once, before its first use */
+
+static void pem_fingerprint_released(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index,
+                                     long argl, void *argp)
+{
+    (void)parent, (void)data, (void)index, (void)argl, (void)argp;
+    OPENSSL_free(ptr);
+}
+
+static void pem_register(void)
+{
+    pem_index = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, pem_fingerprint_released);
+    if (pem_index < 0)
+        abort();
+}
+
+int tlspem_client_checked(int is_good, X509_STORE_CTX *store)
+{
+    (void)is_good, (void)store;
+    return 1;
+}
+
+static void pem_free_bio(BIO **bio)
+{
+    BIO_free(*bio);
+}
+
+static void pem_free_certificate(X509 **certificate)
+{
+    X509_free(*certificate);
+}
+
+static void pem_free_key(EVP_PKEY **key)
+{
+    EVP_PKEY_free(*key);
+}
+
+static BIO *pem_open(struct span text)
+{
+    BIO *bio = BIO_new_mem_buf(text.ptr, (int)text.size);
+    if (!bio)
+        abort(); /* out of memory */
+    return bio;
+}
+
+/* Says what could not be used and why; for `return`. */
+static int pem_refuse(const char *what, struct strbuf *ret_why)
+{
+    strbuf_printf(ret_why, "%s: ", what);
+    tlsctx_errors(ret_why);
+    return ERR_TLS;
+}
+
+static bool pem_is_fingerprint_of(const uint8_t *fingerprint, const X509 *certificate)
+{
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    unsigned size = 0;
+    return X509_digest(certificate, EVP_sha256(), digest, &size) == 1 &&
+           size == TLSPEM_FINGERPRINT_SIZE && CRYPTO_memcmp(digest, fingerprint, size) == 0;
+}
+
+/* Takes the certificate with the right fingerprint, and no other, for a trusted one; then the
+ * usual rules decide. */
+static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const uint8_t *fingerprint = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), pem_index);
+    STACK_OF(X509) *sent = X509_STORE_CTX_get0_untrusted(store);
+    (void)arg;
+    X509 *ca = NULL;
+    for (int i = 0; i < sk_X509_num(sent) && !ca; i++)
+        if (pem_is_fingerprint_of(fingerprint, sk_X509_value(sent, i)))
+            ca = sk_X509_value(sent, i);
+    if (!ca) {
+        X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_UNTRUSTED);
+        return 0;
+    }
+    STACK_OF(X509) *trusted = sk_X509_new_null();
+    if (!trusted || !sk_X509_push(trusted, ca))
+        abort(); /* out of memory */
+    X509_STORE_CTX_set0_trusted_stack(store, trusted);
+    const int is_good = X509_verify_cert(store);
+    sk_X509_free(trusted);
+    return is_good > 0;
+}
+
+/* An encrypted key is refused; OpenSSL would ask on the terminal. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
+static int pem_refuse_password(char *buffer, int size, int is_writing, void *arg)
+{
+    (void)buffer, (void)size, (void)is_writing, (void)arg;
+    return -1;
+}
+
+/* OpenSSL compares a key only with a certificate of the same algorithm. */
+static bool pem_use_key(SSL_CTX *ctx, EVP_PKEY *key)
+{
+    return key && X509_check_private_key(SSL_CTX_get0_certificate(ctx), key) == 1 &&
+           SSL_CTX_use_PrivateKey(ctx, key) == 1;
+}
+
+int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
+                      struct strbuf *ret_why)
+{
+    const char *const files[] = {cert_file, key_file};
+    for (size_t i = 0; i < 2; i++)
+        if (access(files[i], R_OK) != 0) {
+            strbuf_printf(ret_why, "%s: %s", files[i], strerrordesc_np(errno));
+            return ERR_TLS;
+        }
+    ERR_clear_error();
+    SSL_CTX_set_default_passwd_cb(ctx, pem_refuse_password);
+    if (SSL_CTX_use_certificate_chain_file(ctx, cert_file) != 1)
+        return pem_refuse(cert_file, ret_why);
+    CLEANUP(pem_free_bio) BIO *text = BIO_new_file(key_file, "r");
+    CLEANUP(pem_free_key)
+    EVP_PKEY *key =
+        text ? PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL) : NULL;
+    if (pem_use_key(ctx, key))
+        return 0;
+    if (!key)
+        return pem_refuse(key_file, ret_why);
+    strbuf_printf(ret_why, "%s: the key does not match the certificate in %s (", key_file,
+                  cert_file);
+    tlsctx_errors(ret_why);
+    strbuf_add_byte(ret_why, ')');
+    return ERR_TLS;
+}
+
+static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *ret_why)
+{
+    CLEANUP(pem_free_bio) BIO *certs = pem_open(pem->cert);
+    CLEANUP(pem_free_certificate) X509 *own = PEM_read_bio_X509_AUX(certs, NULL, NULL, NULL);
+    if (!own || SSL_CTX_use_certificate(ctx, own) != 1)
+        return pem_refuse("certificate", ret_why);
+    for (;;) {
+        CLEANUP(pem_free_certificate) X509 *next = PEM_read_bio_X509(certs, NULL, NULL, NULL);
+        if (!next)
+            break;
+        if (SSL_CTX_add1_chain_cert(ctx, next) != 1)
+            return pem_refuse("certificate chain", ret_why);
+    }
+    ERR_clear_error(); /* the end of the text is one */
+
+    CLEANUP(pem_free_bio) BIO *text = pem_open(pem->key);
+    CLEANUP(pem_free_key)
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL);
+    if (!pem_use_key(ctx, key))
+        return pem_refuse("key", ret_why); /* also: not this certificate's */
+    return 0;
+}
+
+/* A server sends its CA along: OpenSSL completes a chain that was not given from the store. */
+static int pem_load_ca(struct span ca, bool is_client, SSL_CTX *ctx, struct strbuf *ret_why)
+{
+    CLEANUP(pem_free_bio) BIO *text = pem_open(ca);
+    int count = 0;
+    for (;; count++) {
+        CLEANUP(pem_free_certificate) X509 *next = PEM_read_bio_X509(text, NULL, NULL, NULL);
+        if (!next)
+            break;
+        if (X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), next) != 1 ||
+            (!is_client && SSL_CTX_add_client_CA(ctx, next) != 1))
+            return pem_refuse("CA", ret_why);
+    }
+    if (count == 0)
+        return pem_refuse("CA", ret_why);
+    ERR_clear_error();
+    return 0;
+}
+
+int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct strbuf *ret_why)
+{
+    (void)pthread_once(&pem_once, pem_register);
+    ERR_clear_error();
+    int rc = 0;
+    if (!span_is_none(pem->cert) || !is_client)
+        rc = pem_load_own(pem, ctx, ret_why);
+    if (rc == 0 && !span_is_none(pem->ca))
+        rc = pem_load_ca(pem->ca, is_client, ctx, ret_why);
+    if (rc < 0)
+        return rc;
+    if (is_client) /* without a CA of any kind nobody is trusted */
+        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
+    else if (!span_is_none(pem->ca))
+        SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tlspem_client_checked);
+    if (is_client && pem->ca_fingerprint) {
+        uint8_t *copy = OPENSSL_memdup(pem->ca_fingerprint, TLSPEM_FINGERPRINT_SIZE);
+        if (!copy || !SSL_CTX_set_ex_data(ctx, pem_index, copy))
+            abort(); /* out of memory */
+        SSL_CTX_set_cert_verify_callback(ctx, pem_check_fingerprint, NULL);
+    }
+    return 0;
+}

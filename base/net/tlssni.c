@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/net/tlssni.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+#include <pthread.h>
+#include <sys/stat.h>
+
+#include "base/net/tlspem.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+/* Each certificate with its chain and key is held by a context of its own. */
+struct sni_set {
+    SSL_CTX *holders[TLSSNI_CERTIFICATES_MAX];
+    size_t count;
+};
+
+static pthread_once_t sni_once = PTHREAD_ONCE_INIT;
+static int sni_index; /* written once, before its first use */
+
+static void sni_set_free(struct sni_set **set)
+{
+    for (size_t i = 0; *set && i < (*set)->count; i++)
+        SSL_CTX_free((*set)->holders[i]);
+    free(*set);
+}
+
+static void sni_released(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index, long argl,
+                         void *argp)
+{
+    struct sni_set *set = ptr;
+    (void)parent, (void)data, (void)index, (void)argl, (void)argp;
+    sni_set_free(&set);
+}
+
+static void sni_register(void)
+{
+    sni_index = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, sni_released);
+    if (sni_index < 0)
+        abort();
+}
+
+static SSL_CTX *sni_find(const struct sni_set *set, const char *host)
+{
+    for (size_t i = 0; i < set->count; i++)
+        if (X509_check_host(SSL_CTX_get0_certificate(set->holders[i]), host, 0, 0, NULL) == 1)
+            return set->holders[i];
+    return NULL;
+}
+
+/* SSL_CTX_set_cert_cb(3): 1 goes on, 0 ends the handshake. */
+static int sni_choose(SSL *ssl, void *arg)
+{
+    const char *host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+    STACK_OF(X509) *chain = NULL;
+
+    if (!host || X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
+        return 1;
+    SSL_CTX *holder = sni_find(arg, host);
+    if (!holder)
+        return 1;
+    (void)SSL_CTX_get0_chain_certs(holder, &chain);
+    SSL_certs_clear(ssl); /* the main key may be of another algorithm, and would be preferred */
+    return SSL_use_cert_and_key(ssl, SSL_CTX_get0_certificate(holder),
+                                SSL_CTX_get0_privatekey(holder), chain, 1);
+}
+
+static int sni_is_certificate(const struct dirent *entry)
+{
+    const char *dot = strrchr(entry->d_name, '.');
+    return entry->d_name[0] != '.' && dot && strcmp(dot, ".pem") == 0;
+}
+
+static int sni_add(struct sni_set *set, const char *directory, const char *name,
+                   struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf certificate = {0}, key = {0};
+
+    if (set->count == TLSSNI_CERTIFICATES_MAX) {
+        strbuf_printf(why, "%s: more than %d certificates", directory, TLSSNI_CERTIFICATES_MAX);
+        return ERR_TLS;
+    }
+    SSL_CTX *holder = set->holders[set->count++] = SSL_CTX_new(TLS_server_method());
+    if (!holder)
+        abort(); /* out of memory */
+    strbuf_printf(&certificate, "%s/%s", directory, name);
+    strbuf_printf(&key, "%.*s.key", (int)(certificate.size - strlen(".pem")), certificate.data);
+    return tlspem_load_files(certificate.data, key.data, holder, why);
+}
+
+static int sni_read(const char *directory, struct sni_set *set, struct strbuf *why)
+{
+    struct dirent **entries = NULL;
+    const int count = scandir(directory, &entries, sni_is_certificate, alphasort);
+    int rc = 0;
+
+    if (count < 0) {
+        strbuf_printf(why, "%s: %s", directory, strerrordesc_np(errno));
+        return ERR_TLS;
+    }
+    for (int i = 0; i < count; i++) {
+        if (rc == 0)
+            rc = sni_add(set, directory, entries[i]->d_name, why);
+        free(entries[i]);
+    }
+    free(entries);
+    return rc;
+}
+
+int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why)
+{
+    CLEANUP(sni_set_free) struct sni_set *set = mem_zeroed(1, sizeof(*set));
+    const int rc = sni_read(directory, set, ret_why);
+
+    if (rc < 0 || set->count == 0)
+        return rc;
+    (void)pthread_once(&sni_once, sni_register);
+    SSL_CTX_set_cert_cb(ctx, sni_choose, set);
+    if (!SSL_CTX_set_ex_data(ctx, sni_index, STEAL(set)))
+        abort(); /* out of memory */
+    return 0;
+}
+
+bool tlssni_covers(const char *directory, const char *host)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    struct sni_set *set = mem_zeroed(1, sizeof(*set));
+    const bool is_covered = sni_read(directory, set, &why) == 0 && sni_find(set, host);
+    sni_set_free(&set);
+    return is_covered;
+}
+
+uint64_t tlssni_fingerprint(const char *directory)
+{
+    DIR *listing = opendir(directory);
+    uint64_t sum = 0;
+
+    if (!listing)
+        return 0;
+    /* "." is among the entries, and changes when a file is added, renamed or removed. */
+    for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
+        struct stat st;
+        if (strcmp(entry->d_name, "..") != 0 &&
+            fstatat(dirfd(listing), entry->d_name, &st, 0) == 0)
+            sum += (uint64_t)st.st_ctim.tv_sec * 1000000000U + (uint64_t)st.st_ctim.tv_nsec +
+                   st.st_ino * 31U + (uint64_t)st.st_size;
+    }
+    (void)closedir(listing);
+    return sum;
+}

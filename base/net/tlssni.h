@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Additional server certificates, chosen by the name that a client asks for (SNI, RFC 6066, 3).
+ *
+ * They come from a directory in which each NAME.pem (leaf first, then the chain) has a
+ * NAME.key. A client gets the main certificate when that covers the name, when it sends no
+ * name, or when no other certificate covers it. Used by tlsctx.c. Threads: any. */
+#pragma once
+
+#include <openssl/ssl.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+
+enum { TLSSNI_CERTIFICATES_MAX = 256 };
+
+/* Loads the directory into a context, which owns the certificates from then on. Returns 0, or
+ * ERR_TLS and a sentence that names the file. */
+int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why);
+
+/* Differs after a file of the directory was added, changed or removed. */
+uint64_t tlssni_fingerprint(const char *directory);
+
+/* Whether a certificate of the directory covers a host name. Blocks on the disk. */
+bool tlssni_covers(const char *directory, const char *host);

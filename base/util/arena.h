@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Arena: many small allocations that are freed together (one stanza, one request).
+ *
+ * Single-threaded. Allocations live until arena_reset() or arena_done(). A caller that fills it
+ * from untrusted input must check arena_size() against its own limit. */
+#pragma once
+
+#include <stddef.h>
+
+#include "base/util/span.h"
+
+struct arena_block;
+
+struct arena {
+    struct arena_block *blocks; /* newest first; the oldest survives a reset */
+    size_t size;                /* bytes handed out since the last reset */
+};
+
+/* An arena is ready when zeroed. */
+void arena_done(struct arena *a);
+
+/* The same, and overwrites the contents; for passwords. */
+void arena_wipe(struct arena *a);
+
+/* Forgets all allocations; keeps one block for the next round. */
+void arena_reset(struct arena *a);
+
+/* Zeroed memory, aligned for any type. size may be 0. */
+void *arena_zeroed(struct arena *a, size_t size);
+
+/* A copy of the bytes with a NUL behind them (not counted in the span). */
+struct span arena_copy(struct arena *a, struct span bytes);
+/* The same for fields of generated structs, whose texts are `char *` and are never written to.
+ * SPAN_NONE: NULL. */
+char *arena_text(struct arena *a, struct span text);
+
+static inline size_t arena_size(const struct arena *a)
+{
+    return a->size;
+}

@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Bytes as hexadecimal digits, in lower case. */
+#pragma once
+
+#include "base/util/span.h"
+
+/* Writes two digits a byte, and no NUL; returns them. */
+struct span hex_write(struct span bytes, char *ret_digits);

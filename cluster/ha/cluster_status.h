@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The health of the nodes: what each reports to the others, and this node's view of all. */
+#pragma once
+
+#include "base/event/published.h"
+#include "cluster/ha/failover.h"
+#include "cluster/ha/liveness.h"
+#include "cluster/link/cluster_types.h"
+
+/* A node's health report, sent to the others twice a second. It renews the lease
+ * (liveness.h). */
+struct cluster_report {
+    uint64_t applied_index, commit_index, term, leader_id, epoch;
+    uint64_t behind; /* unapplied entries that the receiver knew to be committed */
+    bool is_ready;
+    uint64_t session_count, client_count; /* client_count: sessions with a connection */
+    uint64_t store_size, disk_free, disk_size, up_seconds;
+    uint64_t reached[CLUSTER_NODES_MAX]; /* ids of the nodes that it has a link to */
+    size_t reached_count;
+    uint64_t check_index, check_hash; /* replication/state/statecheck.h */
+    uint64_t still_ms;                /* longest stall of a critical thread */
+    uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it finds dead */
+    size_t gone_count;
+    bool is_leaving; /* orderly shutdown: its last report */
+    char version[CLUSTER_NAME_SIZE];
+    char trouble[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* "": healthy */
+};
+
+struct cluster_node {
+    uint64_t id;
+    char name[CLUSTER_NAME_SIZE];
+    char address[CLUSTER_ADDRESS_SIZE]; /* the first */
+    char group[CLUSTER_GROUP_SIZE];
+    bool is_witness, is_self;
+    bool is_removed;           /* removed from the table, but still in the Raft group */
+    bool is_member, is_voter;  /* of the Raft group, as this node knows it */
+    bool is_up;                /* it is this one, or has a link to it */
+    bool is_down;              /* in the log: its users are served elsewhere */
+    enum failover_state state; /* as decided by the leader, with the reason */
+    enum failover_reason state_reason;
+    uint64_t state_us;            /* stamp of its last change */
+    uint64_t late_ms;             /* apply lag */
+    uint64_t silent_ms;           /* since its last report; UINT64_MAX: none ever */
+    int64_t clock_ahead_ms;       /* approximate offset of its wall clock from ours */
+    char why[CLUSTER_TEXT_SIZE];  /* why there is no link */
+    struct cluster_report report; /* the last */
+};
+
+/* Immutable. A removed node is listed until it has left the Raft group. */
+struct cluster_nodes {
+    struct published_value value;
+    bool is_joined; /* this node has cluster credentials; the table may not be here yet */
+    size_t count;
+    struct cluster_node nodes[CLUSTER_NODES_MAX];
+};

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/liveness.h"
+
+#include <string.h>
+
+/* ---- What was seen ---------------------------------------------------------------------- */
+
+static const struct liveness_sighting *liveness_sighting(const struct liveness *l, uint64_t id)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (l->sightings[i].id == id)
+            return &l->sightings[i];
+    return NULL;
+}
+
+/* Who has left the table makes room: liveness_forget(). Until then the last one has to. */
+static struct liveness_sighting *liveness_see(struct liveness *l, uint64_t id)
+{
+    const struct liveness_sighting *seen = liveness_sighting(l, id);
+    if (seen)
+        return &l->sightings[seen - l->sightings];
+    const size_t at = l->count < LIVENESS_NODES_MAX ? l->count++ : LIVENESS_NODES_MAX - 1;
+    l->sightings[at] = (struct liveness_sighting){.id = id};
+    return &l->sightings[at];
+}
+
+static bool liveness_is_in(const struct liveness_node *nodes, size_t count, uint64_t id)
+{
+    for (size_t i = 0; i < count; i++)
+        if (nodes[i].id == id)
+            return true;
+    return false;
+}
+
+static void liveness_forget(struct liveness *l, const struct liveness_node *nodes, size_t count)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < l->count; i++)
+        if (liveness_is_in(nodes, count, l->sightings[i].id))
+            l->sightings[left++] = l->sightings[i];
+    l->count = left;
+}
+
+/* ---- Reports ---------------------------------------------------------------------------- */
+
+/* A node that has passed a mark gets the next one: what is committed by now. */
+static uint64_t liveness_mark(struct liveness_sighting *seen, uint64_t applied_index,
+                              uint64_t commit_index, uint64_t now_ms)
+{
+    if (applied_index < seen->mark_index)
+        return now_ms - seen->mark_ms;
+    seen->mark_index = commit_index;
+    seen->mark_ms = now_ms;
+    return 0;
+}
+
+bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_told *told,
+                     uint64_t commit_index, uint64_t now_ms)
+{
+    struct liveness_sighting *seen = liveness_see(l, id);
+    const uint64_t late_ms = liveness_mark(seen, told->applied_index, commit_index, now_ms);
+    const bool is_news = told->gone_count > seen->gone_count;
+    seen->gone_count =
+        told->gone_count < LIVENESS_GONE_MAX ? told->gone_count : LIVENESS_GONE_MAX;
+    if (seen->gone_count > 0)
+        memcpy(seen->gone, told->gone, seen->gone_count * sizeof(seen->gone[0]));
+
+    if (told->epoch == 0 || told->still_ms >= LIVENESS_STILL_MS || late_ms > LIVENESS_LATE_MS) {
+        seen->well_since_ms = 0;
+        return is_news;
+    }
+    if (seen->well_since_ms == 0 || seen->epoch != told->epoch ||
+        now_ms - seen->well_ms >= LIVENESS_LEASE_MS)
+        seen->well_since_ms = now_ms;
+    seen->epoch = told->epoch;
+    seen->well_ms = now_ms;
+    return is_news;
+}
+
+bool liveness_link(struct liveness *l, uint64_t id, bool is_refused)
+{
+    struct liveness_sighting *seen = liveness_see(l, id);
+    const bool is_news = seen->is_refused != is_refused;
+    seen->is_refused = is_refused;
+    return is_news;
+}
+
+uint64_t liveness_late_ms(const struct liveness *l, uint64_t id, uint64_t now_ms)
+{
+    const struct liveness_sighting *seen = liveness_sighting(l, id);
+    /* A mark is set with a report that has passed the former one, and looked at with the next.
+     */
+    if (!seen || seen->mark_ms == 0 || now_ms - seen->mark_ms <= LIVENESS_OFFICE_MS)
+        return 0;
+    return now_ms - seen->mark_ms;
+}
+
+bool liveness_is_well(const struct liveness *l, uint64_t id, uint64_t now_ms)
+{
+    const struct liveness_sighting *seen = liveness_sighting(l, id);
+    return seen && seen->well_ms > 0 && now_ms - seen->well_ms < LIVENESS_LEASE_MS;
+}
+
+/* ---- Who is gone ------------------------------------------------------------------------ */
+
+static bool liveness_is_gone(const struct liveness *l, const struct liveness_node *node)
+{
+    const struct liveness_sighting *seen = liveness_sighting(l, node->id);
+    return seen && seen->is_refused && !node->is_linked && !node->is_calling;
+}
+
+size_t liveness_gone(const struct liveness *l, const struct liveness_node *nodes, size_t count,
+                     uint64_t ret_gone[LIVENESS_GONE_MAX])
+{
+    size_t gone = 0;
+    for (size_t i = 0; i < count && gone < LIVENESS_GONE_MAX; i++)
+        if (!nodes[i].is_removed && liveness_is_gone(l, &nodes[i]))
+            ret_gone[gone++] = nodes[i].id;
+    return gone;
+}
+
+static bool liveness_says_gone(const struct liveness_sighting *seen, uint64_t id)
+{
+    for (size_t i = 0; i < seen->gone_count; i++)
+        if (seen->gone[i] == id)
+            return true;
+    return false;
+}
+
+/* This node finds it gone, and so does every other that lives. */
+static bool liveness_all_miss(const struct liveness *l, const struct liveness_node *nodes,
+                              size_t count, uint64_t self, const struct liveness_node *node,
+                              uint64_t now_ms)
+{
+    if (!liveness_is_gone(l, node))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        const struct liveness_node *other = &nodes[i];
+        const struct liveness_sighting *seen = liveness_sighting(l, other->id);
+        if (other->id == self || other->id == node->id || other->is_removed || other->is_down ||
+            liveness_is_gone(l, other) || !liveness_is_well(l, other->id, now_ms))
+            continue;
+        if (!liveness_says_gone(seen, node->id))
+            return false;
+    }
+    return true;
+}
+
+/* ---- Judging ---------------------------------------------------------------------------- */
+
+/* A new life has a new lease, whatever was seen of the former. */
+static void liveness_take_rows(struct liveness *l, const struct liveness_node *nodes,
+                               size_t count, uint64_t now_ms)
+{
+    liveness_forget(l, nodes, count);
+    for (size_t i = 0; i < count; i++) {
+        struct liveness_sighting *seen = liveness_see(l, nodes[i].id);
+        if (seen->row_epoch == nodes[i].epoch && seen->since_ms > 0)
+            continue;
+        seen->row_epoch = nodes[i].epoch;
+        seen->since_ms = now_ms;
+        seen->is_refused = false;
+        seen->said_ms = 0;
+    }
+}
+
+static bool liveness_is_over(const struct liveness *l, const struct liveness_sighting *seen,
+                             const struct liveness_node *node, uint64_t now_ms)
+{
+    const uint64_t office_ms = node->is_linked ? LIVENESS_LEASE_MS : LIVENESS_OFFICE_MS;
+    const bool is_of_this_life = seen->epoch >= node->epoch;
+    const uint64_t heard_ms =
+        is_of_this_life && seen->well_ms > seen->since_ms ? seen->well_ms : seen->since_ms;
+    return now_ms - heard_ms >= LIVENESS_LEASE_MS && now_ms - l->office_ms >= office_ms;
+}
+
+static bool liveness_is_back(const struct liveness_sighting *seen,
+                             const struct liveness_node *node, uint64_t now_ms)
+{
+    return seen->epoch == node->epoch && seen->well_since_ms > 0 &&
+           now_ms - seen->well_since_ms >= LIVENESS_BACK_MS &&
+           now_ms - seen->well_ms < LIVENESS_BACK_MS;
+}
+
+size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, size_t count,
+                      uint64_t self, uint64_t term, uint64_t now_ms,
+                      struct liveness_verdict ret_verdicts[LIVENESS_NODES_MAX])
+{
+    size_t said = 0;
+    if (count > LIVENESS_NODES_MAX)
+        count = LIVENESS_NODES_MAX;
+    liveness_take_rows(l, nodes, count, now_ms);
+    if (l->term != term || now_ms - l->looked_ms >= LIVENESS_OFFICE_MS)
+        l->office_ms = now_ms;
+    l->term = term;
+    l->looked_ms = now_ms;
+    for (size_t i = 0; term > 0 && i < count; i++) {
+        const struct liveness_node *node = &nodes[i];
+        struct liveness_sighting *seen = liveness_see(l, node->id);
+        if (node->is_removed || node->epoch == 0 ||
+            (seen->said_ms > 0 && now_ms - seen->said_ms < LIVENESS_AGAIN_MS))
+            continue;
+        const bool is_change =
+            node->is_down
+                ? liveness_is_back(seen, node, now_ms)
+                : node->id != self && (liveness_is_over(l, seen, node, now_ms) ||
+                                       liveness_all_miss(l, nodes, count, self, node, now_ms));
+        if (!is_change)
+            continue;
+        seen->said_ms = now_ms;
+        ret_verdicts[said++] =
+            (struct liveness_verdict){.action = node->is_down ? LIVENESS_UP : LIVENESS_DOWN,
+                                      .id = node->id,
+                                      .epoch = node->epoch};
+    }
+    return said;
+}

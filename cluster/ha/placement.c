@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/placement.h"
+
+#include "presenced/admin/v1/directory.pb-c.h"
+#include "replication/read/read_group.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_object.h"
+
+/* ---- The tables ------------------------------------------------------------------------- */
+
+/* FNV-1a, and a last stir, for its high bits know little of the last bytes. */
+static uint64_t placement_hash(struct span text, uint64_t number)
+{
+    uint64_t hash = 14695981039346656037U;
+    for (size_t i = 0; i < text.size; i++)
+        hash = (hash ^ (unsigned char)text.ptr[i]) * 1099511628211U;
+    hash ^= number;
+    hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9U;
+    hash = (hash ^ (hash >> 27)) * 0x94d049bb133111ebU;
+    return hash ^ (hash >> 31);
+}
+
+static bool placement_take_node(const Store__NodeRow *row, void *arg)
+{
+    struct placement *p = arg;
+    if (!row->is_removed && row->epoch > 0 && row->role == STORE__NODE_ROLE__NODE_FULL)
+        p->nodes[p->count++] = (struct placement_node){
+            .id = row->node_id,
+            .name = placement_hash(span_text(row->name), 0),
+            .state = row->is_down ? FAILOVER_DOWN : (enum failover_state)row->condition};
+    return p->count < PLACEMENT_NODES_MAX;
+}
+
+static bool placement_take_group(const Store__GroupRow *row, void *arg)
+{
+    struct placement *p = arg;
+    const uint64_t group = placement_hash(span_text(row->name), 0) | 1;
+    p->has_groups = true;
+    for (size_t i = 0; i < p->count; i++)
+        for (size_t k = 0; k < row->n_node_ids; k++) {
+            struct placement_node *node = &p->nodes[i];
+            if (node->id != row->node_ids[k])
+                continue;
+            node->group = group;
+            node->is_first = k == 0;
+            node->is_active_standby =
+                row->assignment == STORE__GROUP_ASSIGNMENT__ASSIGN_ACTIVE_STANDBY;
+            node->is_by_hand = row->assignment == STORE__GROUP_ASSIGNMENT__ASSIGN_NONE;
+        }
+    return true;
+}
+
+int placement_read(const struct statedb_view *view, struct placement *ret_placement)
+{
+    struct placement p = {.view = view};
+    int rc = read_node_table(view, placement_take_node, &p);
+    if (rc == 0)
+        rc = read_group_table(view, placement_take_group, &p);
+    if (rc == 0)
+        *ret_placement = p;
+    return rc;
+}
+
+/* ---- One user --------------------------------------------------------------------------- */
+
+/* The user's favourite: each node draws a number for each user, and the highest one wins. So
+ * the others keep theirs when one goes. An active node wins against its standby. */
+static const struct placement_node *placement_best(const struct placement *p, struct span user,
+                                                   uint64_t group, uint64_t other_than)
+{
+    const struct placement_node *best = NULL;
+    uint64_t best_hash = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct placement_node *node = &p->nodes[i];
+        const uint64_t hash = node->is_active_standby && node->is_first
+                                  ? UINT64_MAX
+                                  : placement_hash(user, node->id) >> 1;
+        if (node->group == group && node->id != other_than && (!best || hash > best_hash)) {
+            best = node;
+            best_hash = hash;
+        }
+    }
+    return best;
+}
+
+/* Groups draw with as many numbers as they have nodes that serve their own users. */
+static uint64_t placement_group(const struct placement *p, struct span user, bool *ret_found)
+{
+    uint64_t best = 0, best_hash = 0;
+    *ret_found = !p->has_groups;
+    for (size_t i = 0; p->has_groups && i < p->count; i++) {
+        const struct placement_node *node = &p->nodes[i];
+        const uint64_t hash = placement_hash(user, node->group + node->id);
+        if (node->group == 0 || node->is_by_hand ||
+            (node->is_active_standby && !node->is_first) || (*ret_found && hash <= best_hash))
+            continue;
+        best = node->group;
+        best_hash = hash;
+        *ret_found = true;
+    }
+    return best;
+}
+
+static const struct placement_node *
+placement_home_node(const struct placement *p, struct span user, const char *assignment)
+{
+    const uint64_t name = placement_hash(span_text(assignment), 0);
+    for (size_t i = 0; assignment[0] && i < p->count; i++)
+        if (p->nodes[i].name == name)
+            return &p->nodes[i];
+    if (strcmp(assignment, PLACEMENT_UNASSIGNED) == 0)
+        return NULL;
+    bool is_found = false;
+    const uint64_t group = placement_group(p, user, &is_found);
+    return is_found ? placement_best(p, user, group, 0) : NULL;
+}
+
+struct placement_home placement_find_assigned(const struct placement *p, struct span user,
+                                              const char *assignment)
+{
+    const struct placement_node *home = placement_home_node(p, user, assignment);
+    const struct placement_node *backup =
+        home ? placement_best(p, user, home->group, home->id) : NULL;
+    struct placement_home found = {.home = home ? home->id : 0,
+                                   .backup = backup ? backup->id : 0};
+    if (home && failover_is_serving(home->state))
+        found.serving = home->id;
+    else if (backup && failover_is_serving(backup->state))
+        found.serving = backup->id;
+    for (size_t i = 0; i < p->count && found.serving == 0; i++)
+        if (failover_is_serving(p->nodes[i].state))
+            found.serving = p->nodes[i].id;
+    return found;
+}
+
+struct placement_home placement_find(const struct placement *p, struct span user)
+{
+    Store__ObjectRow *row = NULL;
+    Presenced__Admin__V1__EndUser *entry = NULL;
+    /* The key may be a socket address (signpost_detour), which is no valid name in the store.
+     */
+    if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
+        read_object(p->view, READ_OBJECT_USER, user, &row) == 1)
+        entry = presenced__admin__v1__end_user__unpack(NULL, row->data.len, row->data.data);
+    const struct placement_home home =
+        placement_find_assigned(p, user, entry ? entry->presence_server : "");
+    presenced__admin__v1__end_user__free_unpacked(entry, NULL);
+    store__object_row__free_unpacked(row, NULL);
+    return home;
+}

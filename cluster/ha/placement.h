@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Assigns each user a home node and a backup node. This is a preference: any node can serve any
+ * user. All nodes compute the same result from the same tables, and adding or removing a node
+ * moves only its own users.
+ *
+ * A hash selects the user's redundancy group, and the group's assignment mode selects the node.
+ * Without groups, all full nodes form one.
+ *
+ * An administrator may assign a user to a node instead (EndUser.presence_server). */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "cluster/ha/failover.h"
+
+struct statedb_view;
+
+enum { PLACEMENT_NODES_MAX = 64 };
+
+#define PLACEMENT_UNASSIGNED "none" /* in place of a node name: the user has no home */
+
+struct placement_node {
+    uint64_t id;
+    uint64_t name; /* its hash */
+    enum failover_state state;
+    uint64_t group;         /* hash of its name; 0: in none */
+    bool is_first;          /* of its group: the active one */
+    bool is_active_standby; /* its group */
+    bool is_by_hand;        /* its group gets no automatic assignments */
+};
+
+struct placement {
+    struct placement_node nodes[PLACEMENT_NODES_MAX];
+    size_t count;
+    bool has_groups;
+    const struct statedb_view *view; /* for users' assignments; NULL: there are none */
+};
+
+struct placement_home {
+    uint64_t home, backup; /* ids; 0: there is none */
+    uint64_t serving;      /* the one to use now; else any serving node; 0: none */
+};
+
+/* Reads the tables; returns 0 or an error. Repeat it after a NODE feed row. */
+int placement_read(const struct statedb_view *view, struct placement *ret_placement);
+
+/* user: bare address, prepared. */
+struct placement_home placement_find(const struct placement *p, struct span user);
+
+/* The same for a known assignment: a node name, PLACEMENT_UNASSIGNED, or "". An assignment to a
+ * node that is not in the cluster counts as "". Pure. */
+struct placement_home placement_find_assigned(const struct placement *p, struct span user,
+                                              const char *assignment);

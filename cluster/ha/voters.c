@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/voters.h"
+
+#include "base/sys/log.h"
+#include "cluster/ha/nodeview.h"
+#include "replication/replica.h"
+
+/* Drops who has left the table: over the years they would be too many. */
+static void voters_forget(struct voters *v, const struct voters_node *nodes, size_t count)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < v->count; i++) {
+        size_t at = 0;
+        while (at < count && nodes[at].id != v->sightings[i].id)
+            at++;
+        if (at < count)
+            v->sightings[left++] = v->sightings[i];
+    }
+    v->count = left;
+}
+
+static struct voters_sighting *voters_see(struct voters *v, uint64_t id, bool is_alive,
+                                          uint64_t now_ms)
+{
+    struct voters_sighting *seen = NULL;
+    for (size_t i = 0; i < v->count; i++)
+        if (v->sightings[i].id == id)
+            seen = &v->sightings[i];
+    if (!seen) {
+        seen = &v->sightings[v->count++]; /* one a row: there is room */
+        *seen = (struct voters_sighting){.id = id, .since_ms = now_ms};
+    }
+    if (seen->is_alive != is_alive) {
+        seen->is_alive = is_alive;
+        seen->since_ms = seen->was_alive ? now_ms : 0; /* a new node has not come back */
+        seen->was_alive = true;
+    }
+    return seen;
+}
+
+static const struct replica_member *voters_member(const struct replica_group *group,
+                                                  uint64_t id)
+{
+    for (size_t i = 0; i < group->member_count; i++)
+        if (group->members[i].id == id)
+            return &group->members[i];
+    return NULL;
+}
+
+struct voterplan_step voters_next(struct voters *v, const struct voters_node *nodes,
+                                  size_t count, const struct replica_group *group,
+                                  uint64_t self, uint64_t now_ms)
+{
+    struct voterplan_node rows[VOTERPLAN_NODES_MAX];
+    struct membership members = {.count = 0};
+    if (count > VOTERPLAN_NODES_MAX)
+        count = VOTERPLAN_NODES_MAX;
+    voters_forget(v, nodes, count);
+    for (size_t i = 0; i < count; i++) {
+        const struct replica_member *m = voters_member(group, nodes[i].id);
+        const struct voters_sighting *seen =
+            voters_see(v, nodes[i].id, nodes[i].is_alive, now_ms);
+        rows[i] = (struct voterplan_node){.id = nodes[i].id,
+                                          .group = nodes[i].group,
+                                          .is_witness = nodes[i].is_witness,
+                                          .is_removed = nodes[i].is_removed,
+                                          .is_alive = nodes[i].is_alive,
+                                          .since_ms = seen->since_ms,
+                                          .is_caught_up = m && m->is_caught_up};
+    }
+    for (size_t i = 0; i < group->member_count; i++)
+        (void)membership_set(&members, group->members[i].id, group->members[i].role);
+    const struct voterplan plan = {.nodes = rows,
+                                   .node_count = count,
+                                   .members = &members,
+                                   .leader = self,
+                                   .is_changing = group->is_changing,
+                                   .now_ms = now_ms,
+                                   .grace_ms = VOTERS_GRACE_MS,
+                                   .settle_ms = VOTERS_SETTLE_MS};
+    if (!group->is_leader)
+        return (struct voterplan_step){.action = VOTERPLAN_NOTHING};
+    return voterplan_next(&plan);
+}
+
+/* name: the node's, for the log. */
+static void voters_do(struct replica *replica, const struct voterplan_step *step,
+                      const char *name)
+{
+    static const struct {
+        enum consensus_event_type type;
+        enum membership_role role;
+        const char *says;
+    } doings[] = {
+        [VOTERPLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "becomes a standby"},
+        [VOTERPLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_STANDBY, "is catching up"},
+        [VOTERPLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "votes"},
+        [VOTERPLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "stops voting"},
+        [VOTERPLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_STANDBY,
+                              "leaves the Raft group"},
+        [VOTERPLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "takes over as leader"},
+    };
+    if (step->action == VOTERPLAN_NOTHING)
+        return;
+    log_info("cluster: changing a node's Raft role", LOG_STR("node", name),
+             LOG_STR("now", doings[step->action].says));
+    replica_change(replica, doings[step->action].type, step->node, doings[step->action].role);
+}
+
+void voters_look(struct voters *v, const struct nodeview *view,
+                 const struct replica_group *group, struct replica *replica, uint64_t now_ms)
+{
+    struct voters_node nodes[CLUSTER_NODES_MAX];
+    const size_t count = nodeview_voters(view, nodes);
+    const struct voterplan_step step = voters_next(v, nodes, count, group, view->self, now_ms);
+    const Store__NodeRow *row = nodeview_find(view, step.node);
+    voters_do(replica, &step, row ? row->name : "");
+}

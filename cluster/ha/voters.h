@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* On the leader, executes the voter plan (voterplan.h) one step at a time. Once a second it
+ * checks the node table, the Raft group and node liveness.
+ *
+ * Plain data of the cluster thread; zeroed is ready. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cluster/ha/voterplan.h"
+
+struct nodeview;
+struct replica;
+struct replica_group;
+
+enum {
+    VOTERS_GRACE_MS = 5 * 60 * 1000, /* a failed voter keeps its vote: most return */
+    VOTERS_SETTLE_MS = 10 * 1000,    /* uptime required of a returning node */
+};
+
+/* When a node last went up or down, as seen by this node. */
+struct voters_sighting {
+    uint64_t id;
+    bool is_alive, was_alive;
+    uint64_t since_ms; /* 0: alive since the first check */
+};
+
+struct voters {
+    struct voters_sighting sightings[VOTERPLAN_NODES_MAX];
+    size_t count;
+};
+
+/* One row of the node table. */
+struct voters_node {
+    uint64_t id;
+    const char *group;
+    bool is_witness, is_removed, is_alive;
+};
+
+/* The next step, if any. Nodes beyond VOTERPLAN_NODES_MAX are ignored. */
+struct voterplan_step voters_next(struct voters *v, const struct voters_node *nodes,
+                                  size_t count, const struct replica_group *group,
+                                  uint64_t self, uint64_t now_ms);
+
+/* On the leader: asks the replica to take the next step. */
+void voters_look(struct voters *v, const struct nodeview *view,
+                 const struct replica_group *group, struct replica *replica, uint64_t now_ms);

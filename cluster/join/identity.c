@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/join/identity.h"
+
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/link/links.h"
+#include "cluster/pki/authority.h"
+#include "cluster/pki/peername.h"
+#include "cluster/pki/pem.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum {
+    IDENTITY_RETRY_S = 60,  /* after a certificate could not be made or kept */
+    IDENTITY_SWAP_S = 3600, /* for a node that is away, to come and hear of a new CA */
+};
+
+static int64_t identity_now_s(void)
+{
+    return (int64_t)(monoclock_wall_us() / 1000000);
+}
+
+/* ---- Credentials ------------------------------------------------------------------------ */
+
+static int identity_check_owner(const struct identity *i, struct strbuf *why)
+{
+    CLEANUP(pem_release_certificate)
+    X509 *certificate = pem_read_certificate(strbuf_span(&i->cert.certificate));
+    struct peername name;
+    if (certificate && peername_read(certificate, &name) == 0 &&
+        name.node_id == i->self->node_id)
+        return 0;
+    strbuf_add_text(why, "the certificate is not this node's");
+    return ERR_DENIED;
+}
+
+static int identity_use(struct identity *i, struct links *links, struct strbuf *why)
+{
+    const struct tlspem pem = nodecert_pem(&i->cert);
+    int rc = identity_check_owner(i, why);
+    if (rc == 0)
+        rc = authority_renewal(pem.cert, &i->from_s, &i->renewal_s);
+    if (rc == 0)
+        rc = links_set_credentials(links, &pem, why);
+    i->is_there = rc == 0;
+    return rc;
+}
+
+int identity_open(struct identity *i, const struct joining_self *self, struct replica *replica,
+                  struct links *links, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf trouble = {0};
+    i->self = self;
+    i->replica = replica;
+    const int rc = nodecert_load(self->data_dir, &i->cert, why);
+    if (rc != 1 || identity_use(i, links, &trouble) == 0)
+        return rc < 0 ? rc : 0;
+    /* A power cut between two of its files leaves this. */
+    log_warn("cluster: the node certificate on disk is unusable, a new one is needed",
+             LOG_STR("why", strbuf_span(&trouble).ptr));
+    nodecert_done(&i->cert);
+    return 0;
+}
+
+void identity_done(struct identity *i)
+{
+    nodecert_done(&i->cert);
+}
+
+bool identity_is_known(const struct identity *i)
+{
+    return i->is_there;
+}
+
+int identity_take(struct identity *i, struct nodecert *cert, struct links *links,
+                  struct strbuf *why)
+{
+    nodecert_done(&i->cert);
+    i->cert = *cert;
+    *cert = (struct nodecert){0};
+    return identity_use(i, links, why);
+}
+
+static void identity_free_authority(struct authority **a)
+{
+    authority_free(*a);
+}
+
+static int64_t identity_age_s(const Store__AuthorityRow *row)
+{
+    return identity_now_s() - (int64_t)(row->created_us / 1000000);
+}
+
+/* Whom to trust: first the CA that has signed this node, then the one that replaces it, or that
+ * it has replaced, for a time. */
+static void identity_add_trusted(const Store__AuthorityRow *row, bool is_by_former,
+                                 struct strbuf *out)
+{
+    if (is_by_former)
+        strbuf_add_text(out, row->former);
+    strbuf_add_text(out, row->certificate);
+    if (!is_by_former && identity_age_s(row) < 2 * (int64_t)IDENTITY_SWAP_S)
+        strbuf_add_text(out, row->former);
+}
+
+int identity_certify(const Store__AuthorityRow *row, const struct authority_node *node,
+                     struct span request, struct nodecert *ret_cert, struct strbuf *why)
+{
+    CLEANUP(identity_free_authority) struct authority *authority = NULL;
+    int rc = authority_open(span_text(row->certificate), span_text(row->key), &authority);
+    if (rc < 0) {
+        strbuf_add_text(why, "the cluster's CA cannot be read");
+        return rc;
+    }
+    rc = authority_sign_node(authority, node, request, identity_now_s(), &ret_cert->certificate,
+                             why);
+    if (rc == 0)
+        identity_add_trusted(row, false, &ret_cert->authority);
+    return rc;
+}
+
+/* Puts fresh credentials on the disk and in force; rc < 0: they could not even be made. */
+static void identity_renew(struct identity *i, int rc, struct nodecert *fresh,
+                           struct links *links, struct strbuf *why)
+{
+    if (rc == 0)
+        rc = nodecert_save(i->self->data_dir, fresh, why);
+    if (rc == 0)
+        rc = identity_take(i, fresh, links, why);
+    i->failed_s = rc < 0 ? identity_now_s() : 0;
+    if (rc < 0)
+        log_error("cluster: cannot obtain a node certificate",
+                  LOG_STR("why", strbuf_span(why).ptr), LOG_RC(rc));
+    else
+        log_info("cluster: new node certificate installed");
+}
+
+/* Any node that has the store can: it holds the CA's key. */
+static void identity_sign(struct identity *i, const Store__AuthorityRow *row,
+                          struct links *links)
+{
+    CLEANUP(nodecert_done) struct nodecert fresh = {0};
+    CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
+    const struct authority_node node = {.id = i->self->node_id,
+                                        .name = i->self->node_name,
+                                        .addresses = i->self->addresses,
+                                        .address_count = i->self->address_count};
+    authority_request(&request, &fresh.key);
+    const int rc = identity_certify(row, &node, strbuf_span(&request), &fresh, &why);
+    identity_renew(i, rc, &fresh, links, &why);
+}
+
+/* The same key and certificate, but others may be trusted than before. */
+static void identity_trust(struct identity *i, const Store__AuthorityRow *row,
+                           bool is_by_former, struct links *links)
+{
+    CLEANUP(nodecert_done) struct nodecert fresh = {0};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    identity_add_trusted(row, is_by_former, &fresh.authority);
+    if (span_equal(strbuf_span(&fresh.authority), strbuf_span(&i->cert.authority)))
+        return;
+    const bool is_fewer = fresh.authority.size < i->cert.authority.size;
+    strbuf_add(&fresh.certificate, strbuf_span(&i->cert.certificate));
+    strbuf_add(&fresh.key, strbuf_span(&i->cert.key));
+    identity_renew(i, 0, &fresh, links, &why);
+    if (is_fewer) /* one of them may have been let in by a certificate that was forged */
+        links_cut_callers(links);
+}
+
+/* ---- What the store is told ------------------------------------------------------------- */
+
+static void identity_answered(struct proposal *p, void *owner)
+{
+    struct identity *i =
+        (struct identity *)(void *)((char *)p - offsetof(struct identity, proposal));
+    (void)owner;
+    i->is_proposed = false; /* the next look sees what has become of it */
+    proposal_release(p);
+}
+
+static void identity_propose(struct identity *i, const Store__Command *command)
+{
+    i->proposal.home = i->self->loop;
+    i->proposal.answered = identity_answered;
+    proposal_fill(&i->proposal, command);
+    i->is_proposed = replica_propose(i->replica, &i->proposal) == 0;
+    if (!i->is_proposed)
+        proposal_release(&i->proposal);
+}
+
+static void identity_make_authority(struct identity *i)
+{
+    CLEANUP(strbuf_done) struct strbuf certificate = {0};
+    CLEANUP(strbuf_wipe) struct strbuf key = {0};
+    uint8_t fingerprint[AUTHORITY_FINGERPRINT_SIZE];
+    Store__ClusterRow *cluster = NULL;
+    if (read_cluster(replica_view(i->replica), &cluster) != 1)
+        return;
+    authority_make(span_of(cluster->cluster_id.data, cluster->cluster_id.len), identity_now_s(),
+                   &certificate, &key);
+    store__cluster_row__free_unpacked(cluster, NULL);
+    (void)authority_fingerprint(strbuf_span(&certificate), fingerprint);
+
+    Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    put.certificate = certificate.data;
+    put.key = key.data;
+    put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fingerprint), .data = fingerprint};
+    command.body_case = STORE__COMMAND__BODY_AUTHORITY_PUT;
+    command.authority_put = &put;
+    identity_propose(i, &command);
+}
+
+static bool identity_is_told(const struct joining_self *self, const Store__NodeRow *row)
+{
+    const struct cluster_clients *clients = &self->clients;
+    if (strcmp(row->client_address, clients->address) != 0 ||
+        row->xmpp_port != clients->xmpp_port || row->xmpps_port != clients->xmpps_port)
+        return false;
+    if (row->port != self->port || strcmp(row->version, self->version) != 0 ||
+        row->n_addresses != self->address_count)
+        return false;
+    for (size_t i = 0; i < row->n_addresses; i++)
+        if (strcmp(row->addresses[i], self->addresses[i]) != 0)
+            return false;
+    return true;
+}
+
+static void identity_tell(struct identity *i, const Store__NodeRow *row)
+{
+    Store__NodeData data = STORE__NODE_DATA__INIT;
+    Store__NodePut put = STORE__NODE_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    data.addresses = (char **)(uintptr_t)i->self->addresses;
+    data.n_addresses = i->self->address_count;
+    data.port = i->self->port;
+    data.version = (char *)(uintptr_t)i->self->version;
+    data.group = row->group;
+    data.client_address = (char *)(uintptr_t)i->self->clients.address;
+    data.xmpp_port = i->self->clients.xmpp_port;
+    data.xmpps_port = i->self->clients.xmpps_port;
+    put.node_id = i->self->node_id;
+    put.node = &data;
+    command.body_case = STORE__COMMAND__BODY_NODE_PUT;
+    command.node_put = &put;
+    identity_propose(i, &command);
+}
+
+/* Also a certificate from the future is of no use: the clock was wrong that it was made by, and
+ * the other nodes refuse it. */
+static bool identity_is_good(const struct identity *i, int64_t now_s)
+{
+    return i->is_there && now_s >= i->from_s && now_s < i->renewal_s;
+}
+
+static bool identity_is_resting(const struct identity *i, int64_t now_s)
+{
+    return i->failed_s && now_s >= i->failed_s && now_s < i->failed_s + IDENTITY_RETRY_S;
+}
+
+/* Whether that CA has signed this node: it is the first that it trusts. */
+static bool identity_is_by(const struct identity *i, const char *authority)
+{
+    return strncmp(strbuf_span(&i->cert.authority).ptr, authority, strlen(authority)) == 0;
+}
+
+/* Who trusts the former CA alone would refuse a certificate of the new one, and could not even
+ * be told of it. */
+static void identity_keep(struct identity *i, const Store__AuthorityRow *row,
+                          uint64_t known_index, struct links *links)
+{
+    const bool is_by_former = row->former[0] && identity_is_by(i, row->former);
+    const bool is_known = known_index >= row->index || identity_age_s(row) >= IDENTITY_SWAP_S;
+    const bool is_ours = is_by_former ? !is_known : identity_is_by(i, row->certificate);
+    if (identity_is_resting(i, identity_now_s()))
+        return;
+    if (identity_is_good(i, identity_now_s()) && is_ours)
+        identity_trust(i, row, is_by_former, links);
+    else
+        identity_sign(i, row, links);
+}
+
+void identity_look(struct identity *i, const Store__NodeRow *row, uint64_t known_index,
+                   bool is_leader, struct links *links)
+{
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
+    if (!row || row->is_removed)
+        return;
+    /* Not put off by a proposal: the others hear that this node knows a new CA. */
+    if (read_node_authority(replica_view(i->replica), &authority) == 1)
+        identity_keep(i, authority, known_index, links);
+    if (i->is_proposed)
+        return;
+    if (!authority && is_leader)
+        identity_make_authority(i);
+    else if (authority && !identity_is_told(i->self, row))
+        identity_tell(i, row);
+}

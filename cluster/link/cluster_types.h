@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Types shared by cluster.h and its submodules. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "cluster/link/parcel.h"
+#include "cluster/pki/jointoken.h"
+#include "replication/raft/membership.h"
+
+struct cluster_report;
+struct loop;
+
+enum {
+    CLUSTER_NODES_MAX = 64, /* removed ones too */
+    CLUSTER_NAME_SIZE = 64,
+    CLUSTER_GROUP_SIZE = 129,
+    CLUSTER_ADDRESS_SIZE = 46,
+    CLUSTER_ADDRESSES_MAX = 8,
+    CLUSTER_TEXT_SIZE = 160,
+};
+
+enum { CLUSTER_LIVE_MAX = 3 * 1024 * 1024 }; /* bytes of one message: a frame holds more */
+
+/* Where clients reach a node. */
+struct cluster_clients {
+    const char *address; /* IP; "": nowhere */
+    uint16_t xmpp_port;  /* with STARTTLS; 0: none */
+    uint16_t xmpps_port; /* with direct TLS; 0: none */
+};
+
+struct cluster_config {
+    const char *data_dir; /* cluster/ is made in it: the node's key and certificate */
+    uint64_t node_id;
+    const char *node_name;
+    const char *address;          /* to listen on; NULL: the first of these */
+    const char *const *addresses; /* where others reach it */
+    size_t address_count;
+    uint16_t port; /* 0: the kernel's choice */
+    struct cluster_clients clients;
+    bool is_witness;
+    const char *kind; /* static: "central" or "telephony"; other kinds are refused */
+    const char *version;
+    /* Adds the upper layers' data to the report (sessions, problems, stalled threads); on the
+     * cluster thread. */
+    void (*look)(struct cluster_report *report, void *arg);
+    void (*closed)(void *arg); /* after cluster_close() */
+    void *arg;
+};
+
+struct cluster_live {
+    /* Our stream to a node started; the node has none of our state. epoch: its incarnation. */
+    void (*opened)(uint64_t to, uint64_t epoch, void *arg);
+    /* A node's stream to us restarted; called before its first message. epoch: its
+     * incarnation. */
+    void (*began)(uint64_t from, uint64_t epoch, void *arg);
+    /* No route to or from a node remains (is_refused: its host refuses connections, so the
+     * process is gone). The next event for it is opened() or began(). */
+    void (*lost)(uint64_t node, bool is_refused, void *arg);
+    /* One message; borrowed for the call. */
+    void (*received)(uint64_t from, struct span message, void *arg);
+    void *arg;
+};
+
+/* A batch of live messages to send, which is returned to the sender. Embed it. */
+struct cluster_post {
+    struct message message; /* must stay first; the cluster's until returned */
+    struct loop *home;      /* outlives it */
+    uint64_t to;            /* node id; 0: every node that has an open stream */
+    struct strbuf parcel;   /* parcel_add(&parcel, PARCEL_LIVE, message) for each message */
+    bool wants_taken;       /* return when another node has it, not when it is sent */
+    /* Called once on home, with the parcel unchanged. is_taken: another node has all of it.
+     * False if no other node is reachable, a stream broke before acknowledging it (opened() or
+     * lost() follows), or wants_taken was not set. */
+    void (*returned)(struct cluster_post *p, bool is_taken, void *owner);
+};
+
+/* Embed it, fill in the first part. */
+struct cluster_join {
+    struct message message; /* the cluster's until joined() */
+    struct loop *home;
+    char addresses[CLUSTER_ADDRESSES_MAX][CLUSTER_ADDRESS_SIZE]; /* of any member */
+    size_t address_count;
+    uint16_t port;
+    struct jointoken token;
+    /* Called on home: rc 0 and the domain; or an error with a human-readable why and hint. */
+    void (*joined)(struct cluster_join *join, void *owner);
+
+    int rc;
+    struct strbuf domain, why, hint; /* released by cluster_join_done() */
+};

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/link/link.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "base/net/dial.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/nodeclient.h"
+#include "proto/rpc/rpc_frame.h"
+#include "proto/rpc/rpc_message.h"
+
+enum {
+    LANE_PARCEL_SIZE = 64 * 1024, /* a parcel is closed beyond this */
+    LANE_FEED_SIZE = 128 * 1024,  /* bytes that the connection has to chew on */
+    STEADY_MS = 10000,            /* up for so long: the next pause is short again */
+    WHY_SIZE = 256,
+};
+
+struct lane_parcel {
+    struct lane_parcel *next;
+    struct strbuf frame; /* with room for its prefix in front */
+};
+
+/* What waits, of one class. */
+struct lane {
+    struct lane_parcel *first, *last;
+};
+
+/*     pause -> dial -> opened -> greeted -> up
+ *       ^------------- closed -----------/        */
+struct link {
+    const struct link_home *home;
+    uint64_t peer_id;
+    char *addresses[DIAL_ADDRESSES_MAX];
+    size_t address_count;
+    uint16_t port;
+
+    struct nodeclient *client; /* NULL: in a pause */
+    struct rpc_client *carry;  /* not NULL: up */
+    struct lane lanes[LINK_CLASSES];
+    size_t queued; /* bytes in the lanes */
+    bool is_turn_end_set, is_closing;
+    struct message turn_end;
+    struct wheel_timer pause;
+    uint64_t pause_ms, up_since_ms;
+};
+
+/* ---- What waits ----------------------------------------------------------------------- */
+
+static void lane_drop(struct lane *lane)
+{
+    while (lane->first) {
+        struct lane_parcel *parcel = lane->first;
+        lane->first = parcel->next;
+        strbuf_done(&parcel->frame);
+        free(parcel);
+    }
+    lane->last = NULL;
+}
+
+/* Returns by how many bytes the lane has grown. */
+static size_t lane_add(struct lane *lane, enum parcel_channel channel, struct span message)
+{
+    struct lane_parcel *parcel = lane->last;
+    if (!parcel || parcel->frame.size + message.size > LANE_PARCEL_SIZE) {
+        parcel = mem_zeroed(1, sizeof(*parcel));
+        (void)strbuf_reserve(&parcel->frame,
+                             RPC_FRAME_PREFIX_SIZE + PARCEL_FIELD_MAX + message.size);
+        strbuf_add(&parcel->frame, span_of("\0\0\0\0\0", RPC_FRAME_PREFIX_SIZE));
+        if (lane->last)
+            lane->last->next = parcel;
+        else
+            lane->first = parcel;
+        lane->last = parcel;
+    }
+    const size_t before = parcel->frame.size;
+    parcel_add(&parcel->frame, channel, message);
+    return parcel->frame.size - before;
+}
+
+static struct lane_parcel *lane_take(struct lane *lane)
+{
+    struct lane_parcel *parcel = lane->first;
+    if (!parcel)
+        return NULL;
+    lane->first = parcel->next;
+    if (!lane->first)
+        lane->last = NULL;
+    return parcel;
+}
+
+static void link_drop_queue(struct link *l)
+{
+    for (size_t i = 0; i < LINK_CLASSES; i++)
+        lane_drop(&l->lanes[i]);
+    l->queued = 0;
+}
+
+/* Hands on as much as the connection can take soon, urgent ones first. */
+static void link_pump(struct link *l)
+{
+    while (l->carry && rpc_client_queued(l->carry) < LANE_FEED_SIZE) {
+        struct lane_parcel *parcel = lane_take(&l->lanes[LINK_URGENT]);
+        if (!parcel)
+            parcel = lane_take(&l->lanes[LINK_ORDINARY]);
+        if (!parcel)
+            break;
+        struct strbuf *frame = &parcel->frame;
+        l->queued -= frame->size - RPC_FRAME_PREFIX_SIZE;
+        rpc_frame_fill(frame->data, frame->size - RPC_FRAME_PREFIX_SIZE);
+        rpc_client_send_frames(l->carry, strbuf_span(frame));
+        strbuf_done(frame);
+        free(parcel);
+    }
+}
+
+/* ---- Down ----------------------------------------------------------------------------- */
+
+static void link_forget_addresses(struct link *l)
+{
+    while (l->address_count > 0)
+        free(l->addresses[--l->address_count]);
+}
+
+static void link_free_closed(struct link *l)
+{
+    if (!l->is_closing || l->client || l->is_turn_end_set)
+        return;
+    link_drop_queue(l);
+    link_forget_addresses(l);
+    free(l);
+}
+
+static void link_tell(struct link *l, bool is_up, int rc, const char *why)
+{
+    if (!l->is_closing)
+        l->home->changed(l, is_up, rc, why, l->home->arg);
+}
+
+static void link_set_pause(struct link *l, int rc)
+{
+    const uint64_t now_ms = loop_now_ms(l->home->loop);
+    if (l->up_since_ms && now_ms - l->up_since_ms >= STEADY_MS)
+        l->pause_ms = 0;
+    l->up_since_ms = 0;
+    l->pause_ms = l->pause_ms ? 2 * l->pause_ms : LINK_PAUSE_MIN_MS;
+    if (l->pause_ms > LINK_PAUSE_MAX_MS || rc == ERR_DENIED) /* a refusal lasts */
+        l->pause_ms = LINK_PAUSE_MAX_MS;
+    const uint64_t half_ms = l->pause_ms / 2;
+    wheel_set(loop_wheel(l->home->loop), &l->pause,
+              now_ms + half_ms + prng_below(l->home->prng, half_ms + 1));
+}
+
+static void link_closed(int rc, const char *why, void *arg)
+{
+    struct link *l = arg;
+    l->client = NULL;
+    if (l->is_closing) {
+        link_free_closed(l);
+        return;
+    }
+    l->carry = NULL;
+    link_drop_queue(l);
+    link_set_pause(l, rc);
+    link_tell(l, false, rc, why);
+}
+
+/* ---- Up ------------------------------------------------------------------------------- */
+
+static void link_carry_received(struct span message, void *arg)
+{
+    (void)message, (void)arg; /* CarryResponse has nothing in it yet */
+}
+
+/* While the connection lives the peer has no reason to end it. */
+static void link_carry_ended(const struct rpc_client_outcome *outcome, void *arg)
+{
+    struct link *l = arg;
+    char why[WHY_SIZE];
+    l->carry = NULL;
+    (void)snprintf(why, sizeof(why), "the node refused the message stream: %.*s",
+                   SPAN_ARG(outcome->message));
+    nodeclient_close(l->client, ERR_CLOSED, why);
+}
+
+static bool link_begin_carry(struct link *l)
+{
+    static const struct rpc_client_events events = {.received = link_carry_received,
+                                                    .ended = link_carry_ended};
+    l->carry = nodeclient_call(l->client, "/presenced.link.v1.LinkService/Carry", 0,
+                               RPC_MESSAGE_SIZE_MAX, &events, l);
+    return l->carry != NULL;
+}
+
+static void link_go_up(struct link *l)
+{
+    if (!link_begin_carry(l)) {
+        nodeclient_close(l->client, ERR_CLOSED, "the node accepts no more calls");
+        return;
+    }
+    l->up_since_ms = loop_now_ms(l->home->loop);
+    link_tell(l, true, 0, "");
+}
+
+static void link_greeted(const struct nodecall_answer *answer, void *arg)
+{
+    struct link *l = arg;
+    char why[WHY_SIZE];
+    if (answer->status == RPC_STATUS_OK) {
+        link_go_up(l);
+        return;
+    }
+    /* When the connection has ended, closed() is about to come with a better reason. */
+    if (answer->status == RPC_STATUS_UNAUTHENTICATED)
+        (void)snprintf(why, sizeof(why),
+                       "the node does not trust our certificate: compare the clocks");
+    else
+        (void)snprintf(why, sizeof(why), "the node refused the link: %.*s",
+                       SPAN_ARG(answer->message));
+    const bool is_refused = answer->status == RPC_STATUS_FAILED_PRECONDITION ||
+                            answer->status == RPC_STATUS_PERMISSION_DENIED ||
+                            answer->status == RPC_STATUS_UNAUTHENTICATED;
+    const int rc = answer->status == RPC_STATUS_ABORTED ? ERR_FOREIGN /* linkserver.h */
+                   : is_refused                         ? ERR_DENIED
+                                                        : ERR_CLOSED;
+    nodeclient_close(l->client, rc, why);
+}
+
+static void link_opened(const struct peername *name, void *arg)
+{
+    struct link *l = arg;
+    const struct peername *own = &l->home->self->name;
+    char why[WHY_SIZE];
+    if (!name || name->node_id != l->peer_id ||
+        memcmp(name->cluster_id, own->cluster_id, sizeof(own->cluster_id)) != 0) {
+        (void)snprintf(why, sizeof(why), "another node answers at that address: %s",
+                       name ? name->name : "an unnamed node");
+        nodeclient_close(l->client, ERR_DENIED, why);
+        return;
+    }
+    Link__Hello hello;
+    linkhello_fill(l->home->self, &hello);
+    nodecall_start(nodecall_new(l->home->loop, "/presenced.link.v1.LinkService/Greet",
+                                &hello.base, LINK_GREET_MS, link_greeted, l),
+                   l->client);
+}
+
+static void link_drained(void *arg)
+{
+    link_pump(arg);
+}
+
+static const struct nodeclient_events link_events = {
+    .opened = link_opened, .drained = link_drained, .closed = link_closed};
+
+static void link_pause_ended(struct wheel_timer *timer, void *arg)
+{
+    struct link *l = arg;
+    (void)timer;
+    if (!l->home->tls) { /* nobody has said yet who we are */
+        link_set_pause(l, 0);
+        return;
+    }
+    const struct nodeclient_config config = {
+        .loop = l->home->loop,
+        .tls = l->home->tls,
+        .addresses = (const char *const *)l->addresses,
+        .address_count = l->address_count,
+        .port = l->port,
+        .ping_ms = l->home->ping_ms,
+        .silent_ms = l->home->silent_ms,
+        .events = &link_events,
+        .arg = l,
+    };
+    const int rc = nodeclient_open(&config, &l->client);
+    assert(rc == 0); /* link_open() has counted the addresses */
+    (void)rc;
+}
+
+/* ---- The turn's end ------------------------------------------------------------------- */
+
+static void link_turn_ended(struct message *self, void *owner)
+{
+    struct link *l = (struct link *)((char *)self - offsetof(struct link, turn_end));
+    (void)owner;
+    l->is_turn_end_set = false;
+    if (l->is_closing) {
+        link_free_closed(l);
+        return;
+    }
+    link_pump(l);
+}
+
+static void link_turn_discarded(struct message *self)
+{
+    struct link *l = (struct link *)((char *)self - offsetof(struct link, turn_end));
+    l->is_turn_end_set = false;
+    link_free_closed(l);
+}
+
+static void link_call_turn_end(struct link *l)
+{
+    if (l->is_turn_end_set)
+        return;
+    l->is_turn_end_set = true;
+    loop_at_turn_end(l->home->loop, &l->turn_end);
+}
+
+/* ---- What others call ----------------------------------------------------------------- */
+
+struct link *link_open(const struct link_home *home, uint64_t peer_id,
+                       const char *const *addresses, size_t count, uint16_t port)
+{
+    struct link *l = mem_zeroed(1, sizeof(*l));
+    l->home = home;
+    l->peer_id = peer_id;
+    link_set_addresses(l, addresses, count, port);
+    l->turn_end = (struct message){.deliver = link_turn_ended, .discard = link_turn_discarded};
+    l->pause = (struct wheel_timer){.expired = link_pause_ended, .arg = l};
+    wheel_set(loop_wheel(home->loop), &l->pause, loop_now_ms(home->loop));
+    return l;
+}
+
+void link_close(struct link *l)
+{
+    if (!l)
+        return;
+    l->is_closing = true;
+    l->carry = NULL;
+    wheel_cancel(loop_wheel(l->home->loop), &l->pause);
+    if (l->client)
+        nodeclient_close(l->client, UV_ECANCELED, "closed by this node");
+    link_free_closed(l);
+}
+
+uint64_t link_peer(const struct link *l)
+{
+    return l->peer_id;
+}
+
+bool link_is_up(const struct link *l)
+{
+    return l->carry != NULL;
+}
+
+void link_set_addresses(struct link *l, const char *const *addresses, size_t count,
+                        uint16_t port)
+{
+    assert(count > 0 && count <= DIAL_ADDRESSES_MAX);
+    link_forget_addresses(l);
+    for (; l->address_count < count; l->address_count++) {
+        const char *address = addresses[l->address_count];
+        l->addresses[l->address_count] = mem_text(address, strlen(address));
+    }
+    l->port = port;
+}
+
+int link_send(struct link *l, enum link_class class, enum parcel_channel channel,
+              struct span message)
+{
+    if (!link_is_up(l))
+        return ERR_CLOSED;
+    if (message.size > PARCEL_MESSAGE_MAX)
+        return ERR_TOO_BIG;
+    if (l->queued + rpc_client_queued(l->carry) + message.size > LINK_QUEUE_MAX)
+        return ERR_FULL;
+    l->queued += lane_add(&l->lanes[class], channel, message);
+    link_call_turn_end(l);
+    return 0;
+}
+
+void link_ask(struct link *l, struct nodecall *question)
+{
+    nodecall_start(question, link_is_up(l) ? l->client : NULL);
+}
+
+void link_hurry(struct link *l)
+{
+    if (wheel_is_set(&l->pause))
+        wheel_set(loop_wheel(l->home->loop), &l->pause, loop_now_ms(l->home->loop));
+}

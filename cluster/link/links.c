@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/link/links.h"
+
+#include <assert.h>
+#include <openssl/x509.h>
+
+#include "base/net/dial.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+struct member {
+    uint64_t id;
+    struct link *link;   /* NULL: not dialed */
+    uint64_t told_place; /* of links_set_peers(); 0: by nobody */
+};
+
+struct links {
+    struct links_config config;
+    struct linkhello_self self; /* node_id 0: no credentials yet */
+    struct tlsctx *server_tls;  /* the client's is home.tls */
+    struct linkserver *server;
+    struct link_home home;
+    struct prng prng;
+    struct member members[LINKS_PEERS_MAX];
+    size_t member_count;
+};
+
+static struct member *links_find(struct links *l, uint64_t id)
+{
+    for (size_t i = 0; i < l->member_count; i++)
+        if (l->members[i].id == id)
+            return &l->members[i];
+    return NULL;
+}
+
+/* ---- What happens --------------------------------------------------------------------- */
+
+static void links_changed(struct link *link, bool is_up, int rc, const char *why, void *arg)
+{
+    struct links *l = arg;
+    l->config.events->changed(link_peer(link), is_up, rc, why, l->config.arg);
+}
+
+static enum linkserver_verdict links_judge(uint64_t node_id, void *arg)
+{
+    const struct links *l = arg;
+    const struct links_events *events = l->config.events;
+    if (!events->is_removed || !events->is_removed(node_id, l->config.arg))
+        return LINKSERVER_WELCOME;
+    return events->is_lost && events->is_lost(node_id, l->config.arg) ? LINKSERVER_LOST
+                                                                      : LINKSERVER_REMOVED;
+}
+
+static void links_dial(struct links *l, struct member *m, const char *const *addresses,
+                       size_t count, uint16_t port)
+{
+    if (m->link)
+        link_set_addresses(m->link, addresses, count, port);
+    else
+        m->link = link_open(&l->home, m->id, addresses, count, port);
+}
+
+/* Who calls us can be called, where it says: the pause before the next try ends. */
+static void links_greeted(const Link__Hello *hello, void *arg)
+{
+    struct links *l = arg;
+    struct member *m = links_find(l, hello->node_id);
+    if (!m && l->member_count < LINKS_PEERS_MAX) {
+        m = &l->members[l->member_count++];
+        *m = (struct member){.id = hello->node_id};
+    }
+    if (!m)
+        return;
+    const size_t count =
+        hello->n_addresses < DIAL_ADDRESSES_MAX ? hello->n_addresses : DIAL_ADDRESSES_MAX;
+    if (count > 0 && hello->port > 0 && hello->port <= UINT16_MAX)
+        links_dial(l, m, (const char *const *)hello->addresses, count, (uint16_t)hello->port);
+    if (m->link)
+        link_hurry(m->link);
+}
+
+static void links_received(uint64_t from, enum parcel_channel channel, struct span message,
+                           void *arg)
+{
+    const struct links *l = arg;
+    l->config.events->received(from, channel, message, l->config.arg);
+}
+
+static void links_closed(void *arg)
+{
+    struct links *l = arg;
+    const struct links_config config = l->config;
+    tlsctx_free(l->server_tls);
+    tlsctx_free(l->home.tls);
+    free(l);
+    if (config.events->closed)
+        config.events->closed(config.arg);
+}
+
+static const struct linkserver_events server_events = {.judge = links_judge,
+                                                       .greeted = links_greeted,
+                                                       .received = links_received,
+                                                       .closed = links_closed};
+
+/* ---- Life ----------------------------------------------------------------------------- */
+
+int links_open(const struct links_config *config, struct links **ret_links)
+{
+    CLEANUP(mem_release) struct links *l = mem_zeroed(1, sizeof(*l));
+    uint64_t seed;
+    entropy_fill(&seed, sizeof(seed));
+    prng_seed(&l->prng, seed);
+    l->config = *config;
+    l->self.product = config->product;
+    l->self.kind = config->kind;
+    l->self.addresses = config->addresses;
+    l->self.address_count = config->address_count;
+    l->home = (struct link_home){.loop = config->loop,
+                                 .self = &l->self,
+                                 .prng = &l->prng,
+                                 .ping_ms = config->ping_ms,
+                                 .silent_ms = config->silent_ms,
+                                 .changed = links_changed,
+                                 .arg = l};
+    const struct linkserver_config server = {.loop = config->loop,
+                                             .address = config->address,
+                                             .port = config->port,
+                                             .self = &l->self,
+                                             .ping_ms = config->ping_ms,
+                                             .table = config->table,
+                                             .context = config->context,
+                                             .events = &server_events,
+                                             .arg = l};
+    const int rc = linkserver_open(&server, &l->server);
+    if (rc < 0)
+        return rc;
+    l->self.port = linkserver_port(l->server);
+    *ret_links = STEAL(l);
+    return 0;
+}
+
+void links_close(struct links *l)
+{
+    if (!l)
+        return;
+    for (size_t i = 0; i < l->member_count; i++)
+        link_close(l->members[i].link);
+    l->member_count = 0;
+    linkserver_close(l->server);
+}
+
+uint16_t links_port(const struct links *l)
+{
+    return linkserver_port(l->server);
+}
+
+/* ---- Who we are ----------------------------------------------------------------------- */
+
+static int links_identify(struct tlsctx *tls, struct peername *ret_name, struct strbuf *ret_why)
+{
+    SSL *ssl = tlsctx_ssl(tls);
+    if (!ssl)
+        abort(); /* out of memory */
+    const int rc = peername_read(SSL_get_certificate(ssl), ret_name);
+    SSL_free(ssl);
+    if (rc < 0)
+        strbuf_add_text(ret_why, "not a node certificate");
+    return rc;
+}
+
+/* Nodes of one cluster know each other well: the newest TLS, and nothing optional. */
+static int links_make_tls(enum tlsctx_side side, const struct tlspem *pem,
+                          struct tlsctx **ret_tls, struct strbuf *ret_why)
+{
+    const struct tlsctx_config config = {.pem = pem,
+                                         .alpn = {"h2"},
+                                         .session_id_context = "presenced-link",
+                                         .is_alpn_required = true,
+                                         .is_tls13_only = true,
+                                         .side = side};
+    return tlsctx_new(&config, ret_tls, ret_why);
+}
+
+static void links_free_tls(struct tlsctx **tls)
+{
+    tlsctx_free(*tls);
+}
+
+int links_set_credentials(struct links *l, const struct tlspem *pem, struct strbuf *ret_why)
+{
+    CLEANUP(links_free_tls) struct tlsctx *server = NULL;
+    CLEANUP(links_free_tls) struct tlsctx *client = NULL;
+    struct peername name;
+    int rc = links_make_tls(TLSCTX_SERVER, pem, &server, ret_why);
+    if (rc == 0)
+        rc = links_identify(server, &name, ret_why);
+    if (rc == 0 && !l->home.tls)
+        rc = links_make_tls(TLSCTX_CLIENT, pem, &client, ret_why);
+    else if (rc == 0) /* a connection that is being made may use the context */
+        rc = tlsctx_replace(l->home.tls, pem, ret_why);
+    if (rc == 0 && l->server_tls)
+        rc = tlsctx_replace(l->server_tls, pem, ret_why); /* the same verdict */
+    if (rc < 0)
+        return rc;
+    if (client) {
+        l->server_tls = STEAL(server);
+        l->home.tls = STEAL(client);
+        linkserver_set_tls(l->server, l->server_tls);
+    }
+    l->self.name = name;
+    return 0;
+}
+
+void links_cut_callers(struct links *l)
+{
+    linkserver_cut(l->server);
+}
+
+void links_set_epoch(struct links *l, uint64_t epoch)
+{
+    l->self.epoch = epoch;
+}
+
+/* ---- Whom we know --------------------------------------------------------------------- */
+
+/* Never 0. What a node says of itself counts until somebody tells another place. */
+static uint64_t links_place(const struct links_peer *peer)
+{
+    uint64_t hash = peer->port + 1U;
+    for (size_t i = 0; i < peer->address_count; i++)
+        for (const char *c = peer->addresses[i]; *c; c++)
+            hash = hash * 1099511628211U + (unsigned char)*c; /* FNV's prime */
+    return hash | 1;
+}
+
+static void links_take_peer(struct links *l, const struct links_peer *peer, struct member *m)
+{
+    const uint64_t place = links_place(peer);
+    m->id = peer->id;
+    if (!m->link || m->told_place != place)
+        links_dial(l, m, peer->addresses, peer->address_count, peer->port);
+    m->told_place = place;
+}
+
+void links_set_peers(struct links *l, const struct links_peer *peers, size_t count)
+{
+    assert(count <= LINKS_PEERS_MAX);
+    struct member fresh[LINKS_PEERS_MAX] = {{.id = 0}};
+    size_t fresh_count = 0;
+    linkserver_review(l->server);
+    for (size_t i = 0; i < count; i++) {
+        if (peers[i].id == l->self.name.node_id || peers[i].address_count == 0)
+            continue;
+        struct member *former = links_find(l, peers[i].id);
+        if (former) {
+            fresh[fresh_count] = *former;
+            former->link = NULL;
+        }
+        links_take_peer(l, &peers[i], &fresh[fresh_count++]);
+    }
+    for (size_t i = 0; i < l->member_count; i++) {
+        const struct member *m = &l->members[i];
+        if (m->link && linkserver_is_called_by(l->server, m->id) &&
+            fresh_count < LINKS_PEERS_MAX)
+            fresh[fresh_count++] = *m;
+        else
+            link_close(m->link);
+    }
+    memcpy(l->members, fresh, sizeof(fresh));
+    l->member_count = fresh_count;
+}
+
+bool links_is_up(const struct links *l, uint64_t peer)
+{
+    for (size_t i = 0; i < l->member_count; i++)
+        if (l->members[i].id == peer)
+            return l->members[i].link && link_is_up(l->members[i].link);
+    return false;
+}
+
+bool links_is_called_by(const struct links *l, uint64_t peer)
+{
+    return linkserver_is_called_by(l->server, peer);
+}
+
+int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
+               struct span message)
+{
+    const struct member *m = links_find(l, to);
+    return m && m->link ? link_send(m->link, class, channel, message) : ERR_CLOSED;
+}
+
+void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,
+                uint32_t deadline_ms, nodecall_done_fn done, void *arg)
+{
+    const struct member *m = links_find(l, to);
+    struct nodecall *question =
+        nodecall_new(l->config.loop, path, request, deadline_ms, done, arg);
+    if (m && m->link)
+        link_ask(m->link, question);
+    else
+        nodecall_start(question, NULL);
+}

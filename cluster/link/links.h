@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All connections between this node and the other nodes, on port 7500.
+ *
+ * Each node connects to every other one (link.h) and accepts a connection from it
+ * (linkserver.h). A's messages to B use A's connection. B's answers to A's calls return on it
+ * in the other direction, so small messages never queue behind bulk data.
+ *
+ * A connecting node announces its addresses and is connected back, so a moved or unknown node
+ * is reachable before the node table lists it.
+ *
+ * Without credentials the port is open but refuses everyone. After links_set_credentials() it
+ * accepts every node signed by the cluster CA, except those for which links_events.is_removed
+ * is true. links_set_peers() sets the nodes to connect to.
+ *
+ * Threads: the loop's own thread only (or before it runs). */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/loop.h"
+#include "base/net/tlspem.h"
+#include "cluster/link/link.h"
+#include "cluster/link/linkserver.h"
+
+struct links; /* opaque */
+
+enum { LINKS_PEERS_MAX = 64 };
+
+/* Only is_removed and is_lost may be called from inside links_*(). */
+struct links_events {
+    /* One message of another node; borrowed for the call. */
+    void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
+                     void *arg);
+    /* Our link to a node came up, went down, or failed to connect (reported for each attempt).
+     * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
+     * connection, and ERR_FOREIGN only if the cluster was recovered without us. why is a
+     * human-readable phrase. */
+    void (*changed)(uint64_t peer, bool is_up, int rc, const char *why, void *arg);
+    /* Whether the node was removed, so that its id is refused. May be NULL. */
+    bool (*is_removed)(uint64_t node_id, void *arg);
+    /* Whether such a node was declared lost by a recovery and must stop. May be NULL. */
+    bool (*is_lost)(uint64_t node_id, void *arg);
+    void (*closed)(void *arg); /* after links_close(); may be NULL */
+};
+
+struct links_config {
+    struct loop *loop;
+    const char *address;          /* IP literal to listen on */
+    uint16_t port;                /* 0: the kernel's choice */
+    const char *product;          /* "presenced 1.2.3"; borrowed until closed() */
+    const char *kind;             /* as in linkhello_self; likewise */
+    const char *const *addresses; /* where other nodes reach this one; likewise */
+    size_t address_count;
+    /* Methods of the upper layers, for other nodes (LINKSERVER_ROLE_NODE) or joining nodes
+     * (LINKSERVER_ROLE_GUEST); the caller's id is call->caller.node_id. May be NULL; what it
+     * points to is borrowed until closed(). */
+    const struct rpc_table *table;
+    void *context; /* for its handlers */
+    const struct links_events *events;
+    void *arg;
+    uint32_t ping_ms, silent_ms; /* 0: nodeclient.h's */
+};
+
+struct links_peer {
+    uint64_t id;
+    const char *const *addresses; /* none: dialed only while connected to us */
+    size_t address_count;         /* at most DIAL_ADDRESSES_MAX */
+    uint16_t port;
+};
+
+/* Returns 0, or the error from opening the port. */
+int links_open(const struct links_config *config, struct links **ret_links);
+
+/* Ends all links; calls that are open end as UNAVAILABLE. It frees itself. NULL is fine. */
+void links_close(struct links *l);
+
+uint16_t links_port(const struct links *l);
+
+/* Sets our certificate and the trusted CAs for new connections. Returns 0; or ERR_TLS or
+ * ERR_DENIED (not a node certificate) and why, without changing anything. */
+int links_set_credentials(struct links *l, const struct tlspem *pem, struct strbuf *ret_why);
+
+/* Closes all incoming connections; authorized nodes reconnect at once. */
+void links_cut_callers(struct links *l);
+
+/* Sets this node's epoch, once known, for new connections. */
+void links_set_epoch(struct links *l, uint64_t epoch);
+
+/* Sets the nodes to connect to: at most LINKS_PEERS_MAX; this node is ignored if listed. A node
+ * no longer listed is dropped without an event, unless it is connected to us: a stale node
+ * table may lack the nodes needed to catch up. Removed nodes are disconnected. Borrowed for the
+ * call. */
+void links_set_peers(struct links *l, const struct links_peer *peers, size_t count);
+
+bool links_is_up(const struct links *l, uint64_t peer);
+/* Whether the node has a connection to us, too. */
+bool links_is_called_by(const struct links *l, uint64_t peer);
+
+/* Returns 0, ERR_CLOSED (no link), ERR_FULL or ERR_TOO_BIG (link.h). */
+int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
+               struct span message);
+
+/* One RPC to a node (nodecall.h). done is called exactly once, never synchronously. */
+void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,
+                uint32_t deadline_ms, nodecall_done_fn done, void *arg);

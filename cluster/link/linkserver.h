@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The server on port 7500: authentication and method dispatch.
+ *
+ * A caller with a node certificate first sends Hello (linkhello.h) and may then call all
+ * methods. A caller without one is a guest and may call only RPC_ROLE_ANYONE methods (Join). A
+ * flood of unauthenticated connections displaces only other unauthenticated ones.
+ *
+ * A node has one connection at a time. The newer one wins, unless it is from an earlier
+ * incarnation than one that is still alive. Of two processes with one identity (a copied data
+ * directory), the first therefore stays and the second is told why it is refused.
+ *
+ * Threads: the loop's own thread only. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/loop.h"
+#include "cluster/link/linkhello.h"
+#include "cluster/link/parcel.h"
+#include "proto/rpc/rpc_table.h"
+
+struct linkserver; /* opaque */
+
+/* Membership status of a node that sends Hello. */
+enum linkserver_verdict {
+    LINKSERVER_WELCOME,
+    LINKSERVER_REMOVED,
+    LINKSERVER_LOST, /* declared lost by a recovery: told to stop by ABORTED */
+};
+struct tlsctx;
+
+enum {
+    LINKSERVER_CONNECTIONS_MAX = 256,
+    LINKSERVER_ACCEPTS_MAX = 100,      /* a second; handshakes cost CPU */
+    LINKSERVER_STRANGERS_MAX = 128,    /* concurrent connections without Hello */
+    LINKSERVER_GUESTS_MAX = 16,        /* of those, without a certificate */
+    LINKSERVER_GUEST_BODY_MAX = 16384, /* bytes of a guest's request */
+    LINKSERVER_SILENT_PINGS = 8,       /* that a caller may miss */
+    LINKSERVER_DOUBTFUL_PINGS = 3,     /* missed: its host may have restarted */
+    LINKSERVER_GUEST_PINGS = 30,       /* lifetime of a guest connection: a minute */
+};
+
+/* What a method's role means here. */
+enum { LINKSERVER_ROLE_GUEST = RPC_ROLE_ANYONE, LINKSERVER_ROLE_NODE = RPC_ROLE_OPERATOR };
+
+/* All required. */
+struct linkserver_events {
+    enum linkserver_verdict (*judge)(uint64_t node_id, void *arg);
+    void (*greeted)(const Link__Hello *hello, void *arg); /* a node was accepted */
+    /* One message that a node sent; borrowed for the call. */
+    void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
+                     void *arg);
+    void (*closed)(void *arg); /* after linkserver_close(): it is gone */
+};
+
+struct linkserver_config {
+    struct loop *loop;
+    const char *address; /* IP literal */
+    uint16_t port;       /* 0: the kernel's choice */
+    const struct linkhello_self *self;
+    const struct rpc_table *table; /* beside the links' own; handlers see caller.node_id */
+    void *context;                 /* theirs */
+    uint32_t ping_ms;              /* how often callers ping; 0: NODECLIENT_PING_MS */
+    const struct linkserver_events *events;
+    void *arg;
+};
+
+/* Everything is borrowed until closed(), except table's array and address. Refuses all callers
+ * until it has credentials. Returns 0 or a negative error (listener_open()). */
+int linkserver_open(const struct linkserver_config *config, struct linkserver **ret_server);
+
+/* For connections from now on; borrowed. */
+void linkserver_set_tls(struct linkserver *s, struct tlsctx *tls);
+
+uint16_t linkserver_port(const struct linkserver *s);
+
+/* Whether a node that was let in has a connection open. */
+bool linkserver_is_called_by(const struct linkserver *s, uint64_t node_id);
+
+/* Closes the connections of nodes that are no longer accepted. */
+void linkserver_review(struct linkserver *s);
+
+/* Ends all connections. */
+void linkserver_cut(struct linkserver *s);
+
+/* Closes everything; closed() follows in a later loop iteration, after the last handler has
+ * finished its call. */
+void linkserver_close(struct linkserver *s);

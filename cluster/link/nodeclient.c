@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/link/nodeclient.h"
+
+#include <assert.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/x509.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+#include "base/net/dial.h"
+#include "base/net/tlsctx.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/endpoint.h"
+
+enum {
+    WHY_SIZE = 256,
+    /* Beyond so many bytes in the kernel ours wait here, where urgent ones may overtake. */
+    KERNEL_UNSENT_MAX = 128 * 1024,
+};
+
+/*     open -> dialed -> opened (TLS) -> closed
+ *                  any failure ------->        */
+struct nodeclient {
+    struct nodeclient_config config; /* addresses are not kept */
+    struct dial *dial;
+    struct endpoint endpoint;
+    struct h2_client *http;
+    struct wheel_timer pulse;
+    struct message end;  /* of one that has no stream yet */
+    uint32_t unanswered; /* pings since something was heard */
+    int rc;              /* why we ended it; 0: we did not */
+    char why[WHY_SIZE];
+};
+
+static void nodeclient_finish(struct nodeclient *n, int rc, const char *why)
+{
+    wheel_cancel(loop_wheel(n->config.loop), &n->pulse);
+    h2_client_free(n->http);
+    n->http = NULL;
+    n->config.events->closed(rc, why, n->config.arg);
+    free(n);
+}
+
+static void nodeclient_ended(struct message *self, void *owner)
+{
+    struct nodeclient *n =
+        (struct nodeclient *)((char *)self - offsetof(struct nodeclient, end));
+    (void)owner;
+    nodeclient_finish(n, n->rc, n->why);
+}
+
+static void nodeclient_end_discarded(struct message *self)
+{
+    free((char *)self - offsetof(struct nodeclient, end));
+}
+
+void nodeclient_close(struct nodeclient *n, int rc, const char *why)
+{
+    if (n->rc != 0)
+        return;
+    assert(rc < 0);
+    n->rc = rc;
+    (void)snprintf(n->why, sizeof(n->why), "%s", why);
+    if (n->endpoint.stream) {
+        bytestream_abort(n->endpoint.stream);
+        return;
+    }
+    dial_cancel(n->dial);
+    n->end = (struct message){.deliver = nodeclient_ended, .discard = nodeclient_end_discarded};
+    loop_later(n->config.loop, &n->end);
+}
+
+/* ---- The stream ----------------------------------------------------------------------- */
+
+static void nodeclient_wrote(void *arg)
+{
+    struct nodeclient *n = arg;
+    endpoint_flush(&n->endpoint);
+}
+
+static void nodeclient_pulsed(struct wheel_timer *timer, void *arg)
+{
+    struct nodeclient *n = arg;
+    if (n->unanswered * n->config.ping_ms >= n->config.silent_ms) {
+        nodeclient_close(n, ERR_TIMEOUT, "the connection timed out");
+        return;
+    }
+    n->unanswered++;
+    wheel_set(loop_wheel(n->config.loop), timer,
+              loop_now_ms(n->config.loop) + n->config.ping_ms);
+    h2_client_ping(n->http);
+}
+
+static void nodeclient_opened(void *arg)
+{
+    struct nodeclient *n = arg;
+    const struct h2_client_events events = {.wrote = nodeclient_wrote, .arg = n};
+    n->http = h2_client_new(&events);
+    n->endpoint.type = &endpoint_client;
+    n->endpoint.machine = n->http;
+    wheel_set(loop_wheel(n->config.loop), &n->pulse,
+              loop_now_ms(n->config.loop) + n->config.ping_ms);
+
+    struct peername name;
+    X509 *certificate = bytestream_peer_certificate(n->endpoint.stream);
+    const bool is_node = certificate && peername_read(certificate, &name) == 0;
+    X509_free(certificate);
+    n->config.events->opened(is_node ? &name : NULL, n->config.arg);
+}
+
+static void nodeclient_received(struct span bytes, void *arg)
+{
+    struct nodeclient *n = arg;
+    n->unanswered = 0;
+    endpoint_received(&n->endpoint, bytes);
+}
+
+static void nodeclient_drained(void *arg)
+{
+    struct nodeclient *n = arg;
+    endpoint_drained(&n->endpoint);
+    if (n->http && n->config.events->drained)
+        n->config.events->drained(n->config.arg);
+}
+
+static void nodeclient_closed(int rc, void *arg)
+{
+    struct nodeclient *n = arg;
+    const char *trouble = bytestream_peer_trouble(n->endpoint.stream);
+    char why[WHY_SIZE];
+    if (n->rc != 0)
+        (void)snprintf(why, sizeof(why), "%s", n->why);
+    else if (trouble)
+        (void)snprintf(why, sizeof(why), "its certificate is not trusted: %s", trouble);
+    else if (!n->http)
+        (void)snprintf(why, sizeof(why), "the TLS handshake failed: %s", err_name(rc));
+    else
+        (void)snprintf(why, sizeof(why), "the connection ended: %s", err_name(rc));
+    nodeclient_finish(n, n->rc ? n->rc : rc ? rc : UV_EOF, why);
+}
+
+static const struct bytestream_events nodeclient_stream_events = {
+    .opened = nodeclient_opened,
+    .received = nodeclient_received,
+    .drained = nodeclient_drained,
+    .closed = nodeclient_closed,
+};
+
+/* ---- Opening -------------------------------------------------------------------------- */
+
+static void nodeclient_dialed(int result, void *arg)
+{
+    struct nodeclient *n = arg;
+    const int unsent = KERNEL_UNSENT_MAX;
+    n->dial = NULL;
+    int rc = result;
+    if (result >= 0) {
+        (void)setsockopt(result, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+        rc = bytestream_open(n->config.loop, result, &nodeclient_stream_events, n,
+                             &n->endpoint.stream);
+    }
+    if (rc < 0) {
+        const char *why = rc == UV_ECONNREFUSED ? "connection refused"
+                          : rc == ERR_TIMEOUT   ? "no response"
+                                                : err_name(rc);
+        nodeclient_finish(n, rc, why);
+        return;
+    }
+    rc = bytestream_start_tls(n->endpoint.stream, n->config.tls);
+    assert(rc == 0); /* it is new */
+}
+
+int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **ret_client)
+{
+    struct nodeclient *n = mem_zeroed(1, sizeof(*n));
+    n->config = *config;
+    if (!n->config.ping_ms)
+        n->config.ping_ms = NODECLIENT_PING_MS;
+    if (!n->config.silent_ms)
+        n->config.silent_ms = NODECLIENT_SILENT_MS;
+    n->pulse = (struct wheel_timer){.expired = nodeclient_pulsed, .arg = n};
+    const int rc = dial_start(config->loop, config->addresses, config->address_count,
+                              config->port, NODECLIENT_DIAL_MS, nodeclient_dialed, n, &n->dial);
+    if (rc < 0) {
+        free(n);
+        return rc;
+    }
+    *ret_client = n;
+    return 0;
+}
+
+struct rpc_client *nodeclient_call(struct nodeclient *n, const char *path, uint32_t timeout_ms,
+                                   size_t message_max, const struct rpc_client_events *events,
+                                   void *arg)
+{
+    const struct rpc_client_config config = {.path = path,
+                                             .authority = "node",
+                                             .agent = "presenced",
+                                             .timeout_ms = timeout_ms,
+                                             .message_max = message_max,
+                                             .events = events,
+                                             .arg = arg};
+    return n->http && n->rc == 0 ? rpc_client_begin(n->http, &config) : NULL;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One outgoing connection to a node's port 7500: TCP, TLS, HTTP/2 and keepalive. It does not
+ * reconnect; the owner opens a new one.
+ *
+ * A ping is sent every ping_ms, and the connection ends after silent_ms worth of pings without
+ * a response. It counts pings, not time, so a stalled local loop does not cause a timeout.
+ *
+ * Threads: the loop's own thread only. */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/loop.h"
+#include "cluster/pki/peername.h"
+#include "proto/rpc/rpc_client.h"
+
+struct nodeclient; /* opaque */
+struct tlsctx;
+
+enum {
+    NODECLIENT_DIAL_MS = 5000,
+    NODECLIENT_PING_MS = 2000,
+    NODECLIENT_SILENT_MS = 6000,
+};
+
+/* Borrowed until closed(). */
+struct nodeclient_events {
+    /* TLS verified the peer. name: from its certificate; NULL if that is not a node's. */
+    void (*opened)(const struct peername *name, void *arg);
+    void (*drained)(void *arg); /* what was written has left; may be NULL */
+    /* Closed; its calls have already ended. why is a human-readable phrase. rc is
+     * UV_ECONNREFUSED only if the host refused the connection. */
+    void (*closed)(int rc, const char *why, void *arg);
+};
+
+struct nodeclient_config {
+    struct loop *loop;
+    struct tlsctx *tls; /* borrowed until opened() or closed() */
+    const char *const *addresses;
+    size_t address_count;
+    uint16_t port;
+    uint32_t ping_ms, silent_ms; /* 0: as above */
+    const struct nodeclient_events *events;
+    void *arg;
+};
+
+/* Calls no event synchronously. Returns 0 or ERR_INVALID (dial.h). */
+int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **ret_client);
+
+/* Starts a call, after opened(). NULL: the connection accepts no more calls; close it and open
+ * another. message_max: size limit of an answer in bytes. */
+struct rpc_client *nodeclient_call(struct nodeclient *n, const char *path, uint32_t timeout_ms,
+                                   size_t message_max, const struct rpc_client_events *events,
+                                   void *arg);
+
+/* Closes it. In a later loop iteration its calls end, then closed() gets rc and why. */
+void nodeclient_close(struct nodeclient *n, int rc, const char *why);

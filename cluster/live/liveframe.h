@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Frame of a live message stream, encoded as presenced.link.v1.LiveFrame. Written and read in
+ * place. Pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+
+enum { LIVEFRAME_HEAD_MAX = 128 }; /* bytes beside the messages */
+
+struct liveframe {
+    uint64_t origin, target; /* node ids of sender and receiver */
+    uint64_t epoch;          /* of origin's incarnation */
+    uint64_t run;            /* of its stream; 0: acknowledgement only */
+    uint64_t position;       /* bytes of messages before these, in this run */
+    uint64_t heard_epoch, heard_run, heard_position; /* acknowledges target's stream */
+    bool is_lost;                                    /* that run cannot continue */
+    struct span messages;                            /* a parcel (parcel.h) */
+};
+
+/* Adds the frame's bytes. */
+void liveframe_format(const struct liveframe *frame, struct strbuf *out);
+
+/* Borrows from bytes. ERR_PROTOCOL for an invalid frame. The messages are validated only when
+ * they are read. */
+int liveframe_parse(struct span bytes, struct liveframe *ret_frame);

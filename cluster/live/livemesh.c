@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/live/livemesh.h"
+
+#include <assert.h>
+
+#include "base/util/err.h"
+#include "cluster/link/parcel.h"
+
+static struct livemesh_peer *mesh_find(struct livemesh *m, uint64_t id)
+{
+    for (size_t i = 0; i < m->peer_count; i++)
+        if (m->peers[i].id == id)
+            return &m->peers[i];
+    return NULL;
+}
+
+/* ---- Saying ----------------------------------------------------------------------------- */
+
+/* run 0: only what was heard. */
+static int peer_frame(struct livemesh *m, struct livemesh_peer *p, uint64_t via, uint64_t run,
+                      struct span messages)
+{
+    const struct liveframe frame = {.origin = m->self,
+                                    .target = p->id,
+                                    .epoch = m->epoch,
+                                    .run = run,
+                                    .position = run ? p->out.said : 0,
+                                    .heard_epoch = p->heard.epoch,
+                                    .heard_run = p->heard.run,
+                                    .heard_position = p->heard.position,
+                                    .is_lost = p->heard.is_lost,
+                                    .messages = messages};
+    strbuf_clear(&m->frame);
+    liveframe_format(&frame, &m->frame);
+    const int rc = m->events->send(via, run == 0, strbuf_span(&m->frame), m->arg);
+    assert(rc != ERR_TOO_BIG); /* CLUSTER_LIVE_MAX */
+    return rc;
+}
+
+/* A piece of the present run. What was heard goes with it: if it is the way that was heard
+ * from, that answer is enough. */
+static int peer_say(struct livemesh *m, struct livemesh_peer *p, struct span messages)
+{
+    const int rc = peer_frame(m, p, p->via, p->out.run, messages);
+    if (rc == 0 && p->via == p->heard_via)
+        p->owes_answer = false;
+    return rc;
+}
+
+static void peer_answer(struct livemesh *m, struct livemesh_peer *p)
+{
+    uint64_t via = p->heard_via;
+    if (!liveroute_leads(&m->route, via, p->id))
+        via = liveroute_choose(&m->route, p->id, p->via, 0, 0);
+    if (via && peer_frame(m, p, via, 0, SPAN("")) == 0)
+        p->owes_answer = false;
+}
+
+static void peer_flush(struct livemesh *m, struct livemesh_peer *p)
+{
+    int rc = 0;
+    while (rc == 0 && p->is_open) {
+        strbuf_clear(&m->messages);
+        if (!livestream_next(&p->out, &m->messages))
+            break;
+        rc = peer_say(m, p, strbuf_span(&m->messages));
+        if (rc == 0)
+            livestream_went(&p->out, m->messages.size);
+    }
+    if (p->owes_answer)
+        peer_answer(m, p);
+}
+
+static void mesh_return_posts(struct livemesh *m)
+{
+    struct cluster_post *post;
+    bool is_taken = false;
+    while ((post = livepost_next_home(&m->tray, &is_taken)))
+        m->events->returned(post, is_taken, m->arg);
+}
+
+void livemesh_flush(struct livemesh *m)
+{
+    for (size_t i = 0; i < m->peer_count; i++)
+        peer_flush(m, &m->peers[i]);
+    mesh_return_posts(m);
+}
+
+/* ---- Runs ------------------------------------------------------------------------------- */
+
+static void peer_lose(struct livemesh *m, struct livemesh_peer *p)
+{
+    p->is_known = false;
+    p->lost_ms = 0;
+    p->heard.is_lost = p->heard.run != 0;
+    m->live.lost(p->id, p->is_refused, m->live.arg);
+}
+
+/* The node is lost if there is no open stream to it in a while. */
+static void peer_seek(struct livemesh_peer *p, uint64_t now_ms)
+{
+    const uint64_t from_ms = p->begin_ms > now_ms ? p->begin_ms : now_ms;
+    if (p->is_known && !p->is_open && !p->lost_ms)
+        p->lost_ms = from_ms + LIVEMESH_SEEK_MS;
+}
+
+static void peer_end_run(struct livemesh_peer *p, uint64_t now_ms)
+{
+    livestream_end(&p->out);
+    p->is_open = false;
+    p->via = 0;
+    peer_seek(p, now_ms);
+}
+
+/* It went wrong though the way is there: the next one may have to wait. */
+static void peer_fail_run(struct livemesh_peer *p, uint64_t least_ms, uint64_t now_ms)
+{
+    const bool was_good = p->is_open && now_ms - p->opened_ms >= LIVEMESH_STEADY_MS;
+    const uint64_t pause_ms = was_good ? 0 : p->pause_ms;
+    p->begin_ms = now_ms + (pause_ms > least_ms ? pause_ms : least_ms);
+    p->pause_ms = pause_ms ? 2 * pause_ms : LIVEMESH_PAUSE_MIN_MS;
+    if (p->pause_ms > LIVEMESH_PAUSE_MAX_MS)
+        p->pause_ms = LIVEMESH_PAUSE_MAX_MS;
+    peer_end_run(p, now_ms);
+}
+
+/* Takes the best way that there is now; another one than before begins a run. */
+static void peer_review(struct livemesh *m, struct livemesh_peer *p, uint64_t now_ms)
+{
+    const uint64_t via = m->epoch && m->live.received
+                             ? liveroute_choose(&m->route, p->id, p->via, p->failed_via, now_ms)
+                             : 0;
+    if (p->via && via != p->via)
+        peer_end_run(p, now_ms);
+    if (p->via || !via || now_ms < p->begin_ms)
+        return;
+    p->via = via;
+    p->unanswered = 0;
+    livestream_begin(&p->out, ++m->run,
+                     via == p->id ? LIVESTREAM_WINDOW : LIVESTREAM_RELAYED_WINDOW);
+    (void)peer_say(m, p, SPAN("")); /* the beat repeats it */
+}
+
+static void mesh_review(struct livemesh *m, uint64_t now_ms)
+{
+    for (size_t i = 0; i < m->peer_count; i++)
+        peer_review(m, &m->peers[i], now_ms);
+}
+
+/* ---- Hearing ---------------------------------------------------------------------------- */
+
+static void peer_was_answered(struct livemesh *m, struct livemesh_peer *p,
+                              const struct liveframe *frame, uint64_t now_ms)
+{
+    if (!p->via || frame->heard_epoch != m->epoch || frame->heard_run != p->out.run)
+        return;
+    if (frame->is_lost) {
+        peer_fail_run(p, 0, now_ms);
+        peer_review(m, p, now_ms);
+        return;
+    }
+    if (!p->is_open || frame->heard_position > p->out.taken ||
+        frame->heard_position == p->out.said)
+        p->unanswered = 0;
+    if (!p->is_open) {
+        p->is_open = p->is_known = true;
+        p->lost_ms = p->failed_via = 0;
+        p->opened_ms = now_ms;
+        m->live.opened(p->id, p->epoch, m->live.arg);
+    }
+    livestream_was_taken(&p->out, frame->heard_position);
+}
+
+static void peer_take(struct livemesh *m, struct livemesh_peer *p, struct span messages)
+{
+    struct cursor in = cursor_of(messages.ptr, messages.size);
+    enum parcel_channel channel;
+    struct span message;
+    int rc;
+    while ((rc = parcel_next(&in, &channel, &message)) == 1)
+        if (channel == PARCEL_LIVE)
+            m->live.received(p->id, message, m->live.arg);
+    if (rc < 0)
+        p->heard.is_lost = true;
+}
+
+static void peer_heard(struct livemesh *m, struct livemesh_peer *p,
+                       const struct liveframe *frame, uint64_t now_ms)
+{
+    switch (livestream_hear(&p->heard, frame)) {
+    case LIVESTREAM_BEGAN:
+        p->is_known = true;
+        peer_seek(p, now_ms);
+        m->live.began(p->id, p->epoch, m->live.arg);
+        peer_take(m, p, frame->messages);
+        break;
+    case LIVESTREAM_NEXT:
+        peer_take(m, p, frame->messages);
+        break;
+    case LIVESTREAM_OLD:
+    case LIVESTREAM_LOST:
+        break;
+    }
+    p->owes_answer = true;
+}
+
+/* For nodes that have no link to each other. Only from who speaks itself: no frame goes round.
+ */
+static void mesh_pass_on(const struct livemesh *m, uint64_t from, const struct liveframe *frame,
+                         struct span bytes)
+{
+    if (frame->origin == from && liveroute_leads(&m->route, frame->target, frame->target))
+        (void)m->events->send(frame->target, frame->run == 0, bytes, m->arg);
+}
+
+void livemesh_received(struct livemesh *m, uint64_t from, struct span bytes, uint64_t now_ms)
+{
+    struct liveframe frame;
+    if (liveframe_parse(bytes, &frame) < 0)
+        return;
+    if (frame.target != m->self) {
+        mesh_pass_on(m, from, &frame, bytes);
+        return;
+    }
+    struct livemesh_peer *p = mesh_find(m, frame.origin);
+    if (!p || !m->epoch || !m->live.received || frame.epoch < p->epoch)
+        return;
+    if (frame.epoch > p->epoch) { /* what its former life had heard is gone */
+        p->epoch = frame.epoch;
+        if (p->is_open)
+            peer_end_run(p, now_ms);
+        if (p->via)
+            (void)peer_say(m, p, SPAN(""));
+        peer_review(m, p, now_ms);
+    }
+    if (frame.run) {
+        p->heard_via = from;
+        peer_heard(m, p, &frame, now_ms);
+    }
+    peer_was_answered(m, p, &frame, now_ms);
+}
+
+/* ---- What others know ------------------------------------------------------------------- */
+
+void livemesh_link_changed(struct livemesh *m, uint64_t node, bool is_up, bool is_refused,
+                           uint64_t now_ms)
+{
+    struct livemesh_peer *p = mesh_find(m, node);
+    liveroute_set_link(&m->route, node, is_up, now_ms);
+    if (p)
+        p->is_refused = is_refused;
+    mesh_review(m, now_ms);
+    if (p && p->is_known && !p->is_open && is_refused)
+        peer_lose(m, p);
+}
+
+void livemesh_heard_reached(struct livemesh *m, uint64_t node, const uint64_t *reached,
+                            size_t count, uint64_t now_ms)
+{
+    liveroute_set_reached(&m->route, node, reached, count);
+    mesh_review(m, now_ms);
+}
+
+static bool mesh_is_among(const struct livemesh_node *nodes, size_t count, uint64_t id,
+                          bool may_be_witness)
+{
+    for (size_t i = 0; i < count; i++)
+        if (nodes[i].id == id)
+            return may_be_witness || !nodes[i].is_witness;
+    return false;
+}
+
+static void mesh_forget_others(struct livemesh *m, const struct livemesh_node *nodes,
+                               size_t count, uint64_t now_ms)
+{
+    for (size_t i = m->route.count; i-- > 0;)
+        if (!mesh_is_among(nodes, count, m->route.nodes[i].id, true))
+            liveroute_forget(&m->route, m->route.nodes[i].id);
+    for (size_t i = m->peer_count; i-- > 0;) {
+        struct livemesh_peer *p = &m->peers[i];
+        if (mesh_is_among(nodes, count, p->id, false))
+            continue;
+        peer_end_run(p, now_ms);
+        if (p->is_known)
+            peer_lose(m, p);
+        *p = m->peers[--m->peer_count];
+    }
+}
+
+void livemesh_set_nodes(struct livemesh *m, uint64_t epoch, const struct livemesh_node *nodes,
+                        size_t count, uint64_t now_ms)
+{
+    mesh_forget_others(m, nodes, count, now_ms);
+    for (size_t i = 0; epoch != m->epoch && i < m->peer_count; i++)
+        peer_end_run(&m->peers[i], now_ms);
+    m->epoch = epoch;
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i].is_up) /* maybe since before it was known here */
+            liveroute_set_link(&m->route, nodes[i].id, true, now_ms);
+        if (nodes[i].id != m->self && !nodes[i].is_witness && !mesh_find(m, nodes[i].id) &&
+            m->peer_count < CLUSTER_NODES_MAX)
+            m->peers[m->peer_count++] = (struct livemesh_peer){.id = nodes[i].id};
+    }
+    mesh_review(m, now_ms);
+}
+
+/* ---- The rest --------------------------------------------------------------------------- */
+
+void livemesh_post(struct livemesh *m, struct cluster_post *post, uint64_t now_ms)
+{
+    struct livepost *shared = livepost_new(post, &m->tray);
+    for (size_t i = 0; i < m->peer_count; i++) {
+        struct livemesh_peer *p = &m->peers[i];
+        if (p->is_open && (post->to == 0 || post->to == p->id) &&
+            livestream_add(&p->out, shared) < 0)
+            peer_fail_run(p, LIVEMESH_FULL_PAUSE_MS, now_ms);
+    }
+    livepost_offered(shared);
+}
+
+/* Beats without an answer after which a way is no good: few over a third node once our own link
+ * is there again. */
+static uint32_t peer_silent_beats(const struct livemesh *m, const struct livemesh_peer *p)
+{
+    const bool may_return = p->via != p->id && liveroute_leads(&m->route, p->id, p->id);
+    return may_return ? LIVEMESH_GREET_BEATS : LIVEMESH_SILENT_BEATS;
+}
+
+static void peer_beat(struct livemesh *m, struct livemesh_peer *p, uint64_t now_ms)
+{
+    const bool is_third = p->via && p->via != p->id;
+    if (p->via && p->is_open && p->unanswered >= peer_silent_beats(m, p)) {
+        peer_fail_run(p, 0, now_ms);
+    } else if (is_third && !p->is_open && p->unanswered >= LIVEMESH_GREET_BEATS) {
+        p->failed_via = p->via;
+        peer_end_run(p, now_ms);
+    } else if (p->via) {
+        p->unanswered++;
+        (void)peer_say(m, p, SPAN(""));
+    }
+    peer_review(m, p, now_ms);
+    if (p->lost_ms && now_ms >= p->lost_ms && !p->is_open)
+        peer_lose(m, p);
+}
+
+void livemesh_beat(struct livemesh *m, uint64_t now_ms)
+{
+    for (size_t i = 0; i < m->peer_count; i++)
+        peer_beat(m, &m->peers[i], now_ms);
+    livemesh_flush(m);
+}
+
+void livemesh_init(struct livemesh *m, uint64_t self, const struct livemesh_events *events,
+                   void *arg)
+{
+    *m = (struct livemesh){.self = self, .events = events, .arg = arg};
+}
+
+void livemesh_set_live(struct livemesh *m, const struct cluster_live *live, uint64_t now_ms)
+{
+    m->live = *live;
+    mesh_review(m, now_ms);
+}
+
+void livemesh_done(struct livemesh *m)
+{
+    for (size_t i = 0; i < m->peer_count; i++)
+        livestream_end(&m->peers[i].out);
+    m->peer_count = 0;
+    m->epoch = 0;
+    mesh_return_posts(m);
+    strbuf_done(&m->messages);
+    strbuf_done(&m->frame);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The messages of one cluster_post(), shared by the streams that send them.
+ *
+ * Each stream holds the post, releases the bytes once sent, and then leaves it. The post
+ * returns to its sender when the first stream is done with it or none holds it; slower streams
+ * then use a copy. A post that wants an acknowledgement also returns when the first stream
+ * breaks, so that it can be resent: the other streams may not answer for a long time.
+ *
+ * Plain data of the cluster thread. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/util/strbuf.h"
+#include "cluster/link/cluster_types.h"
+
+/* Posts that are ready to return to their senders; zeroed is ready. */
+struct livepost_tray {
+    struct livepost *first, *last;
+};
+
+struct livepost {
+    struct livepost_tray *tray;
+    struct livepost *next;     /* on the tray */
+    struct cluster_post *post; /* NULL: already returned */
+    struct strbuf kept;        /* copy of its messages after that */
+    size_t holder_count;
+    size_t unsaid_count; /* holders that still need the bytes */
+    bool wants_taken, is_for_all, is_due, is_taken;
+};
+
+/* Until livepost_offered() it is held by the caller, who needs no bytes. */
+struct livepost *livepost_new(struct cluster_post *post, struct livepost_tray *tray);
+
+/* The parcel; borrowed until the tray is emptied. */
+struct span livepost_messages(const struct livepost *p);
+
+/* Call when all streams that must send it hold it. */
+void livepost_offered(struct livepost *p);
+
+/* A stream must send it. */
+void livepost_hold(struct livepost *p);
+/* The stream has sent it, or never will. */
+void livepost_unload(struct livepost *p);
+/* Releases a stream's hold. is_done: what the sender waits for has happened. May free it. */
+void livepost_leave(struct livepost *p, bool is_done);
+
+/* Takes the next post to return; NULL: none. */
+struct cluster_post *livepost_next_home(struct livepost_tray *tray, bool *ret_is_taken);

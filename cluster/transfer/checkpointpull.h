@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches another node's snapshot in chunks when the replica needs one (replica_events.wanted).
+ *
+ *   wanted -> open at a node -> manifest to the replica -> chunk -> to the replica -> ... done
+ *
+ * It tries the leader first, then the other nodes. After a failed request or a restart of this
+ * node it resumes where it stopped. Changing the source starts over, because each node's files
+ * differ.
+ *
+ * Threads: the cluster thread. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/wheel.h"
+
+struct cluster_report;
+struct links;
+struct loop;
+struct replica;
+struct replica_group;
+
+enum {
+    /* Bytes per second. A gigabyte takes half a minute and a small share of the source's core
+     * and disk, so its commit latency at most doubles. */
+    CHECKPOINTPULL_RATE = 32 << 20,
+    CHECKPOINTPULL_TRIES = 3,        /* per node, without receiving a chunk */
+    CHECKPOINTPULL_PAUSE_MS = 500,   /* before another try */
+    CHECKPOINTPULL_OPEN_MS = 600000, /* it hashes all its files first */
+    CHECKPOINTPULL_CHUNK_MS = 20000,
+};
+
+struct checkpointpull {
+    struct loop *loop;
+    struct links *const *links; /* points to NULL once closed */
+    struct replica *replica;
+    const struct replica_group *group; /* other possible sources */
+
+    bool is_active;
+    uint64_t index;  /* wanted */
+    uint64_t source; /* the node that is asked */
+    uint64_t id;     /* of its checkpoint; 0: not open */
+    uint32_t file;   /* the chunk that is next */
+    uint64_t offset;
+    uint64_t received, size; /* bytes */
+    unsigned tries;          /* failed so far */
+    size_t sources_tried;
+    uint64_t asked_ms;
+    unsigned unusable_count; /* consecutive snapshots that could not be opened */
+    uint64_t not_before_ms;  /* earliest retry after such a snapshot */
+    struct wheel_timer pause;
+};
+
+/* The first four are filled in; the rest is zero. */
+void checkpointpull_init(struct checkpointpull *p);
+
+/* Starts fetching a snapshot at this index or later, unless a fetch is running. */
+void checkpointpull_want(struct checkpointpull *p, uint64_t index, uint64_t from);
+
+/* Call before the links are closed. */
+void checkpointpull_close(struct checkpointpull *p);
+
+/* Notes the running fetch in the node's report, unless that shows a worse problem. */
+void checkpointpull_report(const struct checkpointpull *p, struct cluster_report *report);

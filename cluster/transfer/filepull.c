@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/transfer/filepull.h"
+
+#include <stdlib.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/links.h"
+#include "cluster/transfer/filedesk.h"
+#include "cluster/transfer/fileshelf.h"
+#include "presenced/link/v1/link.pb-c.h"
+#include "proto/rpc/rpc_message.h"
+
+struct filepull_waiter {
+    struct filepull_waiter *next;
+    filepull_done_fn done;
+    void *arg;
+};
+
+/*     ask -> got -> store (on a thread for files) -> stored -> ask -> ... -> end
+ *      ^--------- the next node, from the beginning <--'  */
+struct filepull {
+    uv_work_t work; /* must stay first */
+    struct filepull *next;
+    struct filepull_hall *hall;
+    struct filepull_waiter *waiters;
+    char id[FILESHELF_ID_SIZE];
+    uint64_t sources[FILEPULL_SOURCES_MAX];
+    size_t source_count, source_at;
+    struct fileshelf_label label;
+    struct fileshelf_draft draft;
+    uint64_t offset;
+    struct strbuf piece;
+    int rc; /* of the last store */
+};
+
+static void filepull_ask(struct filepull *p);
+
+static void filepull_end(struct filepull *p, int rc)
+{
+    struct filepull **at = &p->hall->first;
+    while (*at != p)
+        at = &(*at)->next;
+    *at = p->next;
+    p->hall->count--;
+    while (p->waiters) {
+        struct filepull_waiter *waiter = p->waiters;
+        p->waiters = waiter->next;
+        waiter->done(rc, waiter->arg);
+        free(waiter);
+    }
+    strbuf_done(&p->piece);
+    free(p);
+}
+
+/* ---- To the disk ------------------------------------------------------------------------ */
+
+static void filepull_store(uv_work_t *work)
+{
+    struct filepull *p = (struct filepull *)work;
+    p->rc = p->draft.is_open
+                ? 0
+                : fileshelf_create(p->hall->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
+                                   &p->draft);
+    if (p->rc == 0)
+        p->rc = fileshelf_write(&p->draft, p->offset, strbuf_span(&p->piece));
+    if (p->rc == 0 && p->offset + p->piece.size == p->label.size)
+        p->rc = fileshelf_finish(&p->draft);
+    if (p->rc < 0)
+        fileshelf_drop(&p->draft);
+}
+
+static void filepull_stored(uv_work_t *work, int status)
+{
+    struct filepull *p = (struct filepull *)work;
+    (void)status;
+    p->offset += p->piece.size;
+    strbuf_clear(&p->piece);
+    if (p->rc < 0 || p->offset == p->label.size)
+        filepull_end(p, p->rc);
+    else
+        filepull_ask(p);
+}
+
+static void filepull_drop(uv_work_t *work)
+{
+    fileshelf_drop(&((struct filepull *)work)->draft);
+}
+
+static void filepull_dropped(uv_work_t *work, int status)
+{
+    struct filepull *p = (struct filepull *)work;
+    (void)status;
+    p->offset = 0;
+    filepull_ask(p);
+}
+
+/* ---- From the others -------------------------------------------------------------------- */
+
+/* A later piece must be of the same file. */
+static bool filepull_takes(struct filepull *p, const Link__FilePiece *piece)
+{
+    struct fileshelf_label label = {0};
+    if (!piece->label || filedesk_label(piece->label, &label) < 0 || piece->data.len == 0 ||
+        p->offset + piece->data.len > label.size)
+        return false;
+    if (p->draft.is_open)
+        return label.size == p->label.size && fileshelf_is_same(&label, &p->label);
+    p->label = label;
+    return true;
+}
+
+static void filepull_got(const struct nodecall_answer *answer, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct filepull *p = arg;
+    ProtobufCMessage *message = NULL;
+    if (answer->status == RPC_STATUS_OK &&
+        rpc_message_unpack_large(&link__file_piece__descriptor, answer->body,
+                                 NODECALL_ANSWER_MAX, &arena, &message) == 0 &&
+        filepull_takes(p, (const Link__FilePiece *)message)) {
+        const ProtobufCBinaryData data = ((const Link__FilePiece *)message)->data;
+        strbuf_add(&p->piece, span_of(data.data, data.len));
+        (void)uv_queue_work(loop_uv(p->hall->loop), &p->work, filepull_store, filepull_stored);
+        return;
+    }
+    if (answer->status != RPC_STATUS_NOT_FOUND)
+        log_debug("files: cannot fetch a file from a node",
+                  LOG_U64("node", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
+    p->source_at++;
+    (void)uv_queue_work(loop_uv(p->hall->loop), &p->work, filepull_drop, filepull_dropped);
+}
+
+static void filepull_ask(struct filepull *p)
+{
+    Link__FileRequest request = LINK__FILE_REQUEST__INIT;
+    char id[FILESHELF_ID_SIZE + 1] = "";
+    if (p->source_at == p->source_count || !*p->hall->links) {
+        filepull_end(p, ERR_NOT_FOUND);
+        return;
+    }
+    memcpy(id, p->id, sizeof(p->id));
+    request.id = id;
+    request.offset = p->offset;
+    links_call(*p->hall->links, p->sources[p->source_at], FILEDESK_READ, &request.base,
+               FILEPULL_PIECE_MS, filepull_got, p);
+}
+
+/* ---- For whom --------------------------------------------------------------------------- */
+
+static struct filepull *filepull_find(const struct filepull_hall *hall, struct span id)
+{
+    struct filepull *p = hall->first;
+    while (p && !span_equal(span_of(p->id, sizeof(p->id)), id))
+        p = p->next;
+    return p;
+}
+
+int filepull_start(struct filepull_hall *hall, struct span id, const uint64_t *sources,
+                   size_t source_count, filepull_done_fn done, void *arg)
+{
+    if (id.size != FILESHELF_ID_SIZE)
+        return ERR_INVALID;
+    struct filepull *p = filepull_find(hall, id);
+    const bool is_new = !p;
+    if (is_new && hall->count == FILEPULL_MAX)
+        return ERR_FULL;
+    if (is_new) {
+        p = mem_zeroed(1, sizeof(*p));
+        p->hall = hall;
+        memcpy(p->id, id.ptr, sizeof(p->id));
+        p->source_count =
+            source_count < FILEPULL_SOURCES_MAX ? source_count : FILEPULL_SOURCES_MAX;
+        memcpy(p->sources, sources, p->source_count * sizeof(p->sources[0]));
+        p->next = hall->first;
+        hall->first = p;
+        hall->count++;
+    }
+    struct filepull_waiter *waiter = mem_zeroed(1, sizeof(*waiter));
+    *waiter = (struct filepull_waiter){.next = p->waiters, .done = done, .arg = arg};
+    p->waiters = waiter;
+    if (is_new) /* nothing to drop yet: a way to begin on a later turn */
+        (void)uv_queue_work(loop_uv(hall->loop), &p->work, filepull_drop, filepull_dropped);
+    return 0;
+}

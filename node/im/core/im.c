@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/im.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/sys/metric.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/presence.h"
+#include "replication/replica.h"
+
+void im_settings_init(struct im_settings *ret_settings)
+{
+    *ret_settings = (struct im_settings){.sessions_max = 20,
+                                         .resume_window_ms = 300000,
+                                         .reach = 5000,
+                                         .work_ms = 250,
+                                         .roster_max = 2000,
+                                         .blocked_max = 1000,
+                                         .inbox_max = 10000,
+                                         .has_messages = true,
+                                         .has_offline = true,
+                                         .has_archive = true,
+                                         .item_nodes_max = 256,
+                                         .items_max = 1000,
+                                         .items_size_max = 16 << 20,
+                                         .unreached_ms = 10000,
+                                         .silence_ms = 600000,
+                                         .answer_ms = 60000,
+                                         .unread_stanzas = 5000,
+                                         .unread_max = 4 << 20,
+                                         .has_rooms = true,
+                                         .may_create_rooms = true,
+                                         .rooms_max = 10000,
+                                         .rooms_made_max = 100,
+                                         .occupants_max = 1000,
+                                         .rooms_entered_max = 200,
+                                         .history_max = 50};
+}
+
+int im_new(const struct im_config *config, struct im **ret_im)
+{
+    if (config->worker_count == 0 || !config->replica)
+        return ERR_INVALID;
+    struct im *im = mem_zeroed(1, sizeof(*im));
+    im->config = *config;
+    im->domain = mem_text(config->domain, strlen(config->domain));
+    im->config.domain = im->domain;
+    im->loops = (struct loop **)mem_zeroed(config->worker_count, sizeof(void *));
+    im->workers = (struct im_worker **)mem_zeroed(config->worker_count, sizeof(void *));
+    for (unsigned i = 0; i < config->worker_count; i++) {
+        im->loops[i] = config->loops[i];
+        im->workers[i] = mem_zeroed(1, sizeof(struct im_worker));
+        im->workers[i]->im = im;
+        im->workers[i]->index = i;
+        im->workers[i]->loop = im->loops[i];
+    }
+    *ret_im = im;
+    return 0;
+}
+
+struct im_worker *im_worker_of(struct im *im, struct span user)
+{
+    return im->workers[hashmap_hash(user) % im->config.worker_count];
+}
+
+struct loop *im_loop_of(struct im *im, struct span user)
+{
+    return im_worker_of(im, user)->loop;
+}
+
+struct loop *im_worker_loop(const struct im_worker *w)
+{
+    return w->loop;
+}
+
+struct im *im_worker_im(const struct im_worker *w)
+{
+    return w->im;
+}
+
+const struct im_settings *im_worker_settings(const struct im_worker *w)
+{
+    return &w->settings;
+}
+
+struct replica *im_replica(const struct im *im)
+{
+    return im->config.replica;
+}
+
+const struct statedb_view *im_view(const struct im *im)
+{
+    return replica_view(im->config.replica);
+}
+
+struct span im_domain(const struct im *im)
+{
+    return span_text(im->domain);
+}
+
+struct span im_bare(struct span address)
+{
+    return span_first(address, span_index(address, '/'));
+}
+
+struct span im_resource(struct span address)
+{
+    const size_t slash = span_index(address, '/');
+    return slash < address.size ? span_from(address, slash + 1) : SPAN_NONE;
+}
+
+bool im_is_local(const struct im *im, struct span address)
+{
+    return realm_serves(im_view(im), im_domain(im), realm_domain(address)) == 1;
+}
+
+enum realm im_realm(const struct im *im, struct span address)
+{
+    const int rc = realm_of(im_view(im), im_domain(im), address);
+    return rc < 0 ? REALM_ELSEWHERE : (enum realm)rc;
+}
+
+struct span im_actor(const struct im *im, struct span address)
+{
+    return im_is_local(im, address) ? im_bare(address) : realm_domain(address);
+}
+
+void im_counts(const struct im *im, struct im_counts *ret_counts)
+{
+    (void)im;
+    *ret_counts = (struct im_counts){
+        .users = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_USERS)),
+        .sessions = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_SESSIONS)),
+        .detached = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_DETACHED)),
+    };
+}

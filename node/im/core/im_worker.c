@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/im_worker.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/metric.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/ha/failover.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "replication/read/read_node.h"
+
+struct metric *im_worker_gauge(enum im_worker_gauge which)
+{
+    switch (which) {
+    case IM_WORKER_USERS:
+        return metric_gauge("users_online", "Users with at least one session.");
+    case IM_WORKER_SESSIONS:
+        return metric_gauge("sessions_bound", "Sessions, including disconnected ones.");
+    case IM_WORKER_DETACHED:
+        return metric_gauge("sessions_detached", "Disconnected sessions awaiting resumption.");
+    }
+    return NULL;
+}
+
+uint64_t im_worker_now_ms(const struct im_worker *w)
+{
+    return loop_now_ms(w->loop);
+}
+
+void im_worker_load_settings(struct im_worker *w)
+{
+    const struct im_config *config = &w->im->config;
+    im_settings_init(&w->settings);
+    if (config->load_settings)
+        config->load_settings(&w->settings, config->arg);
+}
+
+struct im_worker_nodes {
+    uint64_t self;
+    bool has_other;  /* that serves users, up or not */
+    bool has_refuge; /* another one serves them now */
+    bool is_sent_away;
+};
+
+static bool im_worker_look_at_node(const Store__NodeRow *row, void *arg)
+{
+    struct im_worker_nodes *nodes = arg;
+    const enum failover_state state = (enum failover_state)row->condition;
+    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL)
+        return true;
+    if (row->node_id == nodes->self) {
+        nodes->is_sent_away = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
+        return true;
+    }
+    nodes->has_other = true;
+    nodes->has_refuge = nodes->has_refuge || (!row->is_down && failover_is_serving(state));
+    return true;
+}
+
+void im_worker_load_nodes(struct im_worker *w)
+{
+    const struct im_config *config = &w->im->config;
+    struct im_worker_nodes nodes = {.self = config->node_id};
+    if (config->post)
+        (void)read_node_table(im_view(w->im), im_worker_look_at_node, &nodes);
+    w->is_alone = !nodes.has_other;
+    drain_follow(&w->drain, nodes.is_sent_away && nodes.has_refuge);
+    if (config->nodes_changed)
+        config->nodes_changed(config->arg);
+}
+
+void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change)
+{
+    metric_add(w->gauges[which], change);
+}
+
+static void im_worker_slim(struct message *m, void *owner)
+{
+    (void)owner;
+    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, slim));
+    w->is_slim_asked = false;
+    user_slim(w);
+}
+
+static void im_worker_slim_discard(struct message *m)
+{
+    ((struct im_worker *)((char *)m - offsetof(struct im_worker, slim)))->is_slim_asked = false;
+}
+
+void im_worker_slim_later(struct im_worker *w)
+{
+    if (w->is_slim_asked)
+        return;
+    w->is_slim_asked = true;
+    w->slim.deliver = im_worker_slim;
+    w->slim.discard = im_worker_slim_discard;
+    loop_at_turn_end(w->loop, &w->slim);
+}
+
+void im_worker_settled(struct im_worker *w)
+{
+    if (!w->is_closing || w->pending || w->is_closed)
+        return;
+    w->is_closed = true;
+    loop_at_turn_end(w->loop, &w->closing);
+}
+
+bool im_worker_reaches(const struct im_worker *w, struct span address)
+{
+    return im_is_local(w->im, address) || hashmap_find(&w->abroad, realm_domain(address));
+}
+
+bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)
+{
+    const struct im_config *config = &w->im->config;
+    if (node == config->node_id)
+        return epoch == config->node_epoch;
+    for (size_t i = 0; i < w->inlet.peer_count; i++)
+        if (w->inlet.peers[i].node == node)
+            return w->inlet.peers[i].lost_ms == 0 && w->inlet.peers[i].epoch == epoch;
+    return false;
+}
+
+uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch)
+{
+    const struct im_config *config = &w->im->config;
+    if (node == config->node_id)
+        return epoch < config->node_epoch ? 1 : 0;
+    for (size_t i = 0; i < w->inlet.peer_count; i++) {
+        const struct inlet_peer *peer = &w->inlet.peers[i];
+        if (peer->node == node)
+            return epoch < peer->epoch ? peer->former_lost_ms : peer->lost_ms;
+    }
+    return 0;
+}

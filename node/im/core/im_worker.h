@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Per-worker state of the IM core: its users and sessions, its position in the change feed, and
+ * the proposals that it batches across sessions. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/wheel.h"
+#include "base/util/hashmap.h"
+#include "node/im/core/im.h"
+#include "node/im/core/note.h"
+#include "node/im/core/recent.h"
+#include "node/im/message/outage.h"
+#include "node/im/message/trace.h"
+#include "node/im/message/unreached.h"
+#include "node/im/room/absence.h"
+#include "node/im/session/drain.h"
+#include "node/im/session/orphans.h"
+#include "node/im/stream/marks.h"
+#include "node/im/stream/progress.h"
+#include "node/im/sync/feed.h"
+#include "node/im/sync/inlet.h"
+#include "node/im/sync/outlet.h"
+
+struct metric;
+
+enum im_worker_gauge { IM_WORKER_USERS, IM_WORKER_SESSIONS, IM_WORKER_DETACHED };
+enum { IM_WORKER_GAUGES = 3 };
+
+struct im {
+    struct im_config config;
+    char *domain;
+    struct loop **loops;
+    struct im_worker **workers;
+};
+
+struct im_worker {
+    struct im *im;
+    unsigned index;
+    struct loop *loop;
+    struct im_settings settings;
+    struct hashmap users;    /* bare JID to struct user */
+    struct hashmap sessions; /* id to struct session, while it can be resumed */
+    struct hashmap copies;   /* id to struct live: mirrors of other nodes' sessions */
+    struct hashmap gates;    /* domain to struct gate_place (gates.h) */
+    struct hashmap abroad;   /* reachable remote domains (abroad.h) */
+    struct feed feed;
+    struct marks marks;
+    struct progress progress;
+    struct orphans orphans;
+    struct outage outage;
+    struct drain drain;
+    struct outlet outlet;
+    struct inlet inlet;
+    struct session *leaving; /* ended sessions whose input is not all in the log yet */
+    size_t peer_count;       /* nodes that receive this worker's notes */
+    struct user *slimming;   /* users with caches to evict, linked by slim_next */
+    struct message slim;
+    struct note_outbox *outboxes; /* indexed by worker */
+    struct wheel_timer outbox_timer;
+    size_t pending; /* proposals in flight, and objects that wait for them */
+    struct metric *gauges[IM_WORKER_GAUGES];
+    struct recent recent;
+    struct unreached unreached;
+    struct hashmap rooms; /* JID to struct attendance_room, for rooms with local occupants */
+    struct absence_log absences;
+    struct trace trace;
+    bool is_open, is_closing, is_closed, is_slim_asked;
+    bool is_alone; /* no other node of the cluster serves users */
+    void (*closed)(void *arg);
+    void *closed_arg;
+    struct message closing;
+};
+
+/* Call when a pending operation finishes; this may complete the shutdown. */
+void im_worker_settled(struct im_worker *w);
+/* Schedules user_slim() for the end of the loop iteration. */
+void im_worker_slim_later(struct im_worker *w);
+void im_worker_load_settings(struct im_worker *w);
+void im_worker_load_nodes(struct im_worker *w); /* updates is_alone and drain */
+uint64_t im_worker_now_ms(const struct im_worker *w);
+
+/* The process-wide gauge, and a change to this worker's share of it. */
+struct metric *im_worker_gauge(enum im_worker_gauge which);
+void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
+
+/* Whether the JID is local or belongs to a reachable domain. */
+bool im_worker_reaches(const struct im_worker *w, struct span address);
+
+/* Whether that node incarnation is reachable or is this node. */
+bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch);
+
+/* The loop time at which that node incarnation was lost; 0 if it is connected or unknown. */
+uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64_t epoch);

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/packet.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+
+enum { SPANS = 9 }; /* of a packet */
+
+enum {
+    KIND_MASK = 0xff,
+    KIND_CARBON_SENT = 0x100,
+    KIND_CARBON_RECEIVED = 0x200,
+    KIND_IMPORTANT = 0x400,
+};
+
+/* Moves one span into the packet's own memory, which is zeroed, and leaves a zero byte behind
+ * it; what is absent stays absent. */
+static char *packet_place(char *at, struct span *s)
+{
+    if (span_is_none(*s))
+        return at;
+    if (s->size)
+        memcpy(at, s->ptr, s->size);
+    s->ptr = at;
+    return at + s->size + 1;
+}
+
+struct packet *packet_new(const struct packet *fields)
+{
+    struct packet *p =
+        mem_zeroed(1, sizeof(*p) + fields->from.size + fields->to.size + fields->id.size +
+                          fields->lang.size + fields->origin_id.size + fields->room.size +
+                          fields->nick.size + fields->body.size + fields->early.size + SPANS);
+    *p = *fields;
+    p->ref_count = 1;
+    char *at = (char *)(p + 1);
+    at = packet_place(at, &p->from);
+    at = packet_place(at, &p->to);
+    at = packet_place(at, &p->id);
+    at = packet_place(at, &p->lang);
+    at = packet_place(at, &p->origin_id);
+    at = packet_place(at, &p->room);
+    at = packet_place(at, &p->nick);
+    at = packet_place(at, &p->body);
+    packet_place(at, &p->early);
+    return p;
+}
+
+static enum packet_class packet_class_of(Store__MessageClass stored)
+{
+    if (stored == STORE__MESSAGE_CLASS__KEEP)
+        return PACKET_KEEP;
+    return stored == STORE__MESSAGE_CLASS__QUEUE ? PACKET_QUEUE : PACKET_PASS;
+}
+
+/* The room is that of the address it was sent to. */
+static void packet_take_room(const Store__MessageRow *row, struct packet *fields)
+{
+    if (!row->room)
+        return;
+    const struct span sent_to = packet_is_message(fields) ? fields->to : fields->origin_id;
+    fields->room = span_first(sent_to, span_index(sent_to, '/'));
+    fields->nick = packet_optional(row->room->nick);
+    fields->is_subject = row->room->is_subject;
+}
+
+struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf early = {0};
+    for (size_t i = 0; i < row->n_early; i++)
+        if (row->early[i].len == PACKET_SENDER_SIZE)
+            strbuf_add(&early, span_of(row->early[i].data, PACKET_SENDER_SIZE));
+    struct packet fields = {
+        .kind = packet_kind_of(row->kind),
+        .class = packet_class_of(row->class_),
+        .is_private = row->is_private,
+        .is_carbon_sent = row->kind & KIND_CARBON_SENT,
+        .is_carbon_received = row->kind & KIND_CARBON_RECEIVED,
+        .is_important = row->kind & KIND_IMPORTANT,
+        .from = span_text(row->from),
+        .to = span_text(row->to),
+        .id = packet_optional(row->id),
+        .lang = packet_optional(row->lang),
+        .origin_id = packet_optional(row->origin_id),
+        .body = span_of(row->body.data ? (const char *)row->body.data : "", row->body.len),
+        .index = index,
+        .stamp_us = row->stamp_us,
+        .n = row->session_id.len == PACKET_SENDER_SIZE ? row->n : 0,
+        .early = early.size ? strbuf_span(&early) : SPAN_NONE,
+    };
+    packet_take_room(row, &fields);
+    struct packet *p = packet_new(&fields);
+    if (p->n)
+        memcpy(p->sender_id, row->session_id.data, PACKET_SENDER_SIZE);
+    return p;
+}
+
+bool packet_was_early(const struct packet *p, struct span session_id)
+{
+    for (size_t at = 0; at < p->early.size; at += PACKET_SENDER_SIZE)
+        if (span_equal(session_id, span_of(p->early.ptr + at, PACKET_SENDER_SIZE)))
+            return true;
+    return false;
+}
+
+struct packet *packet_ref(struct packet *p)
+{
+    p->ref_count++;
+    return p;
+}
+
+void packet_unref(struct packet *p)
+{
+    if (!p)
+        return;
+    assert(p->ref_count > 0);
+    if (--p->ref_count == 0)
+        free(p);
+}
+
+uint32_t packet_stored_kind(const struct packet *p)
+{
+    return (uint32_t)p->kind | (p->is_carbon_sent ? KIND_CARBON_SENT : 0U) |
+           (p->is_carbon_received ? KIND_CARBON_RECEIVED : 0U) |
+           (p->is_important ? KIND_IMPORTANT : 0U);
+}
+
+enum packet_kind packet_kind_of(uint32_t stored)
+{
+    const uint32_t kind = stored & KIND_MASK;
+    return kind < PACKET_KINDS ? (enum packet_kind)kind : PACKET_NORMAL;
+}
+
+void packet_borrow_row(const struct packet *p, struct packet_row *ret_row)
+{
+    Store__MessageRow *row = &ret_row->message;
+    store__message_row__init(row);
+    row->from = packet_borrowed(p->from);
+    row->to = packet_borrowed(p->to);
+    row->kind = packet_stored_kind(p);
+    row->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
+    row->origin_id = packet_borrowed(p->origin_id);
+    row->id = packet_borrowed(p->id);
+    row->is_private = p->is_private;
+    row->lang = packet_borrowed(p->lang);
+    row->n = p->n;
+    if (p->n)
+        row->session_id =
+            (ProtobufCBinaryData){PACKET_SENDER_SIZE, (uint8_t *)(uintptr_t)p->sender_id};
+    store__room_message__init(&ret_row->room);
+    ret_row->room.nick = packet_borrowed(p->nick);
+    row->room = span_is_none(p->room) ? NULL : &ret_row->room;
+}
+
+const char *packet_reason(const char *word)
+{
+    static const char *const reasons[] = {
+        "resource-constraint", "remote-server-not-found", "remote-server-timeout",
+        "item-not-found",      "internal-server-error",   "blocked",
+        "forbidden",           "not-acceptable"};
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+        if (strcmp(word, reasons[i]) == 0)
+            return reasons[i];
+    return "service-unavailable";
+}

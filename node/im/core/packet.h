@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Packet: a protocol-independent message, request or reply.
+ *
+ * The body is opaque bytes from the front end that created it; everything that the IM core
+ * routes by is a field. Packets are immutable and reference-counted within one thread; pass a
+ * copy to another thread. All spans point into the packet's own memory and are
+ * NUL-terminated. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+/* Stored in MessageRow.kind: never renumber. */
+enum packet_kind {
+    PACKET_NORMAL = 0,
+    PACKET_CHAT = 1,
+    PACKET_HEADLINE = 2,
+    PACKET_GROUPCHAT = 3,
+    PACKET_FAULT = 4,       /* error reply to a message */
+    PACKET_GET = 5,         /* read request */
+    PACKET_SET = 6,         /* write request */
+    PACKET_REPLY = 7,       /* reply to a request */
+    PACKET_REPLY_FAULT = 8, /* error reply to a request */
+    /* PEP event (eventing.h), never stored. The body is a packed Store__FeedRow whose body is
+     * the item's payload. */
+    PACKET_EVENT = 9,
+    /* Room event (attendance.h), never stored. The body is a packed Store__FeedRow. */
+    PACKET_ROOM = 10,
+    /* See announcement.h; never stored. The body is a packed Store__Announce. */
+    PACKET_ANNOUNCEMENT = 11,
+};
+enum { PACKET_KINDS = 12 };
+
+/* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
+enum packet_class {
+    PACKET_PASS,  /* transient, never in the log */
+    PACKET_KEEP,  /* archive and inbox */
+    PACKET_QUEUE, /* inbox only, erased when acknowledged */
+};
+
+/* How a session receives it: plain, or as a carbon (XEP-0280). */
+enum packet_wrap { PACKET_WRAP_NONE, PACKET_WRAP_CARBON_SENT, PACKET_WRAP_CARBON_RECEIVED };
+
+enum { PACKET_SENDER_SIZE = 16 }; /* bytes of a session id */
+
+struct packet {
+    uint32_t ref_count;
+    enum packet_kind kind;
+    enum packet_class class;
+    bool is_private;         /* the sender disabled carbons */
+    bool is_carbon_sent;     /* eligible as a `sent` carbon */
+    bool is_carbon_received; /* eligible as a `received` carbon */
+    bool is_important;       /* wakes an inactive client (XEP-0352) */
+    struct span from;        /* normalized full JID */
+    struct span to;          /* normalized bare or full JID */
+    struct span id, lang, origin_id;
+    /* The room that relays it (bare JID, or SPAN_NONE) and the sender's nick there (SPAN_NONE
+     * if the room itself sends). Recipients see room/nick as the sender. In a transient
+     * request, `to` is the real JID and origin_id the JID that it was addressed to. */
+    struct span room, nick;
+    uint32_t only_role;    /* from a client: only for this Store__RoomRole; 0: for all */
+    bool is_subject;       /* sets the room's subject */
+    bool is_own;           /* PACKET_ROOM: concerns the recipient itself */
+    bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
+    struct span body;      /* opaque payload without the envelope */
+    uint64_t index;        /* log index, the stanza id of a stored message; 0 if transient */
+    uint64_t stamp_us;     /* time of the log entry; 0 if transient */
+    /* Identity: the sending session and its stanza number; n is 0 if unknown. A transient
+     * packet with an identity is an early copy and will also be stored. */
+    char sender_id[PACKET_SENDER_SIZE];
+    uint64_t n;
+    uint64_t former_n;     /* early copy: n of the previous one to the same user, or 0 */
+    uint64_t bound_index;  /* early copy: log index at which the sender was bound, or 0 */
+    uint64_t event_number; /* event: FeedRow.item_number; origin_id names its subject */
+    struct span early;     /* concatenated ids of the sessions that got an early copy */
+};
+
+/* Creates a packet with one reference. Copies the fields and spans of `fields`. */
+struct packet *packet_new(const struct packet *fields);
+
+/* Creates a packet from a stored message, or from another node's transient one, whose row has
+ * no class. */
+struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index);
+/* Row form of a transient packet for another node. Borrows the packet's memory; do not copy. */
+struct packet_row {
+    Store__MessageRow message;
+    Store__RoomMessage room;
+};
+void packet_borrow_row(const struct packet *p, struct packet_row *ret_row);
+
+/* Whether the session's client got an early copy of this stored message. */
+bool packet_was_early(const struct packet *p, struct span session_id);
+
+struct packet *packet_ref(struct packet *p);
+void packet_unref(struct packet *p); /* accepts NULL */
+
+/* What MessagePut.kind holds: the kind and the eligibility flags. */
+uint32_t packet_stored_kind(const struct packet *p);
+/* Extracts the kind from a stored value; PACKET_NORMAL if it is unknown. */
+enum packet_kind packet_kind_of(uint32_t stored);
+
+/* Borrows a span as a string for a protobuf-c message that is packed at once. SPAN_NONE becomes
+ * "". */
+static inline char *packet_borrowed(struct span text)
+{
+    return (char *)(uintptr_t)(span_is_none(text) ? "" : text.ptr);
+}
+/* The inverse: NULL and "" become SPAN_NONE. */
+static inline struct span packet_optional(const char *text)
+{
+    return text && *text ? span_text(text) : SPAN_NONE;
+}
+
+static inline bool packet_is_request(const struct packet *p)
+{
+    return p->kind == PACKET_GET || p->kind == PACKET_SET;
+}
+static inline bool packet_is_message(const struct packet *p)
+{
+    return p->kind <= PACKET_FAULT;
+}
+
+/* Maps a reason received from another node to the static string of front.h. Unknown reasons
+ * become "service-unavailable". */
+const char *packet_reason(const char *word);

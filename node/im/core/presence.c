@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/presence.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+
+enum { SPANS = 5 }; /* of a presence */
+
+/* A zero byte stays behind each. */
+static char *presence_place(char *at, struct span *s)
+{
+    if (span_is_none(*s))
+        return at;
+    if (s->size)
+        memcpy(at, s->ptr, s->size);
+    s->ptr = at;
+    return at + s->size + 1;
+}
+
+struct presence *presence_new(const struct presence *fields)
+{
+    struct presence *p =
+        mem_zeroed(1, sizeof(*p) + fields->from.size + fields->to.size + fields->id.size +
+                          fields->lang.size + fields->body.size + SPANS);
+    *p = *fields;
+    p->ref_count = 1;
+    char *at = (char *)(p + 1);
+    at = presence_place(at, &p->from);
+    at = presence_place(at, &p->to);
+    at = presence_place(at, &p->id);
+    at = presence_place(at, &p->lang);
+    presence_place(at, &p->body);
+    return p;
+}
+
+struct presence *presence_ref(struct presence *p)
+{
+    p->ref_count++;
+    return p;
+}
+
+void presence_unref(struct presence *p)
+{
+    if (!p)
+        return;
+    assert(p->ref_count > 0);
+    if (--p->ref_count == 0)
+        free(p);
+}
+
+struct presence *presence_of_row(const Store__FeedRow *row, struct span to)
+{
+    static const enum presence_kind kinds[] = {
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK] = PRESENCE_ASK,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT] = PRESENCE_GRANT,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL] = PRESENCE_CANCEL,
+        [STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY] = PRESENCE_DENY,
+    };
+    if (row->subscription < STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
+        row->subscription > STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY)
+        return NULL;
+    const struct presence fields = {
+        .kind = kinds[row->subscription],
+        .from = span_text(row->contact),
+        .to = to,
+        .body = span_of(row->body.data ? (const char *)row->body.data : "", row->body.len)};
+    return presence_new(&fields);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/session_info.h"
+
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+
+struct span session_info_id(const struct session *s)
+{
+    return span_of(s->live.id, SESSION_ID_SIZE);
+}
+
+struct span session_info_address(const struct session *s)
+{
+    return span_of(s->live.address, s->live.bare.size + 1 + s->live.resource.size);
+}
+
+uint64_t session_info_safe(const struct session *s)
+{
+    uint64_t safe = s->inbound.safe;
+    if (!s->worker->is_alone && s->safe_applied < safe)
+        safe = s->safe_applied;
+    return inbound_safe_h(&s->inbound, safe);
+}
+
+uint32_t session_info_resume_window_ms(const struct session *s)
+{
+    const uint32_t now_ms = s->worker->settings.resume_window_ms;
+    return s->window_told_ms > now_ms ? s->window_told_ms : now_ms;
+}

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/user.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/session/claim.h"
+#include "replication/read/read.h"
+
+struct user *user_find(struct im_worker *w, struct span name)
+{
+    return hashmap_find(&w->users, name);
+}
+
+struct span user_name(const struct user *u)
+{
+    return span_text(u->name);
+}
+
+/* ---- Caches --------------------------------------------------------------------------- */
+
+static void user_clear_map(struct hashmap *map)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(map, &position, NULL, &value);)
+        free(value);
+    hashmap_done(map);
+    *map = (struct hashmap){0};
+}
+
+static void user_set_contact(struct user *u, struct span contact, const Store__RosterRow *row)
+{
+    if (!row || (!row->is_to && !row->is_from && !row->is_pending_out)) {
+        free(hashmap_remove(&u->roster, contact));
+        return;
+    }
+    struct user_contact *c = hashmap_find(&u->roster, contact);
+    if (!c) {
+        c = mem_zeroed(1, sizeof(*c));
+        hashmap_set(&u->roster, contact, c);
+    }
+    c->is_to = row->is_to;
+    c->is_from = row->is_from;
+    c->is_asked = row->is_pending_out;
+}
+
+static bool user_load_contact(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    user_set_contact(arg, contact, row);
+    return true;
+}
+
+static bool user_load_block(struct span address, const Store__BlockRow *row, void *arg)
+{
+    (void)row;
+    struct user *u = arg;
+    free(hashmap_set(&u->blocks, address, mem_text(address.ptr, address.size)));
+    return true;
+}
+
+int user_refresh_contact(struct user *u, struct span contact)
+{
+    Store__RosterRow *row = NULL;
+    if (!u->is_loaded)
+        return 0;
+    const int rc = read_roster_item(im_view(u->worker->im), user_name(u), contact, &row);
+    if (rc < 0)
+        return rc;
+    user_set_contact(u, contact, row);
+    if (row)
+        store__roster_row__free_unpacked(row, NULL);
+    return 0;
+}
+
+int user_refresh_blocks(struct user *u)
+{
+    if (!u->is_loaded)
+        return 0;
+    user_clear_map(&u->blocks);
+    return read_blocks(im_view(u->worker->im), user_name(u), user_load_block, u);
+}
+
+int user_refresh(struct user *u)
+{
+    if (!u->is_loaded)
+        return 0;
+    user_clear_map(&u->roster);
+    const int rc = read_roster(im_view(u->worker->im), user_name(u), user_load_contact, u);
+    return rc < 0 ? rc : user_refresh_blocks(u);
+}
+
+static int user_load(struct user *u)
+{
+    if (u->is_loaded)
+        return 0;
+    u->is_loaded = true;
+    return user_refresh(u);
+}
+
+/* For a question about a user without a client here. */
+static void user_load_for_turn(struct user *u)
+{
+    struct im_worker *w = u->worker;
+    if (u->is_loaded)
+        return;
+    const int rc = user_load(u);
+    if (rc < 0)
+        log_error("im: roster cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
+    if (u->is_slimming)
+        return;
+    u->is_slimming = true;
+    u->slim_next = w->slimming;
+    w->slimming = u;
+    im_worker_slim_later(w);
+}
+
+static void user_unload(struct user *u)
+{
+    user_clear_map(&u->roster);
+    user_clear_map(&u->blocks);
+    u->is_loaded = false;
+}
+
+void user_slim(struct im_worker *w)
+{
+    while (w->slimming) {
+        struct user *u = w->slimming;
+        w->slimming = u->slim_next;
+        u->is_slimming = false;
+        if (!u->sessions && !u->requests)
+            user_unload(u);
+        user_release(u);
+    }
+}
+
+struct user_contact user_contact(struct user *u, struct span contact)
+{
+    user_load_for_turn(u);
+    const struct user_contact *c = hashmap_find(&u->roster, contact);
+    return c ? *c : (struct user_contact){0};
+}
+
+void user_each_contact(struct user *u, user_contact_fn each, void *arg)
+{
+    struct span contact;
+    void *value = NULL;
+    user_load_for_turn(u);
+    for (size_t position = 0; hashmap_next(&u->roster, &position, &contact, &value);)
+        each(contact, *(const struct user_contact *)value, arg);
+}
+
+size_t user_contact_count(struct user *u)
+{
+    user_load_for_turn(u);
+    return hashmap_count(&u->roster);
+}
+
+bool user_blocks(struct user *u, struct span address)
+{
+    user_load_for_turn(u);
+    if (hashmap_count(&u->blocks) == 0)
+        return false;
+    /* XEP-0191: user@domain/resource, user@domain, domain/resource, domain. */
+    const struct span bare = im_bare(address);
+    const struct span domain = realm_domain(address);
+    const size_t behind = (size_t)(domain.ptr - address.ptr);
+    return hashmap_find(&u->blocks, address) || hashmap_find(&u->blocks, bare) ||
+           hashmap_find(&u->blocks, span_from(address, behind)) ||
+           hashmap_find(&u->blocks, domain);
+}
+
+/* ---- Life ----------------------------------------------------------------------------- */
+
+static bool user_is_needed(const struct user *u)
+{
+    return u->sessions || u->lives || u->requests || u->pending || u->is_slimming;
+}
+
+static void user_reap(struct message *m, void *owner)
+{
+    (void)owner;
+    struct user *u = (struct user *)((char *)m - offsetof(struct user, reap));
+    u->is_reaping = false;
+    if (user_is_needed(u))
+        return;
+    struct im_worker *w = u->worker;
+    hashmap_remove(&w->users, user_name(u));
+    user_free(u);
+    im_worker_settled(w);
+}
+
+static void user_discard(struct message *m)
+{
+    struct user *u = (struct user *)((char *)m - offsetof(struct user, reap));
+    u->is_reaping = false;
+}
+
+struct user *user_made(struct im_worker *w, struct span name)
+{
+    struct user *u = user_find(w, name);
+    if (u)
+        return u;
+    u = mem_zeroed(1, sizeof(*u));
+    u->worker = w;
+    u->name = mem_text(name.ptr, name.size);
+    u->reap.deliver = user_reap;
+    u->reap.discard = user_discard;
+    hashmap_set(&w->users, name, u);
+    return u;
+}
+
+int user_open(struct im_worker *w, struct span name, struct user **ret_user)
+{
+    Store__UserRow *row = NULL;
+    int rc = read_user(im_view(w->im), name, &row);
+    if (rc < 0)
+        return rc;
+    if (!row)
+        return ERR_NOT_FOUND;
+    const bool is_disabled = row->is_disabled || row->is_im_disabled;
+    const uint64_t changed_index =
+        row->roster_index > row->block_index ? row->roster_index : row->block_index;
+    store__user_row__free_unpacked(row, NULL);
+    if (is_disabled)
+        return ERR_DENIED;
+    struct user *u = user_made(w, name);
+    rc = user_load(u);
+    if (rc < 0) {
+        user_release(u);
+        return rc;
+    }
+    if (changed_index > u->changed_index)
+        u->changed_index = changed_index;
+    *ret_user = u;
+    return 0;
+}
+
+void user_release(struct user *u)
+{
+    if (u->is_loaded && !u->sessions && !u->requests && !u->is_slimming)
+        user_unload(u);
+    if (u->is_reaping || user_is_needed(u))
+        return;
+    u->is_reaping = true;
+    loop_later(u->worker->loop, &u->reap);
+}
+
+static void user_forget_remote(struct user *u)
+{
+    hashmap_done(&u->seen_abroad);
+    u->seen_abroad = (struct hashmap){0};
+}
+
+void user_free(struct user *u)
+{
+    user_clear_map(&u->roster);
+    user_clear_map(&u->blocks);
+    user_clear_map(&u->rows);
+    user_forget_remote(u);
+    free(u->name);
+    free(u);
+}
+
+void user_add_live(struct user *u, struct live *l)
+{
+    l->next = u->lives;
+    u->lives = l;
+}
+
+void user_remove_live(struct user *u, struct live *l)
+{
+    struct live **link = &u->lives;
+    while (*link != l)
+        link = &(*link)->next;
+    *link = l->next;
+    l->next = NULL;
+}
+
+struct live *user_live(const struct user *u, struct span resource)
+{
+    struct live *found = NULL;
+    for (struct live *l = u->lives; l; l = l->next)
+        if (span_equal(l->resource, resource) && (!found || found->is_replaced))
+            found = l;
+    return found;
+}
+
+void user_add_session(struct user *u, struct session *s)
+{
+    s->user = u;
+    s->next = u->sessions;
+    u->sessions = s;
+    if (u->session_count++ == 0)
+        im_worker_count(u->worker, IM_WORKER_USERS, 1);
+    user_add_live(u, &s->live);
+}
+
+void user_remove_session(struct user *u, struct session *s)
+{
+    struct session **link = &u->sessions;
+    while (*link != s)
+        link = &(*link)->next;
+    *link = s->next;
+    s->next = NULL;
+    if (--u->session_count == 0) {
+        im_worker_count(u->worker, IM_WORKER_USERS, -1);
+        user_forget_remote(u);
+    }
+    user_remove_live(u, &s->live);
+}
+
+/* ---- Inbox rows on their way ---------------------------------------------------------- */
+
+static struct span user_row_key(const uint64_t *index)
+{
+    return span_of(index, sizeof(*index));
+}
+
+struct user_row *user_row(const struct user *u, uint64_t index)
+{
+    return hashmap_find(&u->rows, user_row_key(&index));
+}
+
+static struct user_row *user_row_made(struct user *u, uint64_t index)
+{
+    struct user_row *row = user_row(u, index);
+    if (!row) {
+        row = mem_zeroed(1, sizeof(*row));
+        hashmap_set(&u->rows, user_row_key(&index), row);
+    }
+    return row;
+}
+
+void user_row_hold(struct user *u, uint64_t index)
+{
+    user_row_made(u, index)->holders++;
+}
+
+bool user_row_drop(struct user *u, uint64_t index)
+{
+    struct user_row *row = user_row(u, index);
+    assert(row && row->holders > 0);
+    row->holders--;
+    if (row->holders > 0 || row->is_done)
+        return false;
+    free(hashmap_remove(&u->rows, user_row_key(&index)));
+    return true;
+}
+
+void user_row_confirm(struct user *u, uint64_t index)
+{
+    struct user_row *row = user_row_made(u, index);
+    assert(row->holders > 0);
+    row->holders--;
+    row->is_done = true;
+}
+
+void user_row_forget(struct user *u, uint64_t index)
+{
+    struct user_row *row = user_row(u, index);
+    if (row && row->is_done && row->holders == 0)
+        free(hashmap_remove(&u->rows, user_row_key(&index)));
+}
+
+bool user_is_binding(const struct user *u, struct span resource)
+{
+    for (const struct session_request *r = u->requests; r; r = r->next)
+        if (r->bound && span_is(resource, r->resource))
+            return true;
+    return false;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* User actor: an online user's local sessions, mirrors of sessions on other nodes, cached
+ * roster and block list, and the inbox rows in flight to each session.
+ *
+ * It exists from the first bind, local or reported by another node, until the last session in
+ * the cluster has ended and all its proposals are answered. While it has local sessions, the
+ * caches follow the worker's change feed. Otherwise they are loaded on demand and evicted at
+ * the end of the loop iteration.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+struct live;
+struct session;
+struct session_request;
+
+struct user_contact {
+    bool is_to;    /* the user is subscribed to the contact */
+    bool is_from;  /* the contact is subscribed to the user */
+    bool is_asked; /* the user's subscribe request is pending */
+};
+
+/* An inbox row that was handed to sessions. */
+struct user_row {
+    uint32_t holders; /* sessions that hold it unconfirmed */
+    bool is_done;     /* confirmed; the next Progress deletes it from the inbox */
+};
+
+struct user {
+    struct im_worker *worker;
+    char *name;               /* bare JID */
+    struct session *sessions; /* served here */
+    size_t session_count;
+    struct live *lives;               /* records of all its sessions in the cluster */
+    struct hashmap roster;            /* contact to struct user_contact */
+    struct hashmap blocks;            /* set of blocked JIDs */
+    struct hashmap rows;              /* index, 8 bytes, to struct user_row */
+    struct hashmap seen_abroad;       /* remote full JIDs that local clients see: abroad.h */
+    struct session_request *requests; /* binds and resumes in progress */
+    size_t pending;                   /* outstanding answers that need this struct */
+    struct message reap;
+    struct user *slim_next; /* in the worker's cache eviction list */
+    bool is_reaping, is_loaded, is_slimming;
+    uint64_t changed_index; /* log index of the last roster or block list change seen here */
+};
+
+struct user *user_find(struct im_worker *w, struct span name);
+/* Finds or creates the actor of a user who has a session on another node. */
+struct user *user_made(struct im_worker *w, struct span name);
+
+/* Finds or loads the actor. Errors: ERR_NOT_FOUND, ERR_DENIED (disabled), or a store error.
+ * Call user_release() if it gets no session. */
+int user_open(struct im_worker *w, struct span name, struct user **ret_user);
+
+/* Frees the actor after the current callback if nothing references it. */
+void user_release(struct user *u);
+/* Call at worker shutdown. */
+void user_free(struct user *u);
+/* Evicts caches that no local session needs. */
+void user_slim(struct im_worker *w);
+
+struct span user_name(const struct user *u);
+void user_add_session(struct user *u, struct session *s);
+void user_remove_session(struct user *u, struct session *s);
+/* Adds or removes the mirror of a session on another node. */
+void user_add_live(struct user *u, struct live *l);
+void user_remove_live(struct user *u, struct live *l);
+/* Finds a resource's session on any node. One that is being replaced has the lowest
+ * priority. */
+struct live *user_live(const struct user *u, struct span resource);
+
+/* The subscription state of a contact; all false if it is not in the roster. */
+struct user_contact user_contact(struct user *u, struct span contact);
+typedef void (*user_contact_fn)(struct span contact, struct user_contact c, void *arg);
+void user_each_contact(struct user *u, user_contact_fn each, void *arg);
+size_t user_contact_count(struct user *u);
+/* Reloads the item after a change. */
+int user_refresh_contact(struct user *u, struct span contact);
+int user_refresh_blocks(struct user *u);
+/* Reloads everything, after the feed was trimmed past the worker's position. */
+int user_refresh(struct user *u);
+/* Whether the block list matches the JID (XEP-0191, 3.1 ff.). */
+bool user_blocks(struct user *u, struct span address);
+
+/* Inbox rows in flight. */
+struct user_row *user_row(const struct user *u, uint64_t index);
+void user_row_hold(struct user *u, uint64_t index);
+/* A session released the row unconfirmed. Returns true if no other holds it, so it is free. */
+bool user_row_drop(struct user *u, uint64_t index);
+/* A client confirmed the row. */
+void user_row_confirm(struct user *u, uint64_t index);
+/* The store has recorded the confirmation. */
+void user_row_forget(struct user *u, uint64_t index);
+
+/* Whether a bind of that resource is in progress. */
+bool user_is_binding(const struct user *u, struct span resource);

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/announcement.h"
+
+#include "base/util/cleanup.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/stream/output.h"
+#include "replication/read/read.h"
+#include "replication/read/read_note.h"
+
+static struct packet *announcement_packet(const struct im_worker *w,
+                                          const Store__Announce *said)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    const size_t size = store__announce__get_packed_size(said);
+    body.size = store__announce__pack(said, (uint8_t *)strbuf_reserve(&body, size));
+    return packet_new(&(struct packet){.kind = PACKET_ANNOUNCEMENT,
+                                       .class = PACKET_PASS,
+                                       .is_important = true,
+                                       .from = im_domain(w->im),
+                                       .to = im_domain(w->im),
+                                       .body = strbuf_span(&body)});
+}
+
+void announcement_tell(struct im_worker *w, const Store__Announce *said)
+{
+    struct packet *p = announcement_packet(w, said);
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
+        const struct user *u = value;
+        for (struct session *s = u->sessions; s; s = s->next)
+            if (s->live.is_available && !s->is_ending)
+                output_packet(s, p, PACKET_WRAP_NONE, false, false);
+    }
+    packet_unref(p);
+}
+
+static void announcement_greet_with(struct session *s, Store__Announce__Kind kind,
+                                    uint64_t away_since_us)
+{
+    Store__AnnouncementRow *row = NULL;
+    if (read_note_announcement(im_view(s->worker->im), kind, &row) != 1)
+        return;
+    if (row->stamp_us > away_since_us) {
+        struct packet *p = announcement_packet(s->worker, row->announce);
+        output_packet(s, p, PACKET_WRAP_NONE, false, false);
+        packet_unref(p);
+    }
+    store__announcement_row__free_unpacked(row, NULL);
+}
+
+/* Who is there with another session, or was when it was said, has heard it: so nobody has to
+ * remember who was told. */
+void announcement_greet(struct session *s)
+{
+    Store__UserRow *row = NULL;
+    for (const struct live *l = s->user->lives; l; l = l->next)
+        if (l != &s->live && l->is_available)
+            return;
+    if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1)
+        return;
+    const uint64_t last_seen_us = row->last_seen_us;
+    store__user_row__free_unpacked(row, NULL);
+    if (last_seen_us == 0)
+        announcement_greet_with(s, STORE__ANNOUNCE__KIND__WELCOME, 0);
+    announcement_greet_with(s, STORE__ANNOUNCE__KIND__DAY, last_seen_us);
+}

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/delivery.h"
+
+#include <string.h>
+
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/stream/output.h"
+#include "node/im/sync/inlet.h"
+#include "node/im/sync/outlet.h"
+#include "replication/read/read.h"
+
+enum { PLACES_MAX = 256 }; /* above any sessions_max */
+
+/* ---- The choice ----------------------------------------------------------------------- */
+
+/* RFC 6121, 8.5.2 and 8.5.3.2: what is to happen when nobody takes it. */
+static enum delivery_end delivery_nobody(const struct packet *p)
+{
+    switch (p->kind) {
+    case PACKET_NORMAL:
+    case PACKET_CHAT:
+        return p->class == PACKET_PASS ? DELIVERY_DROP : DELIVERY_STORED;
+    case PACKET_HEADLINE:
+    case PACKET_FAULT:
+    case PACKET_EVENT:
+    case PACKET_ROOM:
+    case PACKET_ANNOUNCEMENT:
+    case PACKET_REPLY:
+    case PACKET_REPLY_FAULT:
+        return DELIVERY_DROP;
+    case PACKET_GROUPCHAT:
+    case PACKET_GET:
+    case PACKET_SET:
+        return DELIVERY_BOUNCE;
+    }
+    return DELIVERY_DROP;
+}
+
+static bool delivery_has_addressee(const struct delivery_place *places, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (places[i].is_addressed)
+            return true;
+    return false;
+}
+
+/* Whether everybody there takes what no single resource was meant or found for. */
+static bool delivery_is_for_all(const struct packet *p, bool is_bare)
+{
+    if (p->kind == PACKET_NORMAL || p->kind == PACKET_CHAT)
+        return true;
+    return p->kind == PACKET_HEADLINE && is_bare;
+}
+
+enum delivery_end delivery_choose(const struct packet *p, const struct delivery_place *places,
+                                  size_t count, enum delivery_share *ret_shares)
+{
+    const bool is_bare = span_is_none(im_resource(p->to));
+    const bool has_addressee = delivery_has_addressee(places, count);
+    bool is_taken = has_addressee;
+    for (size_t i = 0; i < count; i++) {
+        const struct delivery_place *at = &places[i];
+        const bool is_there = at->is_available && at->priority >= 0;
+        const bool takes =
+            has_addressee ? at->is_addressed : is_there && delivery_is_for_all(p, is_bare);
+        ret_shares[i] = takes ? DELIVERY_TAKE : DELIVERY_SKIP;
+        is_taken = is_taken || takes;
+    }
+    if (!is_taken)
+        return delivery_nobody(p);
+    /* XEP-0280, 6.1: the enabled rest gets carbons. */
+    for (size_t i = 0; i < count; i++)
+        if (ret_shares[i] == DELIVERY_SKIP && places[i].has_carbons && p->is_carbon_received &&
+            !p->is_private)
+            ret_shares[i] = DELIVERY_CARBON;
+    return DELIVERY_DONE;
+}
+
+/* ---- Carrying it out ------------------------------------------------------------------ */
+
+/* Hands one copy of a live packet to a session, wherever it is served. False: it cannot be
+ * reached. */
+static bool delivery_pass(struct im_worker *w, const struct live *to, struct packet *p,
+                          enum packet_wrap wrap, uint64_t after_index)
+{
+    if (to->session)
+        output_packet(to->session, p, wrap, false, false);
+    return to->session || (im_worker_has_peer(w, to->node_id, to->node_epoch) &&
+                           outlet_packet(w, to, p, wrap, after_index) == 0);
+}
+
+/* What is handed out, beside the packet. */
+struct delivery_job {
+    const struct session *only; /* NULL: all */
+    uint64_t after_index;       /* of a live packet */
+    bool is_row;     /* stored: each node hands out the copies for its own sessions */
+    bool is_delayed; /* it waited */
+};
+
+/* What is remembered of a copy for a session. */
+static enum trace_what delivery_trace(enum delivery_share share, const struct packet *p,
+                                      const struct session *s)
+{
+    if (share == DELIVERY_CARBON)
+        return TRACE_CARBON;
+    if (!s)
+        return TRACE_OTHER_NODE;
+    return s->outbound.is_inactive && !p->is_important ? TRACE_HELD : TRACE_GIVEN;
+}
+
+static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
+                                           const struct delivery_job *job)
+{
+    static const enum packet_wrap wraps[] = {
+        [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
+    struct live *lives[PLACES_MAX];
+    struct delivery_place places[PLACES_MAX] = {0};
+    enum delivery_share shares[PLACES_MAX];
+    const struct span resource = im_resource(p->to);
+    size_t count = 0;
+    for (struct live *l = u->lives; l && count < PLACES_MAX; l = l->next) {
+        if (l->is_replaced)
+            continue;
+        lives[count] = l;
+        places[count++] = (struct delivery_place){
+            .is_addressed = !span_is_none(resource) && span_equal(resource, l->resource),
+            .is_available = l->is_available,
+            .priority = l->is_available ? l->shown->priority : 0,
+            .has_carbons = l->has_carbons,
+        };
+    }
+    enum delivery_end end = delivery_choose(p, places, count, shares);
+    for (size_t i = 0; i < count; i++) {
+        struct session *s = lives[i]->session;
+        if (shares[i] == DELIVERY_SKIP || (job->only && s != job->only))
+            continue;
+        if (s || !job->is_row)
+            trace_add(u->worker, delivery_trace(shares[i], p, s), p, lives[i]->resource);
+        if (job->is_row && s)
+            output_packet(s, p, wraps[shares[i]], job->is_delayed, true);
+        else if (!job->is_row &&
+                 !delivery_pass(u->worker, lives[i], p, wraps[shares[i]], job->after_index) &&
+                 packet_is_request(p))
+            end = DELIVERY_BOUNCE;
+    }
+    if (end != DELIVERY_DONE && packet_is_message(p))
+        trace_add(u->worker, end == DELIVERY_STORED ? TRACE_WAITS : TRACE_UNDELIVERED, p,
+                  SPAN_NONE);
+    return end;
+}
+
+void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
+{
+    if (p->kind == PACKET_FAULT || p->kind == PACKET_REPLY || p->kind == PACKET_REPLY_FAULT)
+        return; /* nothing ever answers an error */
+    struct note *n = note_new(NOTE_BOUNCE);
+    note_add_user(n, im_bare(p->from));
+    n->packet = packet_ref(p);
+    n->reason = reason;
+    note_send(w, n);
+}
+
+void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
+                      const char *reason)
+{
+    const struct user *u = user_find(w, user);
+    const struct live *l = u ? user_live(u, im_resource(p->from)) : NULL;
+    if (l && l->session)
+        output_bounce(l->session, p, reason, 0);
+    else if (l)
+        outlet_bounce(w, l, p, reason);
+}
+
+/* Nobody by that name is told apart from somebody who is away only by what an unknown
+ * recipient of a message would be told. */
+static bool delivery_is_known(struct im_worker *w, struct span user)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(im_view(w->im), user, &row) < 1)
+        return false;
+    store__user_row__free_unpacked(row, NULL);
+    return true;
+}
+
+void delivery_live(struct im_worker *w, struct span user, struct packet *p,
+                   uint64_t after_index)
+{
+    struct user *u = user_find(w, user);
+    const bool is_blocked = u && user_blocks(u, p->from);
+    if (early_is(p)) { /* what becomes of it the log will say */
+        if (u && !is_blocked)
+            delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});
+        return;
+    }
+    if (is_blocked) {
+        delivery_bounce(w, p, "service-unavailable");
+        return;
+    }
+    enum delivery_end end = DELIVERY_DROP;
+    if (u)
+        end = delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});
+    else
+        end = delivery_nobody(p);
+    const bool is_chat = p->kind == PACKET_CHAT || p->kind == PACKET_NORMAL;
+    if (end == DELIVERY_BOUNCE || (!u && is_chat && !delivery_is_known(w, user)))
+        delivery_bounce(w, p, "service-unavailable");
+}
+
+void delivery_stored(struct user *u, struct packet *p, bool is_delayed)
+{
+    if (user_row(u, p->index))
+        return; /* on its way already: the sign-in flush took it */
+    delivery_hand_out(u, p, &(struct delivery_job){.is_row = true, .is_delayed = is_delayed});
+}
+
+void delivery_stored_to(struct session *s, struct packet *p)
+{
+    const struct delivery_job job = {.only = s, .is_row = true, .is_delayed = true};
+    delivery_hand_out(s->user, p, &job);
+}
+
+void delivery_carbon_to(struct session *s, struct span sender_id, struct packet *p)
+{
+    if (p->is_carbon_sent && !p->is_private && s->live.has_carbons &&
+        !span_equal(im_bare(p->to), s->live.bare) && !span_equal(session_info_id(s), sender_id))
+        output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
+}
+
+void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
+{
+    if (!p->is_carbon_sent || p->is_private)
+        return;
+    for (const struct live *l = u->lives; l; l = l->next) {
+        if (!l->has_carbons || span_equal(span_of(l->id, SESSION_ID_SIZE), sender_id))
+            continue;
+        if (p->index == 0)
+            (void)delivery_pass(u->worker, l, p, PACKET_WRAP_CARBON_SENT, 0);
+        else if (l->session)
+            output_packet(l->session, p, PACKET_WRAP_CARBON_SENT, false, false);
+    }
+}
+
+const char *delivery_refusal(const char *word)
+{
+    static const char *const words[][2] = {
+        {"blocked-by-sender", "blocked"},
+        {"remote-server-not-found", "remote-server-not-found"},
+        {"not-occupant", "not-acceptable"},
+        {"no-such-room", "item-not-found"},
+        {"no-such-occupant", "item-not-found"},
+        {"no-voice", "forbidden"},
+        {"not-allowed", "forbidden"},
+        {"banned", "forbidden"},
+        {"too-many-members", "resource-constraint"},
+    };
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+        if (strcmp(word, words[i][0]) == 0)
+            return words[i][1];
+    return "service-unavailable"; /* no such user looks the same as blocked (M7) */
+}

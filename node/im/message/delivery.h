@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stanza delivery rules (RFC 6121, 8.5; rules.md: M5, M7, M8): which sessions of a user receive
+ * a message or request, and what happens if none does. delivery_choose() is pure; the other
+ * functions carry out its decision.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/im/core/packet.h"
+
+struct im_worker;
+struct session;
+struct user;
+
+enum delivery_share {
+    DELIVERY_SKIP,   /* not for this session */
+    DELIVERY_TAKE,   /* deliver to this session */
+    DELIVERY_CARBON, /* deliver as a `received` carbon */
+};
+
+enum delivery_end {
+    DELIVERY_DONE,   /* at least one session received it */
+    DELIVERY_STORED, /* no recipient: it stays in the inbox until a login */
+    DELIVERY_DROP,   /* no recipient: dropped silently */
+    DELIVERY_BOUNCE, /* no recipient: service-unavailable */
+};
+
+struct delivery_place {
+    int priority;
+    bool is_addressed; /* `to` is its full JID */
+    bool is_available; /* has sent presence */
+    bool has_carbons;
+};
+
+/* Fills in one share per place. */
+enum delivery_end delivery_choose(const struct packet *p, const struct delivery_place *places,
+                                  size_t count, enum delivery_share *ret_shares);
+
+/* Routes a transient packet to a user of this worker, who may be unknown or offline, including
+ * the user's sessions on other nodes. after_index: the log index that must be delivered
+ * first. */
+void delivery_live(struct im_worker *w, struct span user, struct packet *p,
+                   uint64_t after_index);
+
+/* Delivers a stored message from the change feed. is_delayed: it waited in the inbox. */
+void delivery_stored(struct user *u, struct packet *p, bool is_delayed);
+
+/* The same for one session that may have missed it, or for a carbon of a sent message. */
+void delivery_stored_to(struct session *s, struct packet *p);
+void delivery_carbon_to(struct session *s, struct span sender_id, struct packet *p);
+
+/* Sends carbons of a message from session sender_id to the user's other sessions. */
+void delivery_carbons(struct user *u, struct span sender_id, struct packet *p);
+
+/* Returns a delivery error to the sender. Errors and replies are dropped instead. */
+void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason);
+
+/* Delivers a bounce to a user of this worker. */
+void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
+                      const char *reason);
+
+/* Maps the applier's reason code to the stanza error for the sender. */
+const char *delivery_refusal(const char *word);

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/inbox.h"
+
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/delivery.h"
+#include "node/im/stream/output.h"
+#include "node/im/stream/progress.h"
+#include "replication/read/read.h"
+
+struct inbox_walk {
+    struct user *user;
+    struct session *session; /* of a flush */
+    uint64_t position;
+};
+
+/* M6: what the client read from the archive before its first presence is with it. */
+static bool inbox_is_read(const struct session *s, uint64_t index)
+{
+    if (index > s->queried_to)
+        return false;
+    Store__MessageRow *row = NULL;
+    if (read_message(im_view(s->worker->im), index, &row) < 1)
+        return false;
+    const bool is_kept = row->class_ == STORE__MESSAGE_CLASS__KEEP;
+    store__message_row__free_unpacked(row, NULL);
+    return is_kept;
+}
+
+/* Is the row on its way to the session, or to another client that is there? One that waits in a
+ * lost stream does not keep it from a device at which the user is now. */
+static bool inbox_is_held(const struct session *wants, uint64_t index)
+{
+    if (!user_row(wants->user, index))
+        return false;
+    for (const struct session *s = wants->user->sessions; s; s = s->next)
+        if ((s == wants || s->front) && !s->is_ending &&
+            outbound_has_message(&s->outbound, index))
+            return true;
+    return false;
+}
+
+static bool inbox_flush_row(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct inbox_walk *walk = arg;
+    if (index > walk->position)
+        return false;
+    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE)
+        return true;
+    const struct user_row *known = user_row(walk->user, index);
+    if (known && known->is_done) { /* who was to tell the store may have ended before */
+        progress_confirm(walk->session, index, false);
+        return true;
+    }
+    if (inbox_is_held(walk->session, index))
+        return true;
+    if (inbox_is_read(walk->session, index)) {
+        user_row_hold(walk->user, index);
+        user_row_confirm(walk->user, index);
+        progress_confirm(walk->session, index, false);
+        return true;
+    }
+    output_inbox(walk->session, index);
+    return true;
+}
+
+void inbox_flush(struct session *s)
+{
+    struct inbox_walk walk = {s->user, s, s->worker->feed.position};
+    s->flushed_to = walk.position;
+    const int rc =
+        read_inbox(im_view(s->worker->im), user_name(s->user), 0, inbox_flush_row, &walk);
+    if (rc < 0)
+        log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(s->user)), LOG_RC(rc));
+}
+
+static bool inbox_spread_row(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct inbox_walk *walk = arg;
+    if (index > walk->position)
+        return false;
+    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(walk->user, index))
+        return true;
+    for (struct session *s = walk->user->sessions; s; s = s->next)
+        if (live_takes_messages(&s->live))
+            output_inbox(s, index);
+    return true;
+}
+
+void inbox_spread(struct user *u)
+{
+    struct inbox_walk walk = {u, NULL, u->worker->feed.position};
+    bool is_anybody_there = false;
+    for (const struct session *s = u->sessions; s; s = s->next)
+        is_anybody_there = is_anybody_there || (live_takes_messages(&s->live) && !s->is_ending);
+    if (!is_anybody_there)
+        return;
+    const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_spread_row, &walk);
+    if (rc < 0)
+        log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
+}
+
+static bool inbox_route_row(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    const struct inbox_walk *walk = arg;
+    Store__MessageRow *message = NULL;
+    if (index > walk->position)
+        return false;
+    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(walk->user, index) ||
+        read_message(im_view(walk->user->worker->im), index, &message) < 1)
+        return true;
+    struct packet *p = packet_of_row(message, index);
+    store__message_row__free_unpacked(message, NULL);
+    delivery_stored(walk->user, p, true);
+    packet_unref(p);
+    return true;
+}
+
+void inbox_route(struct user *u)
+{
+    struct inbox_walk walk = {u, NULL, u->worker->feed.position};
+    if (!u->sessions)
+        return;
+    const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_route_row, &walk);
+    if (rc < 0)
+        log_error("im: inbox cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
+}

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/trace.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/core/admin_hooks.h"
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/sync/outlet.h"
+
+static void trace_copy(char *room, size_t size, struct span text)
+{
+    (void)snprintf(room, size, "%.*s",
+                   SPAN_ARG(span_is_none(text) ? SPAN("") : utf8_cut(text, size - 1)));
+}
+
+void trace_open(struct trace *t)
+{
+    t->entries = mem_zeroed(TRACE_MAX, sizeof(*t->entries));
+}
+
+static void trace_put(struct trace *t, enum trace_what what, const struct packet *p,
+                      struct span resource)
+{
+    struct trace_entry *e = t->entries ? &t->entries[t->count++ % TRACE_MAX] : NULL;
+    if (!e)
+        return;
+    e->time_us = monoclock_wall_us();
+    e->index = p->index;
+    e->what = what;
+    trace_copy(e->from, sizeof(e->from), p->from);
+    trace_copy(e->to, sizeof(e->to), p->to);
+    trace_copy(e->resource, sizeof(e->resource), resource);
+}
+
+void trace_add(struct im_worker *w, enum trace_what what, const struct packet *p,
+               struct span resource)
+{
+    if (packet_is_message(p))
+        trace_put(&w->trace, what, p, resource);
+}
+
+void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
+                        struct span resource)
+{
+    trace_put(&w->trace, TRACE_ACKNOWLEDGED, &(struct packet){.index = index, .to = user},
+              resource);
+}
+
+/* ---- What is remembered of a user ------------------------------------------------------- */
+
+static bool trace_is_about(const struct trace_entry *e, struct span user)
+{
+    return span_equal(im_bare(span_text(e->from)), user) ||
+           span_equal(im_bare(span_text(e->to)), user);
+}
+
+/* The newest last; those of the arena borrow the ring's texts. */
+static void trace_gather(const struct im_worker *w, struct span user, struct arena *arena,
+                         Live__Trace *out)
+{
+    const struct trace *t = &w->trace;
+    const uint64_t first = t->count > TRACE_MAX ? t->count - TRACE_MAX : 0;
+    out->steps = arena_zeroed(arena, ADMIN_HOOKS_STEPS_MAX * sizeof(void *));
+    for (uint64_t i = t->count; i > first && out->n_steps < ADMIN_HOOKS_STEPS_MAX; i--) {
+        struct trace_entry *e = &t->entries[(i - 1) % TRACE_MAX];
+        if (!trace_is_about(e, user))
+            continue;
+        Live__TraceStep *step = arena_zeroed(arena, sizeof(*step));
+        live__trace_step__init(step);
+        step->time_us = e->time_us;
+        step->index = e->index;
+        step->from = e->from;
+        step->to = e->to;
+        step->what = (uint32_t)e->what;
+        step->resource = e->resource;
+        step->node_id = w->im->config.node_id;
+        out->steps[out->n_steps++] = step;
+    }
+}
+
+/* ---- Questions -------------------------------------------------------------------------- */
+
+struct trace_question {
+    struct message message; /* first: the way to the worker */
+    struct im *im;
+    struct admin_hooks_trace *ask;
+    struct trace_question *next;
+    struct im_worker *worker;
+    struct wheel_timer timer;
+    uint64_t ticket;
+    size_t missing_count;
+};
+
+static const char *const trace_sentences[TRACE_WHATS] = {
+    [TRACE_KEPT] = "sent, to be stored and archived",
+    [TRACE_QUEUED] = "sent, to be stored until delivered",
+    [TRACE_PASSED] = "sent, not to be stored",
+    [TRACE_REFUSED] = "refused, bounced to the sender",
+    [TRACE_GIVEN] = "passed to the client",
+    [TRACE_HELD] = "held until the client is active",
+    [TRACE_CARBON] = "copied to another client",
+    [TRACE_OTHER_NODE] = "forwarded to the client's node",
+    [TRACE_WAITS] = "recipient offline, queued",
+    [TRACE_UNDELIVERED] = "recipient offline, not stored",
+    [TRACE_ACKNOWLEDGED] = "delivered to the client",
+};
+
+static void trace_take(struct admin_hooks_trace *ask, const Live__Trace *answer)
+{
+    for (size_t i = 0; i < answer->n_steps; i++) {
+        const Live__TraceStep *from = answer->steps[i];
+        if (ask->step_count == ADMIN_HOOKS_STEPS_MAX || from->what >= TRACE_WHATS ||
+            !trace_sentences[from->what])
+            continue;
+        struct admin_hooks_step *step = &ask->steps[ask->step_count++];
+        step->time_us = from->time_us;
+        step->index = from->index;
+        step->node_id = from->node_id;
+        step->what = trace_sentences[from->what];
+        trace_copy(step->from, sizeof(step->from), span_text(from->from));
+        trace_copy(step->to, sizeof(step->to), span_text(from->to));
+        trace_copy(step->resource, sizeof(step->resource), span_text(from->resource));
+    }
+}
+
+/* Is in the list no more. */
+static void trace_close(struct trace_question *q)
+{
+    wheel_cancel(loop_wheel(q->worker->loop), &q->timer);
+    q->ask->silent_count = q->missing_count;
+    admin_hooks_trace_answer(q->ask);
+    free(q);
+}
+
+static void trace_finish(struct trace_question *q)
+{
+    struct trace_question **link = &q->worker->trace.questions;
+    while (*link != q)
+        link = &(*link)->next;
+    *link = q->next;
+    trace_close(q);
+}
+
+static void trace_overdue(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    trace_finish(arg);
+}
+
+/* To a node, or with 0 to all. */
+static void trace_say(struct im_worker *w, uint64_t to, struct span user, Live__Trace *trace)
+{
+    Live__Note note = LIVE__NOTE__INIT;
+    note.body_case = LIVE__NOTE__BODY_TRACE;
+    note.trace = trace;
+    outlet_say(w, to, user, &note);
+}
+
+static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note *note)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Live__Trace answer = LIVE__TRACE__INIT;
+    answer.ticket = note->trace->ticket;
+    answer.is_answer = true;
+    trace_gather(w, span_text(note->user), &arena, &answer);
+    trace_say(w, to, span_text(note->user), &answer);
+}
+
+void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    struct trace_question *q = w->trace.questions;
+    if (!note->trace->is_answer) {
+        trace_answer_node(w, from, note);
+        return;
+    }
+    while (q && q->ticket != note->trace->ticket)
+        q = q->next;
+    if (!q)
+        return;
+    trace_take(q->ask, note->trace);
+    if (--q->missing_count == 0)
+        trace_finish(q);
+}
+
+/* On the user's worker. */
+static void trace_begin(struct message *message, void *owner)
+{
+    struct trace_question *q = (struct trace_question *)(void *)message;
+    struct im_worker *w = im_worker_of(q->im, span_text(q->ask->user));
+    CLEANUP(arena_done) struct arena arena = {0};
+    Live__Trace own = LIVE__TRACE__INIT, question = LIVE__TRACE__INIT;
+    (void)owner;
+    q->worker = w;
+    q->ticket = question.ticket = ++w->trace.last_ticket;
+    q->missing_count = w->is_open && !w->is_closing ? w->peer_count : 0;
+    q->next = w->trace.questions;
+    w->trace.questions = q;
+    trace_gather(w, span_text(q->ask->user), &arena, &own);
+    trace_take(q->ask, &own);
+    if (q->missing_count == 0) {
+        trace_finish(q);
+        return;
+    }
+    q->timer = (struct wheel_timer){.expired = trace_overdue, .arg = q};
+    wheel_set(loop_wheel(w->loop), &q->timer, im_worker_now_ms(w) + TRACE_ANSWER_MS);
+    trace_say(w, 0, span_text(q->ask->user), &question);
+}
+
+/* The worker's loop has ended. */
+static void trace_dropped(struct message *message)
+{
+    struct trace_question *q = (struct trace_question *)(void *)message;
+    admin_hooks_trace_answer(q->ask);
+    free(q);
+}
+
+int trace_ask(struct im *im, struct admin_hooks_trace *ask)
+{
+    struct trace_question *q = mem_zeroed(1, sizeof(*q));
+    *q = (struct trace_question){
+        .message = {.deliver = trace_begin, .discard = trace_dropped}, .im = im, .ask = ask};
+    const int rc = loop_post(im_loop_of(im, span_text(ask->user)), &q->message);
+    if (rc < 0)
+        free(q);
+    return rc;
+}
+
+void trace_done(struct im_worker *w)
+{
+    struct trace_question *q;
+    while ((q = w->trace.questions)) {
+        w->trace.questions = q->next;
+        trace_close(q);
+    }
+    free(w->trace.entries);
+    w->trace = (struct trace){0}; /* a question may still come */
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence routing (RFC 6121, 4): broadcast, probes, directed presence and its cleanup, and the
+ * effects of blocking. Presence is never written to the store.
+ *
+ * Each node notifies the watchers that it serves, whichever node serves the sender.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "node/im/core/presence.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+struct live;
+struct session;
+struct user;
+
+/* The client's own presence, broadcast or directed. n: see session_count(). */
+void availability_set(struct session *s, uint64_t n, struct presence *p);
+/* Rebroadcasts the current presence with a new body; initiated by the server. */
+void availability_show_again(struct session *s, struct span body);
+void availability_direct(struct session *s, uint64_t n, struct presence *p);
+
+/* The session has ended or cannot be resumed: each local watcher gets unavailable presence
+ * exactly once. */
+void availability_gone(struct user *u, struct live *l);
+
+/* Broadcasts presence that another session with the same full JID no longer hides. Call after
+ * sessions of the user have ended or the log has decided which is newer. */
+void availability_reveal(struct user *u);
+
+/* Applies the presence that another node reports for one of its sessions: available,
+ * unavailable or NULL. Unchanged presence is not sent again. */
+void availability_copied(struct user *u, struct live *l, struct presence *told);
+void availability_copied_directed(struct user *u, struct live *l, const struct presence *p);
+
+/* Delivers another entity's presence to a user. */
+void availability_received(struct im_worker *w, struct span user, struct presence *p,
+                           bool is_directed);
+/* Answers a probe for a user's presence. from: full JID. since_ms: report only changes since
+ * that loop time, including resources that went offline; 0 reports all current presence. */
+void availability_probed(struct im_worker *w, struct span user, struct span from,
+                         uint64_t since_ms);
+/* Probes all of the session's contacts for changes that its client may have missed. */
+void availability_ask_since(struct session *s, uint64_t since_ms);
+
+/* Probes the contact on behalf of each local session of the user. */
+void availability_ask(struct user *u, struct span contact);
+
+/* The contact's subscription to the user was approved or revoked. index: of the change. */
+void availability_granted(struct user *u, struct span contact, uint64_t index);
+void availability_revoked(struct user *u, struct span contact, uint64_t index);
+
+/* Applies a block list change. The cache already holds the new list. */
+void availability_blocked(struct user *u, const Store__FeedRow *change, uint64_t index);
+
+/* Delivers a contact's subscription stanza to the user's available sessions. */
+void availability_subscription(struct user *u, const Store__FeedRow *row);
+void availability_subscription_to(struct session *s, const Store__FeedRow *row);

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/presence/lastseen.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "replication/read/read.h"
+
+/*     lastseen_ask -> lastseen_look -> lastseen_answer      one message, there and back */
+struct lastseen {
+    struct message message; /* first */
+    struct im *im;
+    struct im_worker *home; /* of who asks */
+    bool has_session;
+    char session_id[SESSION_ID_SIZE];
+    char *user;
+    struct strbuf ticket;
+    uint64_t seconds;
+    lastseen_fn answered;
+};
+
+static void lastseen_discard(struct message *m)
+{
+    struct lastseen *l = (struct lastseen *)m;
+    free(l->user);
+    strbuf_done(&l->ticket);
+    free(l);
+}
+
+static void lastseen_answer(struct message *m, void *owner)
+{
+    (void)owner;
+    struct lastseen *l = (struct lastseen *)m;
+    struct im_worker *w = l->home;
+    struct session *s =
+        w->is_open && l->has_session
+            ? hashmap_find(&w->sessions, span_of(l->session_id, SESSION_ID_SIZE))
+            : NULL;
+    if (w->is_open && (s || !l->has_session))
+        l->answered(w, s, strbuf_span(&l->ticket), l->seconds);
+    lastseen_discard(m);
+}
+
+static bool lastseen_is_there(const struct user *u)
+{
+    for (const struct live *l = u ? u->lives : NULL; l; l = l->next)
+        if (l->shown)
+            return true;
+    return false;
+}
+
+/* Who never was there is away since the account was made. */
+static uint64_t lastseen_away_s(const struct lastseen *l)
+{
+    Store__UserRow *row = NULL;
+    const uint64_t now_us = wallclock_us();
+
+    if (read_user(im_view(l->im), span_text(l->user), &row) != 1)
+        return UINT64_MAX;
+    const uint64_t since_us = row->last_seen_us ? row->last_seen_us : row->created_us;
+    store__user_row__free_unpacked(row, NULL);
+    return now_us > since_us ? (now_us - since_us) / 1000000 : 0;
+}
+
+static void lastseen_look(struct message *m, void *owner)
+{
+    (void)owner;
+    struct lastseen *l = (struct lastseen *)m;
+    struct im_worker *w = im_worker_of(l->im, span_text(l->user));
+    const bool is_there = w->is_open && lastseen_is_there(user_find(w, span_text(l->user)));
+    l->seconds = is_there ? 0 : lastseen_away_s(l);
+    l->message.deliver = lastseen_answer;
+    loop_reply(l->home->loop, &l->message);
+}
+
+void lastseen_ask(struct im_worker *home, const struct session *s, struct span user,
+                  struct span ticket, lastseen_fn answered)
+{
+    struct lastseen *l = mem_zeroed(1, sizeof(*l));
+    *l = (struct lastseen){
+        .message = {.deliver = lastseen_look, .discard = lastseen_discard},
+        .im = home->im,
+        .home = home,
+        .has_session = s != NULL,
+        .user = mem_text(user.ptr, user.size),
+        .seconds = UINT64_MAX,
+        .answered = answered,
+    };
+    if (s)
+        memcpy(l->session_id, s->live.id, SESSION_ID_SIZE);
+    strbuf_add(&l->ticket, ticket);
+    if (loop_post(im_loop_of(l->im, user), &l->message) < 0) {
+        l->message.deliver = lastseen_answer;
+        loop_later(home->loop, &l->message);
+    }
+}

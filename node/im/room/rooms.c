@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/room/rooms.h"
+
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_command.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/note.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/room/attendance.h"
+#include "node/im/stream/held.h"
+#include "node/im/stream/intake.h"
+#include "node/im/stream/work.h"
+#include "replication/apply/chat/apply_room.h"
+#include "replication/read/read_room.h"
+
+void rooms_service(const struct im *im, struct strbuf *out)
+{
+    strbuf_add_text(out, READ_ROOM_SERVICE);
+    strbuf_add(out, im_domain(im));
+}
+
+bool rooms_is(const struct im *im, struct span address)
+{
+    const struct span domain = realm_domain(address);
+    const struct span service = SPAN(READ_ROOM_SERVICE);
+    return span_has_prefix(domain, service) &&
+           span_equal(span_from(domain, service.size), im_domain(im));
+}
+
+/* ---- What changes the log --------------------------------------------------------------- */
+
+static Store__Command *rooms_command(Store__Command__BodyCase body_case)
+{
+    Store__Command *command = mem_zeroed(1, sizeof(*command));
+    store__command__init(command);
+    command->body_case = body_case;
+    return command;
+}
+
+static ProtobufCBinaryData rooms_secret(void)
+{
+    uint8_t *secret = mem_zeroed(APPLY_ROOM_SECRET_SIZE, 1);
+    entropy_fill(secret, APPLY_ROOM_SECRET_SIZE);
+    return (ProtobufCBinaryData){APPLY_ROOM_SECRET_SIZE, secret};
+}
+
+void rooms_reach(struct session *s, struct span room, size_t times)
+{
+    Store__RoomRow *row = NULL;
+    size_t count = 1;
+    if (read_room(im_view(s->worker->im), room, &row) == 1) {
+        count += row->occupant_count;
+        store__room_row__free_unpacked(row, NULL);
+    }
+    reach_add(s, times * count);
+}
+
+void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
+                 struct span ticket, session_done_fn done)
+{
+    const struct im_settings *settings = &s->worker->settings;
+    Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_ENTER);
+    Store__RoomEnter *enter = mem_zeroed(1, sizeof(*enter));
+    store__room_enter__init(enter);
+    enter->room = im_command_text(entry->room);
+    enter->nick = im_command_text(entry->nick);
+    enter->password = im_command_text(entry->password);
+    enter->body = im_command_bytes(entry->body);
+    enter->is_joining = entry->is_joining;
+    enter->may_create = settings->may_create_rooms;
+    enter->secret = rooms_secret();
+    enter->rooms_max = settings->rooms_max;
+    enter->made_max = settings->rooms_made_max;
+    enter->occupants_max = settings->occupants_max;
+    enter->entered_max = settings->rooms_entered_max;
+    if (entry->history) {
+        enter->history = mem_zeroed(1, sizeof(*enter->history));
+        *enter->history = *entry->history; /* numbers only */
+    }
+    command->room_enter = enter;
+    rooms_reach(s, entry->room, 1);
+    intake_command(s, n, command, ticket, done);
+}
+
+void rooms_leave(struct session *s, uint64_t n, struct span room, struct span body,
+                 struct span ticket, session_done_fn done)
+{
+    Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_LEAVE);
+    Store__RoomLeave *leave = mem_zeroed(1, sizeof(*leave));
+    store__room_leave__init(leave);
+    leave->room = im_command_text(room);
+    leave->body = im_command_bytes(body);
+    command->room_leave = leave;
+    if (room.size)
+        rooms_reach(s, room, 1);
+    intake_command(s, n, command, ticket, done);
+}
+
+void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change,
+                  struct span ticket, session_done_fn done)
+{
+    CLEANUP(strbuf_wipe) struct strbuf packed = {0}; /* there may be a password in it */
+    Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_CHANGE);
+    const size_t size = store__room_change__get_packed_size(change);
+    rooms_reach(s, span_text(change->room), change->n_steps ? change->n_steps : 1);
+    store__room_change__pack(change, (uint8_t *)strbuf_reserve(&packed, size));
+    packed.size = size;
+    command->room_change = store__room_change__unpack(NULL, size, (const uint8_t *)packed.data);
+    intake_command(s, n, command, ticket, done);
+}
+
+/* ---- From occupant to occupant ---------------------------------------------------------- */
+
+struct rooms_question {
+    struct session *session;
+    uint64_t n;
+    const struct packet *packet;
+    struct span nick; /* of the session */
+    size_t count;     /* told so far */
+};
+
+/* The answer goes to all sessions with the nick: only the one that asked knows its id. */
+static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct rooms_question *q = arg;
+    struct packet fields = *q->packet;
+    fields.from = session_info_address(q->session);
+    fields.to = span_text(row->address);
+    fields.room = im_bare(q->packet->to);
+    fields.nick = q->nick;
+    fields.origin_id = q->packet->to;
+    struct note *note = note_new(NOTE_PACKET);
+    note_add_user(note, im_bare(fields.to));
+    note->packet = packet_new(&fields);
+    held_put(q->session, q->n, note);
+    q->count++;
+    return !packet_is_request(q->packet);
+}
+
+int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
+{
+    const struct attendance *at = attendance_find(s, im_bare(p->to));
+    if (!at)
+        return ERR_DENIED;
+    struct rooms_question q = {.session = s, .n = n, .packet = p, .nick = span_text(at->nick)};
+    const int rc = read_room_nick_each(im_view(s->worker->im), im_bare(p->to),
+                                       im_resource(p->to), rooms_pass, &q);
+    if (rc < 0 || q.count == 0)
+        return rc < 0 ? rc : ERR_NOT_FOUND;
+    work_finish(s, n);
+    intake_moved(s);
+    return 0;
+}
+
+/* ---- What is known ---------------------------------------------------------------------- */
+
+struct span rooms_nick(const struct session *s, struct span room)
+{
+    const struct attendance *at = attendance_find(s, room);
+    return at ? span_text(at->nick) : SPAN_NONE;
+}
+
+bool rooms_has_any(const struct session *s)
+{
+    const struct work *work = s->works;
+    while (work &&
+           !(work->command && work->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
+        work = work->next;
+    return s->attendances || work;
+}
+
+const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,
+                                Store__RoomRow **ret_own)
+{
+    const struct attendance_room *here = attendance_find_room(w, room);
+    *ret_own = NULL;
+    if (here && here->row)
+        return here->row;
+    (void)read_room(im_view(w->im), room, ret_own);
+    return *ret_own;
+}

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/binding.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/inbox.h"
+#include "node/im/presence/availability.h"
+#include "node/im/session/claim.h"
+#include "node/im/session/farewell.h"
+#include "node/im/stream/intake.h"
+#include "node/im/stream/output.h"
+#include "node/im/sync/copies.h"
+#include "node/im/sync/outlet.h"
+#include "replication/replica.h"
+
+enum { MADE_RESOURCE_SIZE = 8 };
+
+static void binding_grace_over(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct session *s = arg;
+    if (s->live.is_available)
+        return;
+    availability_gone(s->user, &s->live);
+    outlet_tell(s, 0, NULL);
+    inbox_spread(s->user);
+}
+
+static struct session *binding_session(struct session_request *r, const Store__SessionRow *row)
+{
+    struct im_worker *w = r->worker;
+    struct session *s = mem_zeroed(1, sizeof(*s));
+    s->worker = w;
+    s->user = r->user;
+    s->user->pending++;
+    w->pending++;
+    memcpy(s->live.id, r->id, SESSION_ID_SIZE);
+    live_set_address(&s->live, user_name(r->user), span_text(r->resource));
+    s->live.session = s;
+    s->live.epoch = row->epoch;
+    s->live.node_id = row->node_id;
+    s->live.node_epoch = row->node_epoch;
+    s->live.has_client = true;
+    s->live.last_put = row->claim_index; /* nothing of it is shown before the claim */
+    s->live.bound_us = wallclock_us();
+    s->live.bound_index = row->claim_index;
+    s->front = r->front;
+    s->front_ms = im_worker_now_ms(s->worker);
+    s->arg = r->arg;
+    return s;
+}
+
+/* A newer session has the resource: contacts see no gap (M14). */
+static void binding_succeed(struct session *s, struct live *former)
+{
+    struct im_worker *w = s->worker;
+    live_inherit(&s->live, former);
+    if (former->session)
+        farewell_replaced(former->session, s);
+    else
+        copies_drop(w, former);
+    if (s->live.shown) {
+        s->timer.expired = binding_grace_over;
+        s->timer.arg = s;
+        wheel_set(loop_wheel(w->loop), &s->timer, im_worker_now_ms(w) + LIVE_HEIR_MS);
+    }
+}
+
+static int binding_refusal(const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+        return span_is(span_text(result->reason), "disabled") ? ERR_DENIED : ERR_NOT_FOUND;
+    return ERR_CLOSED;
+}
+
+static void binding_add(struct session *s)
+{
+    struct im_worker *w = s->worker;
+    user_add_session(s->user, s);
+    hashmap_set(&w->sessions, session_info_id(s), s);
+    im_worker_count(w, IM_WORKER_SESSIONS, 1);
+}
+
+/* Who has given up takes nothing from a client that is there: unless the log has put the claim
+ * in its place already, which it does not say of one that is newer, or that it does not know
+ * yet. */
+static bool binding_takes_over(const struct session_request *r, const struct live *former,
+                               const Store__SessionRow *row)
+{
+    return !r->is_cancelled || !former->has_client ||
+           !(former->session || former->epoch == 0 || former->bound_index > row->claim_index);
+}
+
+static void binding_bound(struct session_request *r)
+{
+    struct im_worker *w = r->worker;
+    Store__SessionRow *row = claim_row(r);
+    if (!row) {
+        const int rc =
+            r->proposal.rc < 0 ? r->proposal.rc : binding_refusal(r->proposal.result);
+        claim_answer_bind(r, rc, NULL);
+        return;
+    }
+    struct session *s = binding_session(r, row);
+    struct live *former = user_live(r->user, s->live.resource);
+    if (former && binding_takes_over(r, former, row))
+        binding_succeed(s, former);
+    /* Everything up to the claim is behind us before the session is shown anything. */
+    if (row->claim_index > w->feed.position)
+        feed_follow(w, row->claim_index);
+    store__session_row__free_unpacked(row, NULL);
+    binding_add(s);
+    if (w->is_closing) {
+        /* The worker has ended all others; nobody has heard of this one yet. */
+        s->front = NULL;
+        im_worker_count(w, IM_WORKER_DETACHED, 1);
+        farewell_end(s, SESSION_END_SHUTDOWN);
+        claim_answer_bind(r, ERR_CLOSED, NULL);
+        return;
+    }
+    log_debug("im: session bound", LOG_SPAN("address", session_info_address(s)));
+    outlet_tell(s, 0, NULL);
+    claim_answer_bind(r, 0, s);
+}
+
+/* ---- Provisional ------------------------------------------------------------------------ */
+
+/* The claim of a provisional session holds: it is one like any other from here on. */
+static void binding_settle(struct session *s, const Store__SessionRow *row)
+{
+    struct im_worker *w = s->worker;
+    user_remove_live(s->user, &s->live); /* so that the former one is found */
+    struct live *former = user_live(s->user, s->live.resource);
+    user_add_live(s->user, &s->live);
+    s->live.epoch = row->epoch;
+    s->live.bound_index = row->claim_index;
+    if (row->claim_index > s->live.last_put)
+        s->live.last_put = row->claim_index;
+    if (former)
+        binding_succeed(s, former);
+    availability_reveal(s->user);
+    if (row->claim_index > w->feed.position)
+        feed_follow(w, row->claim_index);
+    outbound_ask_again(&s->outbound);
+    if (live_takes_messages(&s->live) && !s->flushed_to)
+        inbox_flush(s);
+    outlet_tell(s, 0, NULL);
+    progress_flush_session(s);
+    output_pump(s);
+    intake_pump(s);
+    intake_moved(s);
+}
+
+static void binding_confirmed(struct session_request *r)
+{
+    struct session *s = r->session;
+    Store__SessionRow *row = claim_row(r);
+    s->claim_count--;
+    s->is_resuming = false;
+    if (!row)
+        farewell_fence(s); /* the user was removed, say */
+    else if (s->is_ending)
+        s->live.epoch = row->epoch;
+    else
+        binding_settle(s, row);
+    if (row)
+        store__session_row__free_unpacked(row, NULL);
+    claim_free(r);
+    if (s->is_ending)
+        farewell_settle(s);
+}
+
+static void binding_tired(struct wheel_timer *t, void *arg)
+{
+    struct session_request *r = arg;
+    struct im_worker *w = r->worker;
+    if (!w->outage.is_on || w->is_closing || r->is_cancelled) {
+        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + OUTAGE_LOOK_MS);
+        return;
+    }
+    const struct im_config *config = &w->im->config;
+    Store__SessionRow row = STORE__SESSION_ROW__INIT;
+    row.node_id = config->node_id;
+    row.node_epoch = config->node_epoch;
+    row.claim_index = w->feed.position;
+    struct session *s = binding_session(r, &row);
+    s->is_resuming = true; /* nothing of it goes into the log before the claim */
+    s->claim_count++;
+    r->session = s;
+    r->claimed = binding_confirmed;
+    binding_add(s);
+    outlet_tell(s, 0, NULL);
+    log_info("im: session bound in degraded mode, without the store",
+             LOG_SPAN("address", session_info_address(s)));
+    r->bound(r->arg, 0, s);
+}
+
+/* ---- Bind ----------------------------------------------------------------------------- */
+
+void binding_bind(struct im_worker *w, const struct session_wish *wish,
+                  const struct front *front, void *arg, session_bound_fn bound,
+                  struct session_request **ret_request)
+{
+    struct session_request *r = claim_new(w, wish->user, front, arg);
+    *ret_request = r;
+    r->bound = bound;
+    entropy_fill(r->id, sizeof(r->id));
+    r->is_resumable = wish->is_resumable;
+    if (wish->resource.size) {
+        r->resource = mem_text(wish->resource.ptr, wish->resource.size);
+    } else {
+        unsigned char random[MADE_RESOURCE_SIZE];
+        struct strbuf made = {0};
+        entropy_fill(random, sizeof(random));
+        for (size_t i = 0; i < sizeof(random); i++)
+            strbuf_printf(&made, "%02x", random[i]);
+        r->resource = strbuf_steal(&made);
+    }
+    struct user *u = NULL;
+    r->rc = w->is_open && !w->is_closing ? user_open(w, wish->user, &u) : ERR_CLOSED;
+    if (r->rc < 0) {
+        claim_answer_later(r);
+        return;
+    }
+    claim_attach_user(r, u);
+    /* What a session that is about to be replaced knows goes before the claim: the store
+     * listens to it no more after that. */
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->is_in_progress)
+            progress_flush_session(s);
+    r->seen_index = w->feed.position;
+    r->claimed = binding_bound;
+    r->patience = (struct wheel_timer){.expired = binding_tired, .arg = r};
+    wheel_set(loop_wheel(w->loop), &r->patience, im_worker_now_ms(w) + OUTAGE_PATIENCE_MS);
+    claim_send(r);
+}
+
+void binding_cancel(struct session_request *r)
+{
+    r->is_cancelled = true;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Resource binding (RFC 6120, 7). See resumption.h for resuming on another stream.
+ *
+ *   claim -> applied -> take over the resource -> follow the feed -> bound()
+ *
+ * Without a leader no claim can commit, but users can still log in with a provisional session.
+ * It exchanges presence, and messages as early copies. It receives its inbox and becomes
+ * resumable once its claim is applied. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "node/im/session/session.h"
+
+struct user;
+
+/* Implement session_bind() and session_request_cancel(). */
+void binding_bind(struct im_worker *w, const struct session_wish *wish,
+                  const struct front *front, void *arg, session_bound_fn bound,
+                  struct session_request **ret_request);
+void binding_cancel(struct session_request *r);

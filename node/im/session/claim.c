@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/claim.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/session/farewell.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum {
+    CLAIM_RETRY_MS = 100,
+    CLAIM_TRIES_MAX = 100,   /* for 10 s */
+    CLAIM_DETACHED_MAX = 64, /* named in one claim */
+};
+
+struct session_request *claim_new(struct im_worker *w, struct span user,
+                                  const struct front *front, void *arg)
+{
+    struct session_request *r = mem_zeroed(1, sizeof(*r));
+    r->worker = w;
+    r->user_name = mem_text(user.ptr, user.size);
+    r->front = front;
+    r->arg = arg;
+    w->pending++;
+    return r;
+}
+
+void claim_attach_user(struct session_request *r, struct user *u)
+{
+    r->user = u;
+    r->next = u->requests;
+    u->requests = r;
+}
+
+void claim_free(struct session_request *r)
+{
+    struct im_worker *w = r->worker;
+    if (r->user) {
+        struct session_request **link = &r->user->requests;
+        while (*link != r)
+            link = &(*link)->next;
+        *link = r->next;
+        user_release(r->user);
+    }
+    wheel_cancel(loop_wheel(w->loop), &r->retry);
+    wheel_cancel(loop_wheel(w->loop), &r->patience);
+    inlet_forget(&w->inlet, &r->echo);
+    proposal_release(&r->proposal);
+    takeover_sent_done(&r->sent);
+    free(r->user_name);
+    free(r->resource);
+    free(r);
+    w->pending--;
+    im_worker_settled(w);
+}
+
+/* Answers, from wherever, and frees. */
+void claim_answer_bind(struct session_request *r, int rc, struct session *s)
+{
+    const session_bound_fn bound = r->bound;
+    void *arg = r->arg;
+    const bool is_cancelled = r->is_cancelled;
+    claim_free(r);
+    if (!is_cancelled)
+        bound(arg, rc, s);
+    else if (s)
+        farewell_close(s);
+}
+
+void claim_answer_resume(struct session_request *r, enum session_resumed outcome,
+                         struct session *s, uint64_t h)
+{
+    const session_resumed_fn resumed = r->resumed;
+    void *arg = r->arg;
+    const bool is_cancelled = r->is_cancelled;
+    claim_free(r);
+    if (!is_cancelled)
+        resumed(arg, outcome, s, h);
+}
+
+static void claim_later(struct message *m, void *owner)
+{
+    (void)owner;
+    struct session_request *r =
+        (struct session_request *)((char *)m - offsetof(struct session_request, later));
+    if (r->bound)
+        claim_answer_bind(r, r->rc, NULL);
+    else
+        claim_answer_resume(r, r->outcome, NULL, r->failed_h);
+}
+
+static void claim_later_discard(struct message *m)
+{
+    claim_free((struct session_request *)((char *)m - offsetof(struct session_request, later)));
+}
+
+void claim_answer_later(struct session_request *r)
+{
+    r->later.deliver = claim_later;
+    r->later.discard = claim_later_discard;
+    loop_later(r->worker->loop, &r->later);
+}
+
+/* ---- The proposal ----------------------------------------------------------------------- */
+
+static void claim_retry(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    claim_send(arg);
+}
+
+/* Not known whether it was committed: the same again, and the row says. */
+static bool claim_may_go_again(const struct proposal *p)
+{
+    return p->rc == ERR_UNKNOWN || p->rc == ERR_NOT_LEADER || p->rc == ERR_FULL;
+}
+
+/* Whether somebody still waits for it. */
+static bool claim_is_wanted(const struct session_request *r)
+{
+    return !r->is_cancelled && (!r->session || (r->session->front && !r->session->is_ending));
+}
+
+/* A bind that found a newer session of its resource: the client that is there now wins. */
+static bool claim_is_contested(const struct proposal *p)
+{
+    return p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
+           span_is(span_text(p->result->reason), "newer-session");
+}
+
+static void claim_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct session_request *r = (struct session_request *)p;
+    struct im_worker *w = r->worker;
+    const bool is_urgent = r->resumed && w->outage.is_on; /* the client may sign in anew */
+    const bool is_provisional = r->bound && r->session && claim_is_wanted(r);
+    const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
+    if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
+        r->tries++;
+        r->retry.expired = claim_retry;
+        r->retry.arg = r;
+        wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + CLAIM_RETRY_MS);
+        return;
+    }
+    if (claim_is_contested(p) && claim_is_wanted(r) && r->tries < CLAIM_TRIES_MAX) {
+        r->tries++;
+        r->seen_index = p->result->index;
+        claim_send(r);
+        return;
+    }
+    r->claimed(r);
+}
+
+static void claim_refused(struct message *m, void *owner)
+{
+    claim_answered(
+        &((struct session_request *)((char *)m - offsetof(struct session_request, later)))
+             ->proposal,
+        owner);
+}
+
+void claim_propose(struct session_request *r, const Store__Command *command)
+{
+    r->is_claim = command->body_case == STORE__COMMAND__BODY_SESSION_CLAIM;
+    proposal_fill(&r->proposal, command);
+    r->proposal.home = r->worker->loop;
+    r->proposal.answered = claim_answered;
+    int rc = r->proposal.rc;
+    if (rc == 0)
+        rc = replica_propose(im_replica(r->worker->im), &r->proposal);
+    if (rc == 0)
+        return;
+    r->proposal.rc = rc;
+    r->later.deliver = claim_refused;
+    r->later.discard = claim_later_discard;
+    loop_later(r->worker->loop, &r->later);
+}
+
+/* The user's sessions without a client: over the limit they go before the others. */
+static size_t claim_detached(const struct session_request *r, ProtobufCBinaryData *ids,
+                             size_t count_max)
+{
+    const struct user *u = user_find(r->worker, span_text(r->user_name));
+    size_t count = 0;
+    for (struct session *s = u ? u->sessions : NULL; s && count < count_max; s = s->next)
+        if (!s->front)
+            ids[count++] = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)s->live.id};
+    return count;
+}
+
+void claim_send(struct session_request *r)
+{
+    const struct im_worker *w = r->worker;
+    ProtobufCBinaryData detached[CLAIM_DETACHED_MAX];
+    Store__SessionClaim claim = STORE__SESSION_CLAIM__INIT;
+    claim.session_id.data = (uint8_t *)r->id;
+    claim.session_id.len = SESSION_ID_SIZE;
+    claim.user = r->user_name;
+    claim.resource = r->resource;
+    claim.node_id = w->im->config.node_id;
+    claim.node_epoch = w->im->config.node_epoch;
+    claim.expected_epoch = r->epoch;
+    claim.client_h = r->h;
+    claim.is_resumable = r->epoch != 0 || r->is_resumable;
+    claim.sessions_max = w->settings.sessions_max;
+    claim.seen_index = r->epoch ? 0 : r->seen_index;
+    claim.detached = detached;
+    claim.n_detached = r->epoch ? 0 : claim_detached(r, detached, CLAIM_DETACHED_MAX);
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SESSION_CLAIM;
+    command.session_claim = &claim;
+    claim_propose(r, &command);
+}
+
+/* The row of the claim, if it holds: by its answer, or, for one whose outcome was unknown,
+ * because the store shows it. */
+Store__SessionRow *claim_row(struct session_request *r)
+{
+    Store__SessionRow *row = NULL;
+    if (r->proposal.rc < 0)
+        return NULL;
+    const bool is_done = r->proposal.result->outcome == STORE__RESULT__OUTCOME__DONE;
+    if (!is_done && r->tries == 0)
+        return NULL;
+    if (read_session(im_view(r->worker->im), span_of(r->id, SESSION_ID_SIZE), &row) < 1)
+        return NULL;
+    if (row->ended_us == 0 && row->epoch == r->epoch + 1 &&
+        row->node_id == r->worker->im->config.node_id)
+        return row;
+    store__session_row__free_unpacked(row, NULL);
+    return NULL;
+}

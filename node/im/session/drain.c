@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/drain.h"
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/session/farewell.h"
+
+static void drain_later(struct drain *d)
+{
+    wheel_set(loop_wheel(d->worker->loop), &d->timer,
+              im_worker_now_ms(d->worker) + DRAIN_TICK_MS);
+}
+
+static bool drain_is_due(const struct drain *d, const struct session *s)
+{
+    const uint64_t now_ms = im_worker_now_ms(d->worker);
+    if (!s->front || s->is_ending || s->is_doomed || s->is_resuming || s->claim_count)
+        return false;
+    return s->front_ms < d->since_ms + DRAIN_GRACE_MS || now_ms - s->front_ms > DRAIN_STAY_MS;
+}
+
+static void drain_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct drain *d = arg;
+    const struct im_worker *w = d->worker;
+    const unsigned share = DRAIN_TICK_CLIENTS / w->im->config.worker_count;
+    struct session *chosen[DRAIN_TICK_CLIENTS];
+    size_t count = 0, position = 0;
+    void *value = NULL;
+    drain_later(d);
+    if (w->peer_count == 0)
+        return; /* nobody could go on with them now */
+    while (count < (share ? share : 1) && hashmap_next(&w->sessions, &position, NULL, &value))
+        if (drain_is_due(d, value))
+            chosen[count++] = value;
+    for (size_t i = 0; i < count; i++)
+        farewell_hand_over(chosen[i]);
+}
+
+void drain_open(struct drain *d, struct im_worker *w)
+{
+    *d = (struct drain){.worker = w, .timer = {.expired = drain_due, .arg = d}};
+}
+
+void drain_close(struct drain *d)
+{
+    if (d->worker)
+        wheel_cancel(loop_wheel(d->worker->loop), &d->timer);
+}
+
+void drain_follow(struct drain *d, bool is_sent_away)
+{
+    if (is_sent_away == (d->since_ms != 0))
+        return;
+    if (d->worker->index == 0)
+        log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_sent_away));
+    d->since_ms = is_sent_away ? im_worker_now_ms(d->worker) : 0;
+    if (is_sent_away)
+        drain_later(d);
+    else
+        drain_close(d);
+}

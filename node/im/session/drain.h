@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Node drain: disconnects clients gradually after an administrator moves this node's users
+ * away. A resumable client has its connection dropped and resumes on another node; its session
+ * waits here until then, and contacts see no change. Other clients receive a shutdown error and
+ * log in again.
+ *
+ * A client that reconnects here is assumed to have no alternative. It is served, and
+ * disconnected again after DRAIN_STAY_MS.
+ *
+ * Threads: the owning worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/wheel.h"
+
+struct im_worker;
+
+enum {
+    DRAIN_TICK_MS = 250,
+    DRAIN_TICK_CLIENTS = 50, /* across all workers: 200 per second */
+    DRAIN_GRACE_MS = 2000,   /* logins this soon after the drain began are not reconnects */
+    DRAIN_STAY_MS = 300000,  /* for clients that reconnect */
+};
+
+struct drain {
+    struct im_worker *worker;
+    struct wheel_timer timer;
+    uint64_t since_ms; /* loop time; 0: not draining */
+};
+
+void drain_open(struct drain *d, struct im_worker *w);
+void drain_close(struct drain *d);
+
+/* Applies the current drain state from the log. */
+void drain_follow(struct drain *d, bool is_sent_away);

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/orphans.h"
+
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/err.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/sync/copies.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum {
+    ORPHANS_LOOK_MS = 2000,
+    ORPHANS_NODES_MAX = 64, /* rows of the node table that are looked at */
+};
+
+/* One node's present life, and since when its former sessions are orphans. */
+struct orphans_node {
+    uint64_t id, epoch;
+    uint64_t since_us; /* of those of former lives: of its start */
+    uint64_t down_us;  /* of those of this life; 0: it is up */
+};
+
+struct orphans_search {
+    struct orphans_node nodes[ORPHANS_NODES_MAX];
+    size_t node_count;
+    uint64_t due_us;      /* whose node was lost before that ends */
+    uint64_t searched_us; /* whose node was lost before that has ended */
+    struct orphans *found;
+};
+
+/* ---- Looking ---------------------------------------------------------------------------- */
+
+static bool orphans_add_node(const Store__NodeRow *row, void *arg)
+{
+    struct orphans_search *search = arg;
+    const bool is_gone = row->is_down || row->is_removed;
+    /* A row of an earlier build does not tell since when: then from the first stamp on. */
+    search->nodes[search->node_count++] =
+        (struct orphans_node){.id = row->node_id,
+                              .epoch = row->epoch,
+                              .since_us = row->up_us ? row->up_us : 1,
+                              .down_us = is_gone ? (row->down_us ? row->down_us : 1) : 0};
+    return search->node_count < ORPHANS_NODES_MAX;
+}
+
+static bool orphans_is_due(const struct orphans_search *search, const Store__SessionRow *row)
+{
+    for (size_t i = 0; i < search->node_count; i++) {
+        const struct orphans_node *node = &search->nodes[i];
+        if (node->id != row->node_id)
+            continue;
+        const uint64_t since_us =
+            row->node_epoch < node->epoch ? node->since_us : node->down_us;
+        return since_us && since_us <= search->due_us;
+    }
+    return false;
+}
+
+static bool orphans_look_at(const Store__SessionRow *row, void *arg)
+{
+    struct orphans_search *search = arg;
+    if (row->session_id.len != SESSION_ID_SIZE || !orphans_is_due(search, row))
+        return true;
+    struct orphans_session *s = &search->found->sessions[search->found->count++];
+    memcpy(s->id, row->session_id.data, SESSION_ID_SIZE);
+    s->epoch = row->epoch;
+    return search->found->count < ORPHANS_FOUND_MAX;
+}
+
+static bool orphans_is_news(const struct orphans_search *search, uint64_t lost_us)
+{
+    return lost_us > search->searched_us && lost_us <= search->due_us;
+}
+
+/* Whether a node's loss has become due since: else there is no need to look at all sessions. */
+static bool orphans_may_be_there(const struct orphans_search *search)
+{
+    for (size_t i = 0; i < search->node_count; i++)
+        if (orphans_is_news(search, search->nodes[i].since_us) ||
+            orphans_is_news(search, search->nodes[i].down_us))
+            return true;
+    return false;
+}
+
+static void orphans_search(struct orphans *o)
+{
+    const struct im_worker *w = o->worker;
+    const struct statedb_view *view = im_view(w->im);
+    const uint64_t window_us = (uint64_t)w->settings.resume_window_ms * 1000;
+    const uint64_t now_us = wallclock_us();
+    struct orphans_search search = {.found = o, .searched_us = o->searched_us};
+    search.due_us = now_us > window_us ? now_us - window_us : 0;
+    int rc = read_node_table(view, orphans_add_node, &search);
+    if (rc == 0 && orphans_may_be_there(&search))
+        rc = read_sessions(view, orphans_look_at, &search);
+    if (rc < 0)
+        log_error("im: sessions cannot be read", LOG_RC(rc));
+    else if (o->count == 0)
+        o->searched_us = search.due_us;
+}
+
+/* ---- Ending ----------------------------------------------------------------------------- */
+
+static void orphans_later(struct orphans *o)
+{
+    wheel_set(loop_wheel(o->worker->loop), &o->timer,
+              im_worker_now_ms(o->worker) + ORPHANS_LOOK_MS);
+}
+
+static void orphans_next(struct orphans *o);
+
+static void orphans_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct orphans *o = (struct orphans *)p;
+    struct im_worker *w = o->worker;
+    const int rc = p->rc;
+    w->pending--;
+    proposal_release(p);
+    if (!w->is_closing && rc == 0)
+        orphans_next(o);
+    else if (!w->is_closing && rc != ERR_CLOSED)
+        orphans_later(o);
+    im_worker_settled(w);
+}
+
+static int orphans_end(struct orphans *o, struct orphans_session *s)
+{
+    struct im_worker *w = o->worker;
+    Store__SessionEnd end = STORE__SESSION_END__INIT;
+    end.session_id.data = (uint8_t *)s->id;
+    end.session_id.len = SESSION_ID_SIZE;
+    end.epoch = s->epoch;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SESSION_END;
+    command.session_end = &end;
+    proposal_fill(&o->proposal, &command);
+    o->proposal.home = w->loop;
+    o->proposal.answered = orphans_answered;
+    const int rc = replica_propose(im_replica(w->im), &o->proposal);
+    if (rc < 0)
+        proposal_release(&o->proposal);
+    else
+        w->pending++;
+    return rc;
+}
+
+/* One after the other: there is no hurry, and the log has better things to do. */
+static void orphans_next(struct orphans *o)
+{
+    const struct im_worker *w = o->worker;
+    struct replica_status status;
+    replica_status(im_replica(w->im), &status);
+    if (!status.is_leader)
+        o->count = 0;
+    else if (o->count == 0)
+        orphans_search(o);
+    if (o->count == 0 || orphans_end(o, &o->sessions[--o->count]) < 0)
+        orphans_later(o);
+}
+
+static void orphans_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct orphans *o = arg;
+    copies_sweep(o->worker, false);
+    if (o->worker->index == 0)
+        orphans_next(o);
+    else
+        orphans_later(o);
+}
+
+void orphans_open(struct orphans *o, struct im_worker *w)
+{
+    o->worker = w;
+    o->timer.expired = orphans_due;
+    o->timer.arg = o;
+    orphans_later(o);
+}
+
+void orphans_close(struct orphans *o)
+{
+    if (o->worker)
+        wheel_cancel(loop_wheel(o->worker->loop), &o->timer);
+}

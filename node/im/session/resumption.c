@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/resumption.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/session/claim.h"
+#include "node/im/session/farewell.h"
+#include "node/im/session/takeover.h"
+#include "node/im/stream/intake.h"
+#include "node/im/stream/output.h"
+#include "node/im/sync/copies.h"
+#include "node/im/sync/outlet.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum {
+    LOOK_MS = 50,
+    LOOKS_MAX = 40, /* for 2 s */
+};
+
+/* ---- Of a session that is served here -----------------------------------------------------
+ */
+
+void resumption_complete(struct session *s)
+{
+    struct session_request *r = s->resume;
+    s->resume = NULL;
+    if (r->is_cancelled) {
+        outlet_tell(s, 0, NULL); /* it is here all the same */
+        farewell_wait(s);
+        claim_free(r);
+        return;
+    }
+    wheel_cancel(loop_wheel(s->worker->loop), &s->timer);
+    s->front = r->front;
+    s->front_ms = im_worker_now_ms(s->worker);
+    s->arg = r->arg;
+    s->live.has_client = true;
+    outlet_tell(s, 0, NULL);
+    im_worker_count(s->worker, IM_WORKER_DETACHED, -1);
+    s->is_window_closed = false;
+    s->safe_told = session_info_safe(s);
+    outbound_set_active(&s->outbound, true); /* XEP-0352: not restored */
+    claim_answer_resume(r, SESSION_RESUMED, s, s->safe_told);
+    if (s->front) {
+        outbound_thaw(&s->outbound);
+        output_pump(s);
+    }
+}
+
+void resumption_failed(struct session *s)
+{
+    struct session_request *r = s->resume;
+    s->resume = NULL;
+    claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
+}
+
+/* The claim held: the marks up to h left the inbox with it, later ones are forgotten. */
+static void resumption_renumber(struct session *s, uint64_t h)
+{
+    struct outbound_item *items = outbound_resume(&s->outbound, h);
+    while (items) {
+        struct outbound_item *item = items;
+        items = item->next;
+        if (item->message) {
+            user_row_confirm(s->user, item->message);
+            if (item->is_marked)
+                user_row_forget(s->user, item->message);
+            else
+                progress_confirm(s, item->message, false);
+        }
+        early_confirmed(s, item);
+        outbound_item_free(item);
+    }
+    s->acked_stored = h;
+}
+
+static void resumption_claimed(struct session_request *r)
+{
+    struct session *s = r->session;
+    Store__SessionRow *row = claim_row(r);
+    r->session = NULL;
+    s->claim_count--;
+    s->is_resuming = false;
+    if (row)
+        s->live.epoch = row->epoch;
+    if (s->is_ending) {
+        if (row)
+            store__session_row__free_unpacked(row, NULL);
+        claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
+        farewell_settle(s);
+        return;
+    }
+    if (!row) {
+        if (r->proposal.rc < 0) {
+            claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
+            farewell_wait(s);
+            return;
+        }
+        farewell_moved(s); /* it has gone on elsewhere, or is over */
+        claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
+        return;
+    }
+    if (row->safe > s->safe_applied)
+        s->safe_applied = row->safe;
+    store__session_row__free_unpacked(row, NULL);
+    resumption_renumber(s, r->h);
+    s->resume = r;
+    farewell_wait(s);
+    intake_pump(s);
+    progress_flush_session(s);
+    intake_moved(s);
+}
+
+/* ---- Takeover ------------------------------------------------------------------------- */
+
+/* h modulo 2^32 against what the row knows; the store forgets marks up to it. */
+static uint64_t resumption_full_h(uint64_t known, uint32_t h)
+{
+    const uint32_t ahead = h - (uint32_t)known;
+    return ahead < UINT32_MAX / 2 ? known + ahead : known;
+}
+
+static void resumption_look(struct session_request *r);
+static void resumption_taken_over(struct session_request *r);
+
+static void resumption_heard(void *arg)
+{
+    resumption_taken_over(arg);
+}
+
+/* The claim of a session that another node has served is answered. */
+static void resumption_taken_over(struct session_request *r)
+{
+    struct im_worker *w = r->worker;
+    const struct span id = span_of(r->id, SESSION_ID_SIZE);
+    Store__SessionRow *row = claim_row(r);
+    if (row && w->is_closing) { /* all others have ended by now: it goes on elsewhere */
+        store__session_row__free_unpacked(row, NULL);
+        row = NULL;
+    }
+    if (row && !r->echo.is_done) { /* or it would show its client yesterday's presence */
+        r->echo.done = resumption_heard;
+        r->echo.arg = r;
+        store__session_row__free_unpacked(row, NULL);
+        return;
+    }
+    if (!row) { /* no leader; or somebody else has claimed it since, or ended it */
+        claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
+        return;
+    }
+    if (row->claim_index > w->feed.position)
+        feed_follow(w, row->claim_index);
+    inlet_hear_of(&w->inlet, id);
+    struct live *copy = copies_take(w, id);
+    if (!copy) {
+        r->epoch = row->epoch;
+        store__session_row__free_unpacked(row, NULL);
+        resumption_look(r);
+        return;
+    }
+    const uint64_t since_ms = takeover_since(r->user, copy);
+    struct session *s = takeover_session(r->user, copy, row);
+    log_info("im: session resumed on this node", LOG_SPAN("address", session_info_address(s)));
+    takeover_catch_up(s, row, &r->sent, since_ms);
+    store__session_row__free_unpacked(row, NULL);
+    s->resume = r;
+    farewell_wait(s);
+    resumption_complete(s);
+}
+
+static void resumption_take_over(struct session_request *r, const Store__SessionRow *row)
+{
+    struct user *u = NULL;
+    if (user_open(r->worker, span_text(r->user_name), &u) < 0) {
+        claim_answer_later(r); /* disabled or removed meanwhile */
+        return;
+    }
+    if (!r->user)
+        claim_attach_user(r, u);
+    r->epoch = row->epoch;
+    r->h = resumption_full_h(row->client_h, r->client_h);
+    if (r->sent.position == 0) /* else it was claimed for this request before */
+        takeover_read_sent(r->worker, row, r->h, &r->sent);
+    free(r->resource);
+    r->resource = mem_text(row->resource, strlen(row->resource));
+    r->claimed = resumption_taken_over;
+    inlet_forget(&r->worker->inlet, &r->echo);
+    inlet_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
+    claim_send(r);
+}
+
+static void resumption_ended(struct session_request *r)
+{
+    const Store__Result *result = r->proposal.result;
+    if (r->proposal.rc < 0) {
+        claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
+        return;
+    }
+    const bool is_known = result->session != NULL;
+    const uint64_t h = is_known ? inbound_stored_h(result->session->safe) : r->failed_h;
+    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, h);
+}
+
+static void resumption_end_row(struct session_request *r, const Store__SessionRow *row)
+{
+    Store__SessionEnd end = STORE__SESSION_END__INIT;
+    end.session_id.data = (uint8_t *)r->id;
+    end.session_id.len = SESSION_ID_SIZE;
+    end.epoch = row->epoch;
+    end.has_client_h = true;
+    end.client_h = resumption_full_h(row->client_h, r->client_h);
+    end.is_resume_failed = true;
+    r->failed_h = inbound_stored_h(row->safe);
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SESSION_END;
+    command.session_end = &end;
+    r->claimed = resumption_ended;
+    claim_propose(r, &command);
+}
+
+static void resumption_look_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    resumption_look(arg);
+}
+
+/* The live copy may be on its way. */
+static bool resumption_may_wait(struct session_request *r)
+{
+    struct im_worker *w = r->worker;
+    if (w->is_alone || r->is_cancelled || r->look_count++ >= LOOKS_MAX)
+        return false;
+    r->retry.expired = resumption_look_due;
+    r->retry.arg = r;
+    wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
+    return true;
+}
+
+/* A session that is not served here. With a live copy it goes on, with the newest one; nobody
+ * has one: it is over, but what arrived counts. */
+static void resumption_elsewhere(struct session_request *r)
+{
+    struct im_worker *w = r->worker;
+    const struct span id = span_of(r->id, SESSION_ID_SIZE);
+    const struct live *copy = hashmap_find(&w->copies, id);
+    Store__SessionRow *row = NULL;
+    const int rc = read_session(im_view(w->im), id, &row);
+    const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
+    const bool is_living = is_mine && row->ended_us == 0;
+    const bool may_go_on = is_living && row->is_resumable && copy;
+    const bool is_overtaken = is_living && r->epoch && r->epoch != row->epoch;
+    r->outcome = is_overtaken ? SESSION_RESUME_BUSY : SESSION_RESUME_UNKNOWN;
+    if (is_living)
+        r->epoch = row->epoch;
+    const bool is_newest = may_go_on && copy->epoch >= row->epoch;
+    if (is_overtaken || !is_mine)
+        claim_answer_later(r);
+    else if (is_living && !is_newest && resumption_may_wait(r))
+        (void)0;
+    else if (may_go_on)
+        resumption_take_over(r, row);
+    else
+        resumption_end_row(r, row);
+    if (row)
+        store__session_row__free_unpacked(row, NULL);
+}
+
+static void resumption_here(struct session_request *r, struct session *s)
+{
+    r->session = s;
+    r->epoch = s->live.epoch;
+    free(r->resource);
+    r->resource = mem_text(s->live.resource.ptr, s->live.resource.size);
+    if (!r->user)
+        claim_attach_user(r, s->user);
+    if (s->front) {
+        const struct front *former = s->front;
+        void *former_arg = s->arg;
+        farewell_detach(s);
+        former->ended(former_arg, SESSION_END_RESUMED);
+    }
+    wheel_cancel(loop_wheel(r->worker->loop), &s->timer);
+    progress_flush_session(s);
+    s->is_resuming = true;
+    s->claim_count++;
+    r->claimed = resumption_claimed;
+    claim_send(r);
+}
+
+/* Whether the log says that another node has gone on with the session. */
+static bool resumption_has_moved(const struct session *s)
+{
+    Store__SessionRow *row = NULL;
+    if (s->is_resuming || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
+        return false;
+    const bool has_moved = row->ended_us == 0 && row->epoch > s->live.epoch;
+    store__session_row__free_unpacked(row, NULL);
+    return has_moved;
+}
+
+static void resumption_look(struct session_request *r)
+{
+    struct session *s = hashmap_find(&r->worker->sessions, span_of(r->id, SESSION_ID_SIZE));
+    if (r->is_cancelled) {
+        claim_answer_later(r);
+        return;
+    }
+    if (s && resumption_has_moved(s)) {
+        farewell_moved(s);
+        s = NULL;
+    }
+    if (!s) {
+        resumption_elsewhere(r);
+        return;
+    }
+    r->h = outbound_full_count(&s->outbound, r->client_h);
+    if (!span_is(s->live.bare, r->user_name) || !s->is_resumable) {
+        r->outcome = SESSION_RESUME_UNKNOWN;
+    } else if (s->is_resuming || s->resume) {
+        r->outcome = SESSION_RESUME_BUSY;
+    } else if (r->h != UINT64_MAX) {
+        resumption_here(r, s);
+        return;
+    } else {
+        r->outcome = SESSION_RESUME_BAD_COUNT;
+    }
+    claim_answer_later(r);
+}
+
+static void resumption_informed(struct readindex_read *read, void *owner)
+{
+    struct session_request *r =
+        (struct session_request *)((char *)read - offsetof(struct session_request, barrier));
+    (void)owner;
+    if (read->rc == 0) {
+        resumption_look(r);
+        return;
+    }
+    r->outcome = SESSION_RESUME_BUSY;
+    claim_answer_later(r);
+}
+
+/* This node may be behind, and the client may give up and go on elsewhere while it is asked for
+ * here. So the claim is made against what was true when the client came: whoever claims after
+ * that has spoken to it later. */
+static void resumption_inform(struct session_request *r)
+{
+    r->barrier.home = r->worker->loop;
+    r->barrier.ready = resumption_informed;
+    r->outcome = SESSION_RESUME_BUSY;
+    if (r->worker->is_alone)
+        resumption_look(r);
+    else if (r->worker->outage.is_on ||
+             replica_read(im_replica(r->worker->im), &r->barrier) < 0)
+        claim_answer_later(r);
+}
+
+void resumption_start(struct im_worker *w, struct span user, struct span session_id,
+                      uint32_t client_h, const struct front *front, void *arg,
+                      session_resumed_fn resumed, struct session_request **ret_request)
+{
+    struct session_request *r = claim_new(w, user, front, arg);
+    *ret_request = r;
+    r->resumed = resumed;
+    r->outcome = SESSION_RESUME_UNKNOWN;
+    if (session_id.size != SESSION_ID_SIZE || !w->is_open || w->is_closing) {
+        claim_answer_later(r);
+        return;
+    }
+    memcpy(r->id, session_id.ptr, SESSION_ID_SIZE);
+    r->client_h = client_h;
+    resumption_inform(r);
+}

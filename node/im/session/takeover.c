@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/takeover.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/delivery.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/eventing.h"
+#include "node/im/room/absence.h"
+#include "node/im/stream/output.h"
+#include "replication/read/read.h"
+#include "replication/read/read_feed.h"
+
+/* Behind the time after which a client that does not answer is taken for lost: what it was sent
+ * before that may not have arrived. */
+enum { TAKEOVER_GRACE_MS = 30000 };
+
+struct session *takeover_session(struct user *u, struct live *copy,
+                                 const Store__SessionRow *row)
+{
+    struct im_worker *w = u->worker;
+    struct session *s = mem_zeroed(1, sizeof(*s));
+    s->worker = w;
+    s->live = *copy;
+    free(copy);
+    s->live.next = NULL;
+    s->live.session = s;
+    s->live.epoch = row->epoch;
+    s->live.version = 0;
+    s->live.has_client = false;
+    s->live.node_id = row->node_id;
+    s->live.node_epoch = row->node_epoch;
+    if (row->claim_index > s->live.last_put)
+        s->live.last_put = row->claim_index;
+    inbound_restore(&s->inbound, row->safe, row->durable_n);
+    outbound_restore(&s->outbound, row->client_h);
+    s->safe_stored = s->safe_applied = row->safe;
+    s->acked_stored = row->client_h;
+    s->is_resumable = s->is_resumable_stored = true;
+    s->flushed_to = live_takes_messages(&s->live) ? row->position : 0;
+    u->pending++;
+    w->pending++;
+    user_add_session(u, s);
+    hashmap_set(&w->sessions, session_info_id(s), s);
+    im_worker_count(w, IM_WORKER_SESSIONS, 1);
+    im_worker_count(w, IM_WORKER_DETACHED, 1);
+    return s;
+}
+
+uint64_t takeover_since(const struct user *u, const struct live *copy)
+{
+    const struct im_worker *w = u->worker;
+    uint64_t ms = im_worker_peer_lost_ms(w, copy->node_id, copy->node_epoch);
+    if (ms == 0)
+        ms = im_worker_now_ms(w);
+    if (!copy->has_client && copy->lost_ms && copy->lost_ms < ms)
+        ms = copy->lost_ms;
+    const uint64_t silence_ms = (uint64_t)w->settings.answer_ms + TAKEOVER_GRACE_MS;
+    return ms > silence_ms ? ms - silence_ms : 0;
+}
+
+/* ---- What was sent ---------------------------------------------------------------------- */
+
+struct takeover_marks {
+    struct takeover_sent *sent;
+    uint64_t h;
+    size_t capacity;
+};
+
+static bool takeover_mark(uint64_t seq, uint64_t message, void *arg)
+{
+    struct takeover_marks *marks = arg;
+    struct takeover_sent *sent = marks->sent;
+    if (sent->count == marks->capacity) {
+        marks->capacity = marks->capacity ? marks->capacity * 2 : 16;
+        sent->messages = mem_resized(sent->messages, marks->capacity, sizeof(*sent->messages));
+    }
+    sent->messages[sent->count++] = message;
+    if (seq <= marks->h)
+        sent->had_count = sent->count;
+    return true;
+}
+
+void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row, uint64_t h,
+                        struct takeover_sent *ret_sent)
+{
+    struct takeover_marks marks = {.sent = ret_sent, .h = h};
+    const struct span id = span_of(row->session_id.data, row->session_id.len);
+    ret_sent->position = row->position;
+    const int rc = read_marks(im_view(w->im), id, takeover_mark, &marks);
+    if (rc < 0)
+        log_error("im: send marks of a session cannot be read",
+                  LOG_SPAN("user", span_text(row->user)), LOG_RC(rc));
+}
+
+static bool takeover_was_to_get(const struct takeover_sent *sent, uint64_t message)
+{
+    size_t i = sent->had_count;
+    while (i < sent->count && sent->messages[i] != message)
+        i++;
+    return i < sent->count;
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+struct takeover_walk {
+    struct session *session;
+    const struct takeover_sent *sent;
+    uint64_t position, limit;
+    uint64_t claimed_position; /* up to it the client was shown what its user sent */
+    bool is_behind;            /* rows behind the position are wanted, too */
+    struct absence absence;    /* what was said in rooms: all of it in the order of the log */
+};
+
+/* What never got out of the inbox: messages from before the position, refusals. */
+static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct takeover_walk *walk = arg;
+    struct session *s = walk->session;
+    Store__MessageRow *message = NULL;
+    const bool is_mine =
+        span_equal(session_info_id(s), span_of(row->session_id.data, row->session_id.len));
+    const bool is_bounce = row->kind == STORE__INBOX_ROW__KIND__BOUNCE;
+    if (index > walk->limit)
+        return false;
+    if (is_bounce ? !is_mine || walk->is_behind : index > walk->position && !walk->is_behind)
+        return true;
+    if (takeover_was_to_get(walk->sent, index) && outbound_has_message(&s->outbound, index))
+        return true; /* takeover_overtaken() */
+    if (read_message(im_view(s->worker->im), index, &message) < 1)
+        return true;
+    absence_show(&walk->absence, index);
+    struct packet *p = packet_of_row(message, index);
+    store__message_row__free_unpacked(message, NULL);
+    if (is_bounce)
+        output_bounce(s, p, delivery_refusal(row->reason), index);
+    else
+        delivery_stored_to(s, p);
+    packet_unref(p);
+    return true;
+}
+
+static bool takeover_feed_row(uint64_t index, const Store__FeedRow *row,
+                              const Store__MessageRow *message, void *arg)
+{
+    struct takeover_walk *walk = arg;
+    struct session *s = walk->session;
+    if (index > walk->limit)
+        return false;
+    absence_show(&walk->absence, index);
+    if (!message)
+        return true;
+    struct packet *p = packet_of_row(message, index);
+    const struct span sender = span_of(row->session_id.data, row->session_id.len);
+    if (row->kind == STORE__FEED_ROW__KIND__MESSAGE && !takeover_has(walk->sent, index))
+        delivery_stored_to(s, p);
+    else if (row->kind == STORE__FEED_ROW__KIND__SENT && index > walk->claimed_position)
+        delivery_carbon_to(s, sender, p);
+    packet_unref(p);
+    return true;
+}
+
+/* Messages that were about to be sent when newer ones were with the client: another device may
+ * have taken them out of the inbox. What had waited for the sign-in is for one device only. */
+static int takeover_overtaken(struct takeover_walk *walk, uint64_t bind_index)
+{
+    const struct session *s = walk->session;
+    const struct takeover_sent *sent = walk->sent;
+    const uint64_t limit = walk->limit;
+    int rc = 0;
+    for (size_t i = sent->had_count; i < sent->count && rc >= 0; i++) {
+        const uint64_t message = sent->messages[i];
+        walk->limit = message;
+        if (message > bind_index && message <= walk->position)
+            rc = read_feed_of(im_view(s->worker->im), s->live.bare, message - 1,
+                              takeover_feed_row, walk);
+    }
+    walk->limit = limit;
+    return rc < 0 ? rc : 0;
+}
+
+static void takeover_messages(struct session *s, const Store__SessionRow *row,
+                              const struct takeover_sent *sent, uint64_t changes_after)
+{
+    const struct statedb_view *view = im_view(s->worker->im);
+    struct takeover_walk walk = {.session = s,
+                                 .sent = sent,
+                                 .position = sent->position,
+                                 .limit = s->worker->feed.position,
+                                 .claimed_position = row->position};
+    absence_open(&walk.absence, s, sent, changes_after);
+    int rc = takeover_overtaken(&walk, row->bind_index);
+    if (rc == 0)
+        rc = read_inbox(view, s->live.bare, 0, takeover_inbox_row, &walk);
+    if (rc == 0)
+        rc = read_feed_of(view, s->live.bare, walk.position, takeover_feed_row, &walk);
+    if (rc == 1) { /* it was away for so long that only the inbox knows */
+        walk.is_behind = true;
+        rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
+    }
+    absence_close(&walk.absence);
+    if (rc < 0)
+        log_error("im: messages of a session cannot be read", LOG_SPAN("user", s->live.bare),
+                  LOG_RC(rc));
+}
+
+/* ---- Roster and block list -------------------------------------------------------------- */
+
+/* A question that nobody has answered yet. */
+static bool takeover_is_open(const struct session *s, const Store__FeedRow *row)
+{
+    Store__RosterRow *item = NULL;
+    if (row->subscription != STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
+        read_roster_item(im_view(s->worker->im), s->live.bare, span_text(row->contact), &item) <
+            1)
+        return false;
+    const bool is_open = item->is_pending_in;
+    store__roster_row__free_unpacked(item, NULL);
+    return is_open;
+}
+
+static bool takeover_change(uint64_t index, const Store__FeedRow *row,
+                            const Store__MessageRow *message, void *arg)
+{
+    const struct takeover_walk *walk = arg;
+    struct session *s = walk->session;
+    (void)message;
+    if (index > walk->limit)
+        return false;
+    if (!span_is(s->live.bare, row->user))
+        return true;
+    if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)
+        output_roster(s, span_text(row->contact), index);
+    else if (row->kind == STORE__FEED_ROW__KIND__BLOCK && s->live.wants_blocks)
+        output_block_change(s, row);
+    else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
+             takeover_is_open(s, row))
+        availability_subscription_to(s, row);
+    return true;
+}
+
+/* What is older than its bind the client has asked for itself. That spares most of them the
+ * walk through everybody's changes, also where nobody knows how the log stood then. */
+static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t since_ms)
+{
+    const struct im_worker *w = s->worker;
+    const uint64_t known = recent_index(&w->recent, since_ms);
+    const uint64_t after = known > bind_index ? known : bind_index;
+    struct takeover_walk walk = {.session = s, .limit = w->feed.position};
+    if (s->user->changed_index <= after)
+        return;
+    if (read_feed(im_view(w->im), after, takeover_change, &walk) < 0)
+        log_error("im: changes of a roster cannot be read", LOG_SPAN("user", s->live.bare));
+}
+
+/* ---- All of it -------------------------------------------------------------------------- */
+
+void takeover_catch_up(struct session *s, const Store__SessionRow *row,
+                       const struct takeover_sent *sent, uint64_t since_ms)
+{
+    const uint64_t changes_after = recent_index(&s->worker->recent, since_ms);
+    takeover_messages(s, row, sent, changes_after);
+    takeover_changes(s, row->bind_index, since_ms);
+    absence_changes(s, changes_after);
+    if (s->live.is_available)
+        availability_ask_since(s, since_ms);
+    eventing_take_over(s, row->bind_index, since_ms);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Batched session progress updates. Writes to the store the state that has no log entry of its
+ * own: safe counts, client acknowledgements and TCP-level delivery. One command covers many
+ * sessions and is delayed by at most PROGRESS_DELAY_MS. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/event/wheel.h"
+
+struct im_worker;
+struct progress_batch;
+struct session;
+
+enum {
+    PROGRESS_DELAY_MS = 100,
+    /* Flush at once at this many confirmed rows: rows deleted soon enough are never written to
+     * the state database. */
+    PROGRESS_ROWS_MAX = 2048,
+    PROGRESS_INBOX_SHARE = 4,    /* or at inbox_max divided by this, if that is less */
+    PROGRESS_SESSIONS_MAX = 256, /* per command */
+};
+
+struct progress {
+    struct im_worker *worker;
+    struct session *first, *last; /* sessions with pending updates */
+    struct wheel_timer timer;
+    struct progress_batch *refused; /* batches to be proposed again */
+    struct message turn;            /* posted for an immediate flush */
+    size_t confirmed_count;         /* confirmed rows of all sessions since the last flush */
+    bool is_turn_asked;
+};
+
+void progress_open(struct progress *p, struct im_worker *w);
+
+/* Schedules an update for the session. */
+void progress_touch(struct session *s);
+/* The client confirmed an inbox row. is_marked: its send mark and client_h already imply
+ * that. */
+void progress_confirm(struct session *s, uint64_t index, bool is_marked);
+
+/* Proposes the pending updates now, for one session or for all. */
+void progress_flush_session(struct session *s);
+void progress_flush(struct progress *p);
+/* Removes a session from the list before it is freed. */
+void progress_forget(struct session *s);
+void progress_done(struct progress *p);

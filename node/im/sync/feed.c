@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/sync/feed.h"
+
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/event/wakeup.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/announcement.h"
+#include "node/im/message/delivery.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/eventing.h"
+#include "node/im/remote/gates.h"
+#include "node/im/room/absence.h"
+#include "node/im/room/attendance.h"
+#include "node/im/session/binding.h"
+#include "node/im/session/farewell.h"
+#include "node/im/stream/output.h"
+#include "node/im/sync/copies.h"
+#include "replication/read/read.h"
+#include "replication/read/read_feed.h"
+#include "replication/replica.h"
+
+enum { ROWS_A_TURN_MAX = 1024 };
+
+/* ---- Rows ----------------------------------------------------------------------------- */
+
+static struct span feed_session_id(const Store__FeedRow *row)
+{
+    return span_of(row->session_id.data, row->session_id.len);
+}
+
+static struct session *feed_session(const struct im_worker *w, const Store__FeedRow *row)
+{
+    return hashmap_find(&w->sessions, feed_session_id(row));
+}
+
+/* p: NULL when the message was erased meanwhile. */
+static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *row,
+                         struct packet *p)
+{
+    if (!p || !u->sessions)
+        return;
+    if (row->kind == STORE__FEED_ROW__KIND__MESSAGE) {
+        delivery_stored(u, p, false);
+    } else if (row->kind == STORE__FEED_ROW__KIND__SENT) {
+        /* To oneself it is delivered, so nobody needs a copy. */
+        if (!span_equal(im_bare(p->to), user_name(u)))
+            delivery_carbons(u, feed_session_id(row), p);
+    } else {
+        struct session *s = feed_session(u->worker, row);
+        if (s && s->user == u)
+            output_bounce(s, p, delivery_refusal(row->reason), index);
+    }
+}
+
+static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *row)
+{
+    const struct span contact = span_text(row->contact);
+    const bool could_see = !u->sessions || user_contact(u, contact).is_to;
+    user_refresh_contact(u, contact);
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->live.wants_roster)
+            output_roster(s, contact, index);
+    if (!could_see && user_contact(u, contact).is_to)
+        eventing_befriended(u, contact);
+}
+
+static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row)
+{
+    user_refresh_blocks(u);
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->live.wants_blocks)
+            output_block_change(s, row);
+    availability_blocked(u, row, index);
+}
+
+/* The store has ended a session without our asking, or a newer one took its resource: then
+ * the bind under way takes over from it. */
+static void feed_session_over(struct im_worker *w, const Store__FeedRow *row)
+{
+    struct session *s = feed_session(w, row);
+    const bool is_replaced = row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED;
+    if (!s) {
+        copies_over(w, feed_session_id(row), is_replaced);
+        return;
+    }
+    s->is_fenced = true;
+    if (is_replaced && user_is_binding(s->user, s->live.resource))
+        return;
+    if (is_replaced)
+        copies_keep(s, true);
+    farewell_end(s, is_replaced ? SESSION_END_REPLACED : SESSION_END_REVOKED);
+}
+
+static void feed_user_over(struct user *u, const Store__FeedRow *row)
+{
+    const bool is_removed = row->kind == STORE__FEED_ROW__KIND__USER_REMOVED;
+    struct session *next = u->sessions;
+    while (next) {
+        struct session *s = next;
+        next = s->next;
+        if (!is_removed && span_equal(session_info_id(s), feed_session_id(row)))
+            continue; /* its own change of password */
+        s->is_fenced = s->is_fenced || is_removed;
+        farewell_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);
+    }
+    if (is_removed)
+        copies_end_user(u);
+}
+
+static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *row,
+                          struct packet *p)
+{
+    switch (row->kind) {
+    case STORE__FEED_ROW__KIND__MESSAGE:
+    case STORE__FEED_ROW__KIND__SENT:
+    case STORE__FEED_ROW__KIND__BOUNCE:
+        feed_message(u, index, row, p);
+        break;
+    case STORE__FEED_ROW__KIND__ROSTER:
+        u->changed_index = index;
+        feed_roster(u, index, row);
+        break;
+    case STORE__FEED_ROW__KIND__SUBSCRIPTION:
+        availability_subscription(u, row);
+        break;
+    case STORE__FEED_ROW__KIND__BLOCK:
+        u->changed_index = index;
+        feed_block(u, index, row);
+        break;
+    case STORE__FEED_ROW__KIND__PRESENCE_GRANTED:
+        availability_granted(u, span_text(row->contact), index);
+        break;
+    case STORE__FEED_ROW__KIND__PRESENCE_REVOKED:
+        availability_revoked(u, span_text(row->contact), index);
+        break;
+    case STORE__FEED_ROW__KIND__SESSION_REPLACED:
+    case STORE__FEED_ROW__KIND__SESSION_ENDED:
+        feed_session_over(u->worker, row);
+        break;
+    case STORE__FEED_ROW__KIND__USER_REMOVED:
+    case STORE__FEED_ROW__KIND__USER_CHANGED:
+        feed_user_over(u, row);
+        break;
+    case STORE__FEED_ROW__KIND__SETTING:
+    case STORE__FEED_ROW__KIND__NODE:
+    case STORE__FEED_ROW__KIND__ITEM:
+    case STORE__FEED_ROW__KIND__AUTHORITY:
+    case STORE__FEED_ROW__KIND__ANNOUNCEMENT:
+    case STORE__FEED_ROW__KIND__ROOM_MESSAGE:
+    case STORE__FEED_ROW__KIND__ROOM_OCCUPANT:
+    case STORE__FEED_ROW__KIND__ROOM_CONFIGURED:
+    case STORE__FEED_ROW__KIND__ROOM_DESTROYED:
+    case STORE__FEED_ROW__KIND__ROOM_AFFILIATED:
+    case STORE__FEED_ROW__KIND__KIND_UNSPECIFIED:
+    case _STORE__FEED_ROW__KIND_IS_INT_SIZE:
+        break;
+    }
+}
+
+struct feed_walk {
+    struct im_worker *worker;
+    uint64_t limit, last;
+    size_t count;
+    bool is_bounded, is_cut;
+    struct packet *packet; /* of the newest message that somebody here was shown */
+};
+
+/* Both sides of a message are shown the same packet. */
+static struct packet *feed_walk_packet(struct feed_walk *walk, uint64_t index,
+                                       const Store__MessageRow *message)
+{
+    if (!message)
+        return NULL;
+    if (!walk->packet || walk->packet->index != index) {
+        packet_unref(walk->packet);
+        walk->packet = packet_of_row(message, index);
+    }
+    return walk->packet;
+}
+
+/* What concerns nobody in a room here is passed over. */
+static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedRow *row,
+                      const Store__MessageRow *message)
+{
+    struct im_worker *w = walk->worker;
+    if (row->kind != STORE__FEED_ROW__KIND__ROOM_MESSAGE) {
+        attendance_row(w, index, row);
+        return;
+    }
+    const struct attendance_room *room = attendance_find_room(w, span_text(row->user));
+    if (room && message)
+        attendance_said(room, message, feed_walk_packet(walk, index, message));
+}
+
+static bool feed_row(uint64_t index, const Store__FeedRow *row,
+                     const Store__MessageRow *message, void *arg)
+{
+    struct feed_walk *walk = arg;
+    struct im_worker *w = walk->worker;
+    if (index > walk->limit)
+        return false;
+    if (index != walk->last) {
+        /* All rows of an entry are dealt with together. */
+        if (walk->is_bounded && walk->count >= ROWS_A_TURN_MAX) {
+            walk->is_cut = true;
+            return false;
+        }
+        w->feed.position = index - 1;
+        walk->last = index;
+    }
+    walk->count++;
+    if (row->kind == STORE__FEED_ROW__KIND__SETTING) {
+        im_worker_load_settings(w);
+        return true;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__NODE) {
+        im_worker_load_nodes(w);
+        return true;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__ANNOUNCEMENT) {
+        announcement_tell(w, row->announce);
+        return true;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__ITEM) {
+        eventing_changed(w, index, row);
+        return true;
+    }
+    if (row->kind >= STORE__FEED_ROW__KIND__ROOM_MESSAGE &&
+        row->kind <= STORE__FEED_ROW__KIND__ROOM_AFFILIATED) {
+        feed_room(walk, index, row, message);
+        return true;
+    }
+    if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
+         row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION) &&
+        !im_is_local(w->im, span_text(row->user))) {
+        gates_row(w, index, row, message);
+        return true;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__MESSAGE)
+        unreached_stored(&w->unreached, index, span_text(row->user), message);
+    struct user *u = user_find(w, span_text(row->user));
+    if (u)
+        feed_user_row(u, index, row, feed_walk_packet(walk, index, message));
+    return true;
+}
+
+/* ---- Following ------------------------------------------------------------------------ */
+
+static struct packet *feed_packet(const struct im_worker *w, uint64_t index)
+{
+    Store__MessageRow *row = NULL;
+    if (read_message(im_view(w->im), index, &row) < 1)
+        return NULL; /* erased meanwhile */
+    struct packet *p = packet_of_row(row, index);
+    store__message_row__free_unpacked(row, NULL);
+    return p;
+}
+
+static bool feed_catch_up_row(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct user *u = arg;
+    struct packet *p = NULL;
+    if (row->kind == STORE__INBOX_ROW__KIND__MESSAGE && index > u->worker->feed.position)
+        p = feed_packet(u->worker, index);
+    if (p)
+        delivery_stored(u, p, true);
+    packet_unref(p);
+    return true;
+}
+
+/* The rows behind our position were trimmed: everybody here starts again from the truth.
+ * Pushes that were missed are not made up for; who asks sees the state. */
+static void feed_resync(struct im_worker *w, uint64_t index)
+{
+    log_warn("im: change feed trimmed, reading the state again",
+             LOG_U64("position", w->feed.position), LOG_U64("applied", index));
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
+        struct user *u = value;
+        user_refresh(u);
+        read_inbox(im_view(w->im), user_name(u), w->feed.position, feed_catch_up_row, u);
+    }
+    absence_resync(w);
+    im_worker_load_settings(w);
+    im_worker_load_nodes(w);
+    w->feed.position = index;
+    copies_sweep(w, true);
+}
+
+/* Returns false when the turn's measure was full before the limit. */
+static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
+{
+    if (w->feed.is_following || w->feed.position >= limit)
+        return true;
+    inlet_make_way(&w->inlet, limit);
+    if (w->feed.position >= limit) /* it has led there */
+        return true;
+    w->feed.is_following = true;
+    struct feed_walk walk = {.worker = w, .limit = limit, .is_bounded = is_bounded};
+    const int rc = read_feed(im_view(w->im), w->feed.position, feed_row, &walk);
+    packet_unref(walk.packet);
+    if (rc == 1) {
+        if (walk.last > w->feed.position)
+            w->feed.position = walk.last; /* it was trimmed while we read */
+        feed_resync(w, limit);
+        walk.is_cut = false;
+    }
+    if (rc < 0)
+        log_error("im: change feed cannot be read", LOG_RC(rc));
+    else
+        w->feed.position = walk.is_cut ? walk.last : limit;
+    w->feed.is_following = false;
+    recent_note(&w->recent, w->feed.position, im_worker_now_ms(w));
+    return !walk.is_cut;
+}
+
+/* A live copy may tell of an index that is not applied here: what was passed over now would
+ * never be delivered. */
+void feed_follow(struct im_worker *w, uint64_t index)
+{
+    const uint64_t applied = replica_applied(im_replica(w->im));
+    feed_read(w, index < applied ? index : applied, false);
+}
+
+static void feed_ask(struct feed *f)
+{
+    if (f->is_turn_asked)
+        return;
+    f->is_turn_asked = true;
+    loop_at_turn_end(f->worker->loop, &f->turn);
+}
+
+static void feed_turn(struct message *m, void *owner)
+{
+    (void)owner;
+    struct feed *f = (struct feed *)((char *)m - offsetof(struct feed, turn));
+    struct im_worker *w = f->worker;
+    f->is_turn_asked = false;
+    if (!f->wakeup)
+        return;
+    const uint64_t applied = replica_applied(im_replica(w->im));
+    loop_drain(w->loop);
+    if (!feed_read(w, applied, true))
+        feed_ask(f);
+    else
+        inlet_advance(&w->inlet);
+}
+
+static void feed_turn_discard(struct message *m)
+{
+    struct feed *f = (struct feed *)((char *)m - offsetof(struct feed, turn));
+    f->is_turn_asked = false;
+}
+
+static void feed_woken(uint64_t value, void *arg)
+{
+    struct feed *f = arg;
+    if (value > f->position)
+        feed_ask(f);
+}
+
+int feed_open(struct feed *f, struct im_worker *w)
+{
+    f->worker = w;
+    f->turn.deliver = feed_turn;
+    f->turn.discard = feed_turn_discard;
+    f->position = replica_applied(im_replica(w->im));
+    const int rc = wakeup_open(w->loop, feed_woken, f, &f->wakeup);
+    if (rc < 0)
+        return rc;
+    replica_listen(im_replica(w->im), f->wakeup);
+    feed_ask(f); /* what was applied meanwhile */
+    return 0;
+}
+
+void feed_close(struct feed *f)
+{
+    if (!f->wakeup)
+        return;
+    replica_unlisten(im_replica(f->worker->im), f->wakeup);
+    wakeup_close(f->wakeup);
+    f->wakeup = NULL;
+}

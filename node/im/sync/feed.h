@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Change feed reader. Each worker follows the store's change feed at its own position. Wakeups
+ * are only hints: rows are read by index, so a lost wakeup or a full mailbox skips nothing.
+ * Rows that concern no user online here are ignored.
+ *
+ * Before advancing to an index, the worker delivers the messages already posted to its loop. A
+ * transient stanza sent before a message was proposed therefore arrives first. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+struct session;
+struct wakeup;
+
+struct feed {
+    struct im_worker *worker;
+    struct wakeup *wakeup;
+    struct message turn;
+    bool is_turn_asked, is_following;
+    uint64_t position; /* rows up to this index are processed */
+};
+
+int feed_open(struct feed *f, struct im_worker *w);
+void feed_close(struct feed *f);
+
+/* Synchronously processes all applied rows up to index. */
+void feed_follow(struct im_worker *w, uint64_t index);

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* XMPP client connections (RFC 6120) of one worker.
+ *
+ * A connection negotiates TLS, authenticates and binds here. It then passes stanzas over a
+ * stream channel to its session (node/xmpp/session/xmpp_front.h), which may be on another
+ * worker, and receives bytes to send. Reading pauses while an answer is pending, while the
+ * session or its mailbox is full, and while the client exceeds its rate limit. Nothing is
+ * rejected for speed alone.
+ *
+ * Threads: the worker's loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include "node/xmpp/c2s/sign_in.h"
+
+struct admin_server;
+struct bosh_hall;
+struct c2s_service;
+struct detour;
+struct newcomers;
+struct im;
+struct loop;
+struct pool;
+struct signpost;
+struct tlsctx;
+struct upload_place;
+
+/* The listener on which a client connected. */
+enum c2s_door {
+    C2S_DOOR_STARTTLS, /* 5222 */
+    C2S_DOOR_TLS,      /* 5223, ALPN xmpp-client */
+    C2S_DOOR_WEB,      /* 5443, HTTPS; c2s_web.h */
+    C2S_DOORS,
+    C2S_DOOR_BOSH = C2S_DOORS, /* through the web listener; no port of its own */
+};
+
+enum { C2S_RESERVED_SIZE = 1024 };
+
+struct c2s_limits {
+    uint32_t sign_in_ms;         /* from accept to the end of authentication */
+    uint32_t sign_in_stanza_max; /* element size limit before authentication, bytes */
+    uint32_t stanza_max;         /* the same after authentication */
+    uint32_t rate;               /* sustained bytes per second per client */
+    uint32_t burst;              /* bytes allowed above that rate */
+    size_t unread_max;           /* bytes queued for a client that does not read */
+    uint32_t component_rate;     /* rate for a component */
+    uint32_t bosh_wait_ms;       /* longest hold of a BOSH request */
+    bool has_registration;       /* in-band registration */
+    uint32_t registrations_max;  /* per hour and IP address */
+    char reserved_names[C2S_RESERVED_SIZE]; /* names that cannot be registered */
+};
+
+struct c2s_config { /* everything borrowed for the life of the service */
+    struct loop *loop;
+    struct im *im;
+    const char *domain;
+    struct tlsctx *const *tls; /* one per enum c2s_door */
+    uint16_t web_port;         /* the same on all nodes */
+    struct bosh_hall *hall;    /* NULL: no BOSH */
+    unsigned index;            /* this worker's index in hall */
+    /* Connection limit for BOSH sessions, which have no connection of their own. Returns a
+     * handle to pass to left() when the client is gone, or NULL to refuse it. */
+    void *(*admit)(const struct sockaddr_storage *peer, void *arg);
+    void (*left)(void *guest);
+    void *guest_arg; /* for admit() */
+    struct sign_in_service sign_in;
+    struct pool *pool;          /* derives new passwords */
+    struct admin_server *admin; /* runs ad-hoc admin commands; may be NULL */
+    /* may change between loop iterations; NULL on a single node */
+    const struct signpost *signpost;
+    struct detour *detour; /* used with the field above */
+    struct newcomers *newcomers;
+    const struct upload_place *uploads; /* NULL disables file transfer */
+    struct c2s_limits limits;
+};
+
+struct c2s_service *c2s_service_open(const struct c2s_config *config);
+
+/* Applies new limits to new connections, and to later elements on existing ones. */
+void c2s_service_set_limits(struct c2s_service *s, const struct c2s_limits *limits);
+
+/* Closes connections without a session with system-shutdown; sessions close the others.
+ * closed() is called when the last is gone and the service is freed. */
+void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *arg);
+
+/* Whether the login queue is so long that accepting should pause. */
+bool c2s_service_is_full(const struct c2s_service *s);
+
+uint32_t c2s_service_count(const struct c2s_service *s);
+
+/* Takes ownership of an accepted socket. ended() is called once when the connection is gone. */
+void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer,
+              enum c2s_door door, void (*ended)(void *arg), void *arg);

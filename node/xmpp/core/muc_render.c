@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/core/muc_render.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/room/rooms.h"
+#include "node/im/session/session.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/muc/muc_message.h"
+#include "proto/xmpp/muc/muc_presence.h"
+
+/* ---- Words ------------------------------------------------------------------------------ */
+
+static const enum muc_affiliation muc_affiliations[] = {
+    [STORE__ROOM_AFFILIATION__AFFILIATION_NONE] = MUC_NONE,
+    [STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST] = MUC_OUTCAST,
+    [STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER] = MUC_MEMBER,
+    [STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN] = MUC_ADMIN,
+    [STORE__ROOM_AFFILIATION__AFFILIATION_OWNER] = MUC_OWNER,
+};
+
+enum muc_affiliation muc_render_affiliation(Store__RoomAffiliation affiliation)
+{
+    return affiliation <= STORE__ROOM_AFFILIATION__AFFILIATION_OWNER
+               ? muc_affiliations[affiliation]
+               : MUC_NONE;
+}
+
+Store__RoomAffiliation muc_render_stored_affiliation(enum muc_affiliation affiliation)
+{
+    Store__RoomAffiliation stored = STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
+    while (muc_affiliations[stored] != affiliation)
+        stored++;
+    return stored;
+}
+
+struct span muc_render_address(struct arena *arena, struct span room, struct span nick)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_add(&text, room);
+    if (nick.size) {
+        strbuf_add_byte(&text, '/');
+        strbuf_add(&text, nick);
+    }
+    return arena_copy(arena, strbuf_span(&text));
+}
+
+/* A text of the store, in the arena; SPAN_NONE for an empty one. */
+static struct span muc_text(struct arena *arena, const char *text)
+{
+    return text && *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
+}
+
+static void muc_add_occupant_id(struct arena *arena, struct xml_node *n, struct span secret,
+                                struct span address)
+{
+    if (secret.size && address.size)
+        muc_presence_add_id(arena, n,
+                            muc_presence_occupant_id(arena, secret, im_bare(address)));
+}
+
+static struct span muc_secret(const Store__RoomRow *row)
+{
+    return row ? span_of(row->secret.data, row->secret.len) : SPAN_NONE;
+}
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+/* What the room says beside a presence: why somebody is out, and to oneself more. */
+static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
+                                 const Store__RoomRow *row)
+{
+    static const unsigned causes[] = {
+        [STORE__ROOM_EVENT__CAUSE__RENAMED] = MUC_STATUS_NEW_NICK,
+        [STORE__ROOM_EVENT__CAUSE__KICKED] = MUC_STATUS_KICKED,
+        [STORE__ROOM_EVENT__CAUSE__BANNED] = MUC_STATUS_BANNED,
+        [STORE__ROOM_EVENT__CAUSE__UNAFFILIATED] = MUC_STATUS_DISMISSED,
+        [STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY] = MUC_STATUS_MEMBERS_ONLY,
+    };
+    const Store__RoomConfig *config = row ? row->config : NULL;
+    unsigned status =
+        event->cause < sizeof(causes) / sizeof(causes[0]) ? causes[event->cause] : 0;
+
+    if (!is_own)
+        return status;
+    status |= MUC_STATUS_SELF;
+    if (event->cause != STORE__ROOM_EVENT__CAUSE__ENTERED)
+        return status;
+    if (config && config->is_open)
+        status |= MUC_STATUS_SHOWS_ADDRESSES;
+    if (!config || !config->is_passing)
+        status |= MUC_STATUS_LOGGED;
+    return status | (event->is_created ? MUC_STATUS_CREATED : 0);
+}
+
+static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p,
+                                     const Store__FeedRow *feed, const Store__RoomRow *row)
+{
+    const Store__RoomEvent *event = feed->room;
+    const Store__RoomOccupantRow *who = event->occupant;
+    const bool is_renamed = event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
+    const bool is_destroyed = feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
+    const bool is_out =
+        is_renamed || is_destroyed || event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
+    const struct span from = muc_render_address(
+        arena, p->room, span_text(is_renamed ? event->former_nick : who->nick));
+    const struct span address = muc_text(arena, who->address);
+    const struct muc_presence_item item = {
+        .affiliation = muc_render_affiliation(who->affiliation),
+        .role = is_out && !is_renamed ? MUC_OUTSIDE : (enum muc_role)who->role,
+        .address = p->is_own || p->is_address_shown ? address : SPAN_NONE,
+        .nick = is_renamed ? muc_text(arena, who->nick) : SPAN_NONE,
+        .actor = muc_text(arena, event->actor),
+        .reason = is_destroyed ? SPAN_NONE : muc_text(arena, event->reason),
+        .status = muc_event_status(event, p->is_own, row)};
+    struct xml_node *n =
+        stanza_new(arena, STANZA_PRESENCE, is_out ? STANZA_UNAVAILABLE : STANZA_AVAILABLE, from,
+                   SPAN_NONE, SPAN_NONE);
+
+    if (who->body.len && !is_renamed)
+        xml_node_add_raw(arena, n, arena_copy(arena, span_of(who->body.data, who->body.len)));
+    muc_add_occupant_id(arena, n, muc_secret(row), address);
+    struct xml_node *x = muc_presence_add(arena, n, &item);
+    if (is_destroyed)
+        muc_presence_add_destroy(arena, x, muc_text(arena, event->alternate),
+                                 muc_text(arena, event->reason));
+    return n;
+}
+
+/* ---- The room itself -------------------------------------------------------------------- */
+
+/* XEP-0045, 10.2.1 */
+static unsigned muc_change_status(const Store__RoomConfig *former, const Store__RoomRow *row)
+{
+    const Store__RoomConfig *now = row ? row->config : NULL;
+    unsigned status = MUC_STATUS_CONFIGURED;
+    if (!former || !now)
+        return status;
+    if (former->is_passing != now->is_passing)
+        status |= now->is_passing ? MUC_STATUS_NOT_LOGGED : MUC_STATUS_LOGGED;
+    if (former->is_open != now->is_open)
+        status |= now->is_open ? MUC_STATUS_NOT_ANONYMOUS : MUC_STATUS_SEMI_ANONYMOUS;
+    return status;
+}
+
+static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
+                                   const Store__FeedRow *feed, const Store__RoomRow *row)
+{
+    const Store__RoomOccupantRow *who = feed->room ? feed->room->occupant : NULL;
+    const bool is_change = feed->kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED;
+    struct xml_node *n =
+        stanza_new(arena, STANZA_MESSAGE, is_change ? STANZA_GROUPCHAT : STANZA_NORMAL, p->room,
+                   SPAN_NONE, SPAN_NONE);
+
+    if (is_change) {
+        muc_message_add_status(arena, n,
+                               muc_change_status(feed->room ? feed->room->config : NULL, row));
+    } else if (who) { /* 9.3 and its like: the affiliation of who is not inside */
+        const struct muc_presence_item item = {.affiliation =
+                                                   muc_render_affiliation(who->affiliation),
+                                               .role = MUC_OUTSIDE,
+                                               .address = muc_text(arena, who->address),
+                                               .nick = muc_text(arena, who->nick),
+                                               .actor = muc_text(arena, feed->room->actor),
+                                               .reason = muc_text(arena, feed->room->reason)};
+        (void)muc_presence_add(arena, n, &item);
+    }
+    return n;
+}
+
+/* ---- What is said ----------------------------------------------------------------------- */
+
+struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
+                                   struct span secret)
+{
+    const struct span from = muc_render_address(arena, p->room, p->nick);
+    struct xml_node *n = xmpp_render_plain(arena, p, from);
+
+    const bool is_whispered = packet_is_message(p) && !span_is_none(im_resource(p->to));
+
+    if (p->is_subject && p->body.size == 0)
+        muc_message_add_subject(arena, n, SPAN(""));
+    if (p->index && p->class == PACKET_KEEP && !is_whispered) /* which no archive has */
+        stanza_id_add(arena, n, p->room, decimal_text(arena, p->index));
+    if (packet_is_message(p) && p->nick.size)
+        muc_add_occupant_id(arena, n, secret, p->from);
+    if (is_whispered) /* 7.5 */
+        muc_message_add_status(arena, n, 0);
+    return n;
+}
+
+struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
+                            const struct packet *p, enum stanza_kind *ret_kind)
+{
+    Store__RoomRow *own = NULL;
+    const Store__RoomRow *row = rooms_row(f->worker, p->room, &own);
+    Store__FeedRow *feed = NULL;
+    struct xml_node *n = NULL;
+
+    if (p->kind == PACKET_ROOM)
+        feed = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
+    const bool is_presence = feed && (feed->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT ||
+                                      feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED);
+    if (is_presence)
+        n = muc_occupant(arena, p, feed, row);
+    else if (feed)
+        n = muc_notice(arena, p, feed, row);
+    else
+        n = muc_render_stored(arena, p, muc_secret(row));
+    xml_node_set(arena, n, "to", session_info_address(f->session));
+    *ret_kind = is_presence                    ? STANZA_PRESENCE
+                : feed || packet_is_message(p) ? STANZA_MESSAGE
+                                               : STANZA_IQ;
+    if (feed)
+        store__feed_row__free_unpacked(feed, NULL);
+    if (own)
+        store__room_row__free_unpacked(own, NULL);
+    return n;
+}

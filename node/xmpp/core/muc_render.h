@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Renders room stanzas (XEP-0045): occupant presence, room events and messages, sent from
+ * room/nick. The input is a packet whose `room` is set (node/im/core/packet.h).
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include "node/im/core/packet.h"
+#include "proto/xml/xml_node.h"
+#include "proto/xmpp/core/stanza.h"
+#include "proto/xmpp/muc/muc.h"
+
+struct strbuf;
+struct xmpp_front;
+
+/* Renders a stanza for f's client and returns its kind in *ret_kind. */
+struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
+                            const struct packet *p, enum stanza_kind *ret_kind);
+
+/* Renders a message for the room's archive. secret: RoomRow.secret. */
+struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
+                                   struct span secret);
+
+/* Converts between stored and XEP-0045 affiliations. */
+enum muc_affiliation muc_render_affiliation(Store__RoomAffiliation affiliation);
+Store__RoomAffiliation muc_render_stored_affiliation(enum muc_affiliation affiliation);
+
+/* Builds room/nick in the arena; the room's JID if nick is SPAN_NONE. */
+struct span muc_render_address(struct arena *arena, struct span room, struct span nick);

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/core/xmpp_render.h"
+
+#include "base/sys/metric.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/session/session.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_metrics.h"
+#include "proto/rpc/rpc_message.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/stanza.h"
+#include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
+#include "proto/xmpp/im/blocking_stanza.h"
+#include "proto/xmpp/im/carbons.h"
+#include "proto/xmpp/im/roster_stanza.h"
+
+static void render_node(struct strbuf *out, const struct xml_node *n)
+{
+    xml_writer_node(out, n, SPAN(XMPP_NS_CLIENT));
+}
+
+/* ---- Messages and requests
+ * --------------------------------------------------------------------- */
+
+static const struct {
+    enum stanza_kind kind;
+    enum stanza_type type;
+} render_kinds[PACKET_KINDS] = {
+    [PACKET_NORMAL] = {STANZA_MESSAGE, STANZA_NORMAL},
+    [PACKET_CHAT] = {STANZA_MESSAGE, STANZA_CHAT},
+    [PACKET_HEADLINE] = {STANZA_MESSAGE, STANZA_HEADLINE},
+    [PACKET_GROUPCHAT] = {STANZA_MESSAGE, STANZA_GROUPCHAT},
+    [PACKET_FAULT] = {STANZA_MESSAGE, STANZA_ERROR},
+    [PACKET_GET] = {STANZA_IQ, STANZA_GET},
+    [PACKET_SET] = {STANZA_IQ, STANZA_SET},
+    [PACKET_REPLY] = {STANZA_IQ, STANZA_RESULT},
+    [PACKET_REPLY_FAULT] = {STANZA_IQ, STANZA_ERROR},
+    [PACKET_EVENT] = {STANZA_MESSAGE, STANZA_HEADLINE},
+    [PACKET_ROOM] = {STANZA_PRESENCE, STANZA_AVAILABLE}, /* muc_render() knows */
+    [PACKET_ANNOUNCEMENT] = {STANZA_MESSAGE, STANZA_NORMAL},
+};
+
+enum packet_kind xmpp_render_kind_of(const struct stanza *stanza)
+{
+    enum packet_kind kind = PACKET_NORMAL;
+    while (kind < PACKET_EVENT &&
+           (render_kinds[kind].kind != stanza->kind || render_kinds[kind].type != stanza->type))
+        kind++;
+    return kind;
+}
+
+/* The <event/> of a PEP notification; NULL when the packet is damaged. */
+static struct xml_node *render_pubsub_event(struct arena *arena, const struct packet *p)
+{
+    static const enum pubsub_stanza_kind kinds[] = {
+        [STORE__ITEM_STEP__KIND__PUBLISH] = PUBSUB_STANZA_PUBLISH,
+        [STORE__ITEM_STEP__KIND__RETRACT] = PUBSUB_STANZA_RETRACT,
+        [STORE__ITEM_STEP__KIND__PURGE] = PUBSUB_STANZA_PURGE,
+        [STORE__ITEM_STEP__KIND__CREATE] = PUBSUB_STANZA_CREATE,
+        [STORE__ITEM_STEP__KIND__CONFIGURE] = PUBSUB_STANZA_CONFIGURE,
+        [STORE__ITEM_STEP__KIND__DELETE] = PUBSUB_STANZA_DELETE,
+    };
+    Store__FeedRow *row =
+        store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
+    struct xml_node *event = NULL;
+
+    if (!row)
+        return NULL;
+    if (row->step <= STORE__ITEM_STEP__KIND__DELETE)
+        event = pubsub_stanza_event(
+            arena, kinds[row->step], arena_copy(arena, span_text(row->contact)),
+            arena_copy(arena, span_text(row->item)),
+            row->body.len ? arena_copy(arena, span_of(row->body.data, row->body.len))
+                          : SPAN_NONE);
+    store__feed_row__free_unpacked(row, NULL);
+    return event;
+}
+
+/* XEP-0163, 4.3: from the account, to the resource that wishes it. */
+static struct xml_node *render_event(struct arena *arena, const struct xmpp_front *f,
+                                     const struct packet *p)
+{
+    struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_HEADLINE, p->from,
+                                    session_info_address(f->session), SPAN_NONE);
+    struct xml_node *event = render_pubsub_event(arena, p);
+    if (event)
+        xml_node_add(n, event);
+    return n;
+}
+
+static struct xml_node *render_announcement(struct arena *arena, const struct xmpp_front *f,
+                                            const struct packet *p)
+{
+    struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, p->from,
+                                    session_info_address(f->session), SPAN_NONE);
+    ProtobufCMessage *said = NULL;
+    if (rpc_message_unpack(&store__announce__descriptor, p->body, arena, &said) < 0)
+        return n;
+    const Store__Announce *announce = (const Store__Announce *)said;
+    if (announce->subject[0])
+        xml_node_add_leaf(arena, n, "subject", span_text(announce->subject));
+    xml_node_add_leaf(arena, n, "body", span_text(announce->text));
+    return n;
+}
+
+struct xml_node *xmpp_render_plain(struct arena *arena, const struct packet *p,
+                                   struct span from)
+{
+    struct xml_node *n =
+        stanza_new(arena, render_kinds[p->kind].kind, render_kinds[p->kind].type, from, p->to,
+                   p->id.size ? p->id : SPAN_NONE);
+    if (p->lang.size)
+        xml_node_set_ns(arena, n, "lang", XML_NODE_NS_XML, p->lang);
+    xml_node_add_raw(arena, n, p->body);
+    return n;
+}
+
+struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
+                                    struct span owner)
+{
+    struct xml_node *n = xmpp_render_plain(arena, p, p->from);
+    if (p->index)
+        stanza_id_add(arena, n, owner, decimal_text(arena, p->index));
+    return n;
+}
+
+void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
+                        bool is_delayed, struct strbuf *out)
+{
+    const struct xmpp_front *f = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span owner = span_text(f->user);
+    const bool is_of_room = !span_is_none(p->room);
+    enum stanza_kind kind = render_kinds[p->kind].kind;
+    struct xml_node *n = is_of_room                ? muc_render(&arena, f, p, &kind)
+                         : p->kind == PACKET_EVENT ? render_event(&arena, f, p)
+                         : p->kind == PACKET_ANNOUNCEMENT
+                             ? render_announcement(&arena, f, p)
+                             : xmpp_render_stored(&arena, p, owner);
+
+    metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
+    if (p->index && !is_delayed)
+        xmpp_metrics_delivered(f->metrics, p->stamp_us);
+    if (is_delayed)
+        delay_add(&arena, n, is_of_room ? p->room : realm_domain(span_text(f->user)),
+                  p->stamp_us);
+    if (wrap != PACKET_WRAP_NONE)
+        n = carbons_wrap(&arena,
+                         wrap == PACKET_WRAP_CARBON_SENT ? CARBONS_SENT : CARBONS_RECEIVED,
+                         owner, session_info_address(f->session), n);
+    render_node(out, n);
+}
+
+/* ---- Errors
+ * -------------------------------------------------------------------------------------- */
+
+enum stanza_error_condition xmpp_render_condition(const char *name)
+{
+    for (enum stanza_error_condition c = 0; c < STANZA_ERROR_CONDITIONS; c++)
+        if (strcmp(stanza_error_name(c), name) == 0)
+            return c;
+    return STANZA_ERROR_UNDEFINED_CONDITION;
+}
+
+static struct xml_node *render_error(struct arena *arena, const char *reason)
+{
+    if (strcmp(reason, "blocked") == 0)
+        return blocking_stanza_error(arena);
+    return stanza_error_node(arena, xmpp_render_condition(reason), NULL);
+}
+
+void xmpp_render_bounce(void *arg, const struct packet *p, const char *reason,
+                        struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    /* A request to an occupant comes back from there, not from who that is. */
+    const bool is_asked = !span_is_none(p->room) && !packet_is_message(p);
+    struct xml_node *n =
+        stanza_new(&arena, render_kinds[p->kind].kind, STANZA_ERROR,
+                   is_asked ? p->origin_id : p->to, p->from, p->id.size ? p->id : SPAN_NONE);
+    (void)arg;
+    xml_node_add(n, render_error(&arena, reason));
+    render_node(out, n);
+}
+
+/* ---- Presence
+ * ------------------------------------------------------------------------------------- */
+
+void xmpp_render_presence_to(const struct presence *p, struct span to, struct strbuf *out)
+{
+    static const enum stanza_type types[] = {
+        [PRESENCE_AVAILABLE] = STANZA_AVAILABLE, [PRESENCE_UNAVAILABLE] = STANZA_UNAVAILABLE,
+        [PRESENCE_ASK] = STANZA_SUBSCRIBE,       [PRESENCE_GRANT] = STANZA_SUBSCRIBED,
+        [PRESENCE_CANCEL] = STANZA_UNSUBSCRIBE,  [PRESENCE_DENY] = STANZA_UNSUBSCRIBED,
+        [PRESENCE_FAULT] = STANZA_ERROR,         [PRESENCE_PROBE] = STANZA_PROBE,
+    };
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, types[p->kind], p->from, to,
+                                    p->id.size ? p->id : SPAN_NONE);
+    if (p->lang.size)
+        xml_node_set_ns(&arena, n, "lang", XML_NODE_NS_XML, p->lang);
+    if (p->body.size)
+        xml_node_add_raw(&arena, n, p->body);
+    if (p->kind == PRESENCE_FAULT && p->reason)
+        xml_node_add(n, render_error(&arena, p->reason));
+    render_node(out, n);
+}
+
+void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *out)
+{
+    const struct xmpp_front *f = arg;
+    metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
+    /* RFC 6121, 3.1.3 and 4.2.2: to the resource where it is availability, else to the user. */
+    xmpp_render_presence_to(
+        p, presence_is_subscription(p) ? span_text(f->user) : session_info_address(f->session),
+        out);
+}
+
+/* ---- Pushes
+ * ---------------------------------------------------------------------------------------- */
+
+void xmpp_render_item_of_row(struct span contact, const Store__RosterRow *row,
+                             struct roster_stanza_item *ret_item)
+{
+    *ret_item = (struct roster_stanza_item){.jid = contact,
+                                            .name = span_text(row->name),
+                                            .is_asking = row->is_pending_out,
+                                            .is_approved = row->is_approved};
+    if (row->is_to)
+        ret_item->subscription = row->is_from ? ROSTER_STANZA_BOTH : ROSTER_STANZA_TO;
+    else
+        ret_item->subscription = row->is_from ? ROSTER_STANZA_FROM : ROSTER_STANZA_NONE;
+    while (ret_item->group_count < row->n_groups &&
+           ret_item->group_count < ROSTER_STANZA_GROUPS_MAX) {
+        ret_item->groups[ret_item->group_count] = span_text(row->groups[ret_item->group_count]);
+        ret_item->group_count++;
+    }
+}
+
+void xmpp_render_roster_item(void *arg, struct span contact, const Store__RosterRow *row,
+                             uint64_t version, struct strbuf *out)
+{
+    const struct xmpp_front *f = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct roster_stanza_item *item = arena_zeroed(&arena, sizeof(*item));
+    const struct span ver = decimal_text(&arena, version);
+
+    if (row && row->is_listed)
+        xmpp_render_item_of_row(contact, row, item);
+    else
+        *item =
+            (struct roster_stanza_item){.jid = contact, .subscription = ROSTER_STANZA_REMOVE};
+    render_node(out,
+                roster_stanza_push(&arena, session_info_address(f->session), ver, ver, item));
+}
+
+void xmpp_render_block_push(void *arg, const Store__FeedRow *change, struct strbuf *out)
+{
+    const struct xmpp_front *f = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const bool is_block = change->n_added > 0;
+    char **texts = is_block ? change->added : change->removed;
+    const size_t count = is_block ? change->n_added : change->n_removed;
+    struct span *items = arena_zeroed(&arena, (count + 1) * sizeof(*items));
+
+    for (size_t i = 0; i < count; i++)
+        items[i] = span_text(texts[i]);
+    struct xml_node *n = stanza_new(&arena, STANZA_IQ, STANZA_SET, SPAN_NONE,
+                                    session_info_address(f->session), SPAN("blocked"));
+    xml_node_add(n, blocking_stanza_new(
+                        &arena, is_block ? BLOCKING_STANZA_BLOCK : BLOCKING_STANZA_UNBLOCK,
+                        items, count));
+    render_node(out, n);
+}

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_command.h"
+
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/admin_inquiry.h"
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "node/im/core/im.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/iq/admin_command.h"
+#include "proto/xmpp/core/dataform.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/adhoc.h"
+#include "replication/read/read.h"
+
+/* A command on its way through the admin API:
+ *
+ *     command_start -> command_go_on -> command_answered -> command_go_on ... -> command_finish
+ *             iq_command_cancel ----------->   (nobody left: freed)                          */
+struct iq_command_run {
+    struct admin_inquiry inquiry; /* must stay first */
+    struct xmpp_front *front;     /* NULL: cancelled */
+    uint64_t n;
+    struct strbuf ticket;
+    struct arena arena;
+    struct adhoc adhoc;
+    struct admin_command_plan plan;
+    size_t next;     /* call */
+    bool is_removal; /* of the user's own account: no command was sent */
+};
+
+static void command_run_free(struct iq_command_run *run)
+{
+    admin_inquiry_done(&run->inquiry);
+    strbuf_done(&run->ticket);
+    arena_wipe(&run->arena); /* forms hold passwords */
+    free(run);
+}
+
+static void command_dropped(struct admin_inquiry *q)
+{
+    command_run_free((struct iq_command_run *)(void *)q);
+}
+
+/* ---- Carrying out ----------------------------------------------------------------------- */
+
+static struct xml_node *command_completed(struct arena *arena, const struct adhoc *adhoc,
+                                          struct xml_node *result, struct span fault)
+{
+    struct xml_node *command = adhoc_answer(arena, adhoc, adhoc->session_id, "completed");
+    if (result)
+        xml_node_add(command, result);
+    if (!span_is_none(fault))
+        adhoc_add_note(arena, command, "error", fault);
+    return command;
+}
+
+/* fault SPAN_NONE: all is done. */
+static void command_finish(struct iq_command_run *run, struct span fault)
+{
+    struct xmpp_front *f = run->front;
+    f->command = NULL;
+    if (run->is_removal && !span_is_none(fault))
+        xmpp_iq_refuse(f->session, strbuf_span(&run->ticket), STANZA_ERROR_NOT_ALLOWED);
+    else
+        xmpp_iq_accept(f->session, strbuf_span(&run->ticket),
+                       run->is_removal ? NULL
+                                       : command_completed(&run->arena, &run->adhoc,
+                                                           run->plan.result, fault));
+    session_handled(f->session, run->n);
+    command_run_free(run);
+}
+
+static void command_go_on(struct iq_command_run *run)
+{
+    if (run->next == run->plan.call_count) {
+        command_finish(run, SPAN_NONE);
+        return;
+    }
+    const struct admin_command_call *call = &run->plan.calls[run->next];
+    admin_inquiry_fill(&run->inquiry, call->path, call->request);
+    if (admin_inquiry_ask(&run->inquiry, run->front->admin) < 0)
+        command_finish(run, SPAN("the node is overloaded"));
+}
+
+static void command_answered(struct admin_inquiry *q, void *owner)
+{
+    struct iq_command_run *run = (struct iq_command_run *)(void *)q;
+    (void)owner;
+    if (!run->front) {
+        command_run_free(run);
+        return;
+    }
+    const void *answer = admin_inquiry_take(q, run->plan.calls[run->next].answer, &run->arena);
+    if (!answer) {
+        command_finish(run, q->text.size ? strbuf_span(&q->text) : SPAN("no answer"));
+        return;
+    }
+    admin_command_show(&run->plan, answer);
+    run->next++;
+    command_go_on(run);
+}
+
+void iq_command_cancel(struct xmpp_front *f, bool has_session)
+{
+    struct iq_command_run *run = f->command;
+    if (!run)
+        return;
+    f->command = NULL;
+    run->front = NULL;
+    if (has_session) {
+        xmpp_iq_refuse(f->session, strbuf_span(&run->ticket), STANZA_ERROR_RESOURCE_CONSTRAINT);
+        session_handled(f->session, run->n);
+    }
+}
+
+/* The arena that holds the stanza is freed unwiped. */
+static void command_wipe_form(const struct xml_node *form)
+{
+    static const char *const secrets[] = {"password", "password-verify"};
+    for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
+        const struct xml_node *field = dataform_field(form, secrets[i]);
+        const struct xml_node *value =
+            field ? xml_node_child(field, "value", XMPP_NS_DATA) : NULL;
+        for (const struct xml_node *c = value ? value->first_child : NULL; c; c = c->next)
+            if (c->text.size)
+                OPENSSL_cleanse((void *)(uintptr_t)c->text.ptr, c->text.size);
+    }
+}
+
+static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role role)
+{
+    struct xmpp_front *f = iq->front;
+    struct iq_command_run *run = mem_zeroed(1, sizeof(*run));
+    run->inquiry.home = im_worker_loop(f->worker);
+    run->inquiry.answered = command_answered;
+    run->inquiry.dropped = command_dropped;
+    run->inquiry.caller.role = role;
+    (void)snprintf(
+        run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
+        SPAN_ARG(utf8_cut(session_info_address(f->session), RPC_CALL_NAME_SIZE - 1)));
+    run->front = f;
+    run->n = iq->n;
+    run->plan.arena = &run->arena;
+    xmpp_iq_ticket(iq, &run->ticket);
+    f->command = run;
+    return run;
+}
+
+static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
+                          const struct admin_command *command, enum rpc_role role)
+{
+    struct iq_command_run *run = command_run_new(iq, role);
+    run->adhoc = *adhoc;
+    run->adhoc.node = arena_copy(&run->arena, adhoc->node);
+    run->adhoc.session_id = arena_copy(&run->arena, adhoc->session_id);
+    run->plan.command = command;
+    if (adhoc->form) {
+        run->plan.form = xml_node_copy(&run->arena, adhoc->form);
+        command_wipe_form(adhoc->form);
+    }
+    admin_command_plan(&run->plan);
+    if (run->plan.fault)
+        command_finish(run, span_text(run->plan.fault));
+    else
+        command_go_on(run);
+}
+
+void iq_command_remove_account(struct xmpp_iq *iq)
+{
+    if (iq->front->command) {
+        xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
+        return;
+    }
+    /* Whatever the user's own role is, it is not above this one. */
+    struct iq_command_run *run = command_run_new(iq, RPC_ROLE_ADMIN);
+    run->is_removal = true;
+    run->plan.command = admin_command_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
+    admin_command_remove(&run->plan, iq->asker);
+    command_go_on(run);
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+enum rpc_role iq_command_role(const struct xmpp_iq *iq)
+{
+    Store__UserRow *row = NULL;
+    if (!iq->front->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
+        return RPC_ROLE_UNSET;
+    const enum rpc_role role = rpc_table_role_parse(span_text(row->role));
+    store__user_row__free_unpacked(row, NULL);
+    return role >= RPC_ROLE_VIEWER ? role : RPC_ROLE_UNSET;
+}
+
+/* A name for what follows, which only its client needs. */
+static struct span command_session_id(struct arena *arena)
+{
+    uint64_t number = 0;
+    char text[20];
+    entropy_fill(&number, sizeof(number));
+    (void)snprintf(text, sizeof(text), "%016llx", (unsigned long long)number);
+    return arena_copy(arena, span_text(text));
+}
+
+static void command_take(struct xmpp_iq *iq, const struct adhoc *adhoc,
+                         const struct admin_command *command, enum rpc_role role)
+{
+    struct xml_node *form =
+        adhoc->step == ADHOC_ASK ? admin_command_form(command, iq->arena) : NULL;
+    const char *refusal = admin_command_refusal(command);
+
+    if (adhoc->step == ADHOC_CANCEL) {
+        xmpp_iq_result(iq, adhoc_answer(iq->arena, adhoc, adhoc->session_id, "canceled"));
+    } else if (refusal) {
+        xmpp_iq_result(iq, command_completed(iq->arena, adhoc, NULL, span_text(refusal)));
+    } else if (form) {
+        struct xml_node *answer =
+            adhoc_answer(iq->arena, adhoc, adhoc->session_id, "executing");
+        adhoc_add_actions(iq->arena, answer);
+        xml_node_add(answer, form);
+        xmpp_iq_result(iq, answer);
+    } else if (iq->front->command) { /* one at a time */
+        xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
+    } else {
+        command_start(iq, adhoc, command, role);
+    }
+}
+
+void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct adhoc adhoc;
+    const enum rpc_role role = iq_command_role(iq);
+
+    adhoc_parse(payload, &adhoc);
+    const struct admin_command *command = admin_command_find(adhoc.node);
+    if (iq->stanza->type != STANZA_SET)
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (role == RPC_ROLE_UNSET)
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    else if (!command)
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+    else if (adhoc.step == ADHOC_REFUSE)
+        xmpp_iq_fail_with(iq, adhoc_error(iq->arena, &adhoc));
+    else {
+        if (span_is_none(adhoc.session_id))
+            adhoc.session_id = command_session_id(iq->arena);
+        command_take(iq, &adhoc, command, role);
+    }
+}
+
+/* ---- Discovery -------------------------------------------------------------------------- */
+
+struct command_items {
+    const struct xmpp_iq *iq;
+    struct xml_node *query;
+};
+
+static void command_add_item(const char *node, const char *name, void *arg)
+{
+    const struct command_items *items = arg;
+    disco_add_item(items->iq->arena, items->query, items->iq->to.domain, span_text(name));
+    xml_node_set(items->iq->arena, items->query->last_child, "node", span_text(node));
+}
+
+void iq_command_list(struct xmpp_iq *iq)
+{
+    struct command_items items = {.iq = iq,
+                                  .query = disco_items(iq->arena, SPAN(XMPP_NS_COMMANDS))};
+    if (iq_command_role(iq) != RPC_ROLE_UNSET)
+        admin_command_each(command_add_item, &items);
+    xmpp_iq_result(iq, items.query);
+}

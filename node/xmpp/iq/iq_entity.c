@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_entity.h"
+
+#include <sys/utsname.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/remote/gates.h"
+#include "node/im/room/rooms.h"
+#include "node/xmpp/core/server_info.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_upload.h"
+#include "node/xmpp/pep/iq_pubsub.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/entity_query.h"
+#include "proto/xmpp/im/carbons.h"
+#include "replication/read/read.h"
+
+bool iq_entity_is_shown(const struct xmpp_iq *iq)
+{
+    Store__RosterRow *row = NULL;
+    if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->asker))
+        return true; /* the server, oneself */
+    const int rc = read_roster_item(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &row);
+    if (rc <= 0)
+        return false;
+    const bool is_shown = row->is_from;
+    store__roster_row__free_unpacked(row, NULL);
+    return is_shown;
+}
+
+/* The server's own caps node says the same as no node; all others are users'. */
+static void entity_server_info(struct xmpp_iq *iq, struct span node)
+{
+    CLEANUP(strbuf_done) struct strbuf ver = {0};
+
+    server_info_ver(xmpp_iq_view(iq), &ver);
+    if (span_is_none(node) || disco_is_caps_node(node, strbuf_span(&ver)))
+        xmpp_iq_result(iq, server_info(xmpp_iq_view(iq), iq->arena, node));
+    else
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+}
+
+static void entity_info(struct xmpp_iq *iq, struct span node)
+{
+    const bool is_own = span_equal(address_full(&iq->to), iq->asker);
+
+    if (span_is_none(iq->to.local))
+        entity_server_info(iq, node);
+    else if (span_is_none(node))
+        xmpp_iq_result(iq,
+                       disco_info(iq->arena, is_own ? &disco_account : &disco_stranger, node));
+    else if (iq_pubsub_has_node(iq, node))
+        xmpp_iq_result(iq, disco_info(iq->arena, &disco_leaf, node));
+    else
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+}
+
+struct entity_list {
+    const struct xmpp_iq *iq;
+    struct xml_node *query;
+};
+
+static bool entity_add_component(struct span domain, void *arg)
+{
+    const struct entity_list *list = arg;
+    struct arena *arena = list->iq->arena;
+    disco_add_item(arena, list->query, arena_copy(arena, domain), SPAN_NONE);
+    return true;
+}
+
+static void entity_add_rooms(const struct xmpp_iq *iq, struct xml_node *query)
+{
+    CLEANUP(strbuf_done) struct strbuf service = {0};
+
+    if (!im_worker_settings(iq->worker)->has_rooms)
+        return;
+    rooms_service(im_worker_im(iq->worker), &service);
+    disco_add_item(iq->arena, query, arena_copy(iq->arena, strbuf_span(&service)),
+                   SPAN("Rooms"));
+}
+
+static void entity_items(struct xmpp_iq *iq, struct span node)
+{
+    struct xml_node *query = disco_items(iq->arena, node);
+    if (span_is_none(node))
+        iq_pubsub_list(iq, query);
+    if (span_is_none(node) && span_is_none(iq->to.local)) {
+        entity_add_rooms(iq, query);
+        iq_upload_list(iq, query);
+        gates_each(im_worker_im(iq->worker), entity_add_component,
+                   &(struct entity_list){iq, query});
+    }
+    xmpp_iq_result(iq, query);
+}
+
+void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct span node = SPAN_NONE;
+    const enum disco_request request = disco_parse(payload, &node);
+
+    if (iq->stanza->type != STANZA_GET || request == DISCO_NONE)
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (!iq_entity_is_shown(iq))
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (request == DISCO_INFO)
+        entity_info(iq, node);
+    else if (span_is_none(iq->to.local) && span_is(node, XMPP_NS_COMMANDS))
+        iq_command_list(iq);
+    else
+        entity_items(iq, node);
+}
+
+void iq_entity_small(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct utsname system = {0};
+
+    if (!iq_entity_is_shown(iq)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+        return;
+    }
+    switch (entity_query_parse(payload, iq->stanza->type == STANZA_SET)) {
+    case ENTITY_QUERY_NONE:
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    case ENTITY_QUERY_PING:
+    case ENTITY_QUERY_SESSION:
+        xmpp_iq_result(iq, NULL);
+        return;
+    case ENTITY_QUERY_VERSION:
+        (void)uname(&system);
+        xmpp_iq_result(iq, entity_query_version(iq->arena, "presenced", PRESENCED_VERSION,
+                                                system.sysname));
+        return;
+    case ENTITY_QUERY_TIME:
+        xmpp_iq_result(iq, entity_query_time(iq->arena, monoclock_wall_us()));
+        return;
+    }
+}
+
+void iq_entity_carbons(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    if (iq->stanza->type != STANZA_SET) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    session_set_carbons(iq->front->session, carbons_parse(payload) == CARBONS_ENABLE);
+    xmpp_iq_result(iq, NULL);
+}

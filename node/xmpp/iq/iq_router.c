@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_router.h"
+
+#include "node/xmpp/iq/iq_account.h"
+#include "node/xmpp/iq/iq_archive.h"
+#include "node/xmpp/iq/iq_blocking.h"
+#include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_entity.h"
+#include "node/xmpp/iq/iq_last.h"
+#include "node/xmpp/iq/iq_prefs.h"
+#include "node/xmpp/iq/iq_privacy.h"
+#include "node/xmpp/iq/iq_roster.h"
+#include "node/xmpp/iq/iq_search.h"
+#include "node/xmpp/iq/iq_services.h"
+#include "node/xmpp/pep/iq_pubsub.h"
+#include "node/xmpp/pep/iq_storage.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+/* The addressee of a request. */
+enum iq_target { IQ_SERVER = 1, IQ_OWN = 2, IQ_OTHER = 4 };
+
+static const struct iq_handler {
+    const char *name, *ns;
+    unsigned targets; /* enum iq_target, or-ed */
+    void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
+} iq_handlers[] = {
+    {"query", XMPP_NS_ROSTER, IQ_OWN, iq_roster_handle},
+    {"query", XMPP_NS_DISCO_INFO, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
+    {"query", XMPP_NS_DISCO_ITEMS, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
+    {"ping", XMPP_NS_PING, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_small},
+    {"query", XMPP_NS_LAST, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_last_handle},
+    {"services", XMPP_NS_EXTDISCO, IQ_SERVER, iq_services_handle},
+    {"credentials", XMPP_NS_EXTDISCO, IQ_SERVER, iq_services_handle},
+    {"query", XMPP_NS_VERSION, IQ_SERVER, iq_entity_small},
+    {"time", XMPP_NS_TIME, IQ_SERVER, iq_entity_small},
+    {"session", XMPP_NS_SESSION, IQ_SERVER | IQ_OWN, iq_entity_small},
+    {"query", XMPP_NS_REGISTER, IQ_SERVER | IQ_OWN, iq_account_handle},
+    {"query", XMPP_NS_SEARCH, IQ_SERVER, iq_search_handle},
+    {"command", XMPP_NS_COMMANDS, IQ_SERVER, iq_command_handle},
+    {"enable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
+    {"disable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
+    {"blocklist", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
+    {"block", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
+    {"unblock", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
+    {"query", XMPP_NS_PRIVACY, IQ_SERVER | IQ_OWN, iq_privacy_handle},
+    {"query", XMPP_NS_MAM, IQ_OWN, iq_archive_query},
+    {"metadata", XMPP_NS_MAM, IQ_OWN, iq_archive_metadata},
+    {"prefs", XMPP_NS_MAM, IQ_OWN, iq_prefs_handle},
+    {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
+    {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
+    {"vCard", XMPP_NS_VCARD, IQ_OWN | IQ_OTHER, iq_storage_vcard},
+    {"query", XMPP_NS_PRIVATE, IQ_OWN, iq_storage_private},
+};
+
+void iq_router_handle(struct xmpp_iq *iq)
+{
+    const struct xml_node *payload = stanza_payload(iq->stanza);
+    const unsigned target = span_is_none(iq->to.local)                     ? IQ_SERVER
+                            : span_equal(address_full(&iq->to), iq->asker) ? IQ_OWN
+                                                                           : IQ_OTHER;
+
+    for (size_t i = 0; payload && i < sizeof(iq_handlers) / sizeof(iq_handlers[0]); i++) {
+        const struct iq_handler *h = &iq_handlers[i];
+        if ((h->targets & target) && xml_node_is(payload, h->name, h->ns)) {
+            h->handle(iq, payload);
+            return;
+        }
+    }
+    xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+}

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_search.h"
+
+#include "admin/core/admin_settings.h"
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
+#include "node/im/core/im.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/iq/iq_command.h"
+#include "proto/xmpp/ext/search_stanza.h"
+#include "replication/read/read.h"
+#include "replication/read/read_note.h"
+
+enum { SEARCH_LOOKS_MAX = 1000 }; /* users that one request looks at: some milliseconds */
+
+struct search {
+    struct xmpp_iq *iq;
+    const struct search_stanza *wanted;
+    struct xml_node *result;
+    struct hashmap seen;
+    uint32_t left; /* results */
+};
+
+static bool search_has_word(const Store__Person *person, struct span beginning)
+{
+    for (size_t i = 0; person && i < person->n_words; i++)
+        if (span_has_prefix(span_text(person->words[i]), beginning))
+            return true;
+    return false;
+}
+
+static bool search_is_meant(const struct search *search, struct span user,
+                            const Store__UserRow *row)
+{
+    const struct search_stanza *wanted = search->wanted;
+    if (row->is_disabled || row->is_im_disabled || !span_has_prefix(user, wanted->user))
+        return false;
+    for (size_t i = 0; i < wanted->words.count; i++)
+        if (!search_has_word(row->person, wanted->words.words[i]))
+            return false;
+    return true;
+}
+
+static struct span search_copy(const struct search *search, const char *text)
+{
+    return arena_copy(search->iq->arena, span_text(text));
+}
+
+/* Adds who is meant, once. False: there is no room for more. */
+static bool search_look(struct search *search, struct span user, const Store__UserRow *row)
+{
+    static const Store__Person nobody = STORE__PERSON__INIT;
+    const Store__Person *person = row->person ? row->person : &nobody;
+    if (!search_is_meant(search, user, row) || hashmap_set(&search->seen, user, search))
+        return true;
+    const struct search_stanza_person found = {
+        .jid = arena_copy(search->iq->arena, user),
+        .name = search_copy(search, person->name),
+        .given = search_copy(search, person->given),
+        .family = search_copy(search, person->family),
+        .nick = search_copy(search, person->nick),
+        .email = search_copy(search, person->email),
+    };
+    search_stanza_add(search->iq->arena, search->result, &found);
+    return --search->left > 0;
+}
+
+static bool search_word(struct span user, void *arg)
+{
+    struct search *search = arg;
+    Store__UserRow *row = NULL;
+    if (read_user(xmpp_iq_view(search->iq), user, &row) != 1)
+        return true;
+    const bool has_room = search_look(search, user, row);
+    store__user_row__free_unpacked(row, NULL);
+    return has_room;
+}
+
+/* Users stand in the order of their names. */
+static bool search_user(struct span user, const Store__UserRow *row, void *arg)
+{
+    struct search *search = arg;
+    return span_has_prefix(user, search->wanted->user) && search_look(search, user, row);
+}
+
+static int search_run(struct search *search)
+{
+    const struct search_stanza *wanted = search->wanted;
+    const struct statedb_view *view = xmpp_iq_view(search->iq);
+    if (wanted->words.count > 0)
+        return read_note_word(view, wanted->words.words[0], SEARCH_LOOKS_MAX, search_word,
+                              search);
+    return read_users(view, wanted->user, SEARCH_LOOKS_MAX, search_user, search);
+}
+
+static bool search_is_allowed(const struct xmpp_iq *iq, const struct admin_settings *settings)
+{
+    switch (settings->search_allowed) {
+    case ADMIN_SETTINGS_SEARCH_ALL:
+        return true;
+    case ADMIN_SETTINGS_SEARCH_ADMINS:
+        return iq_command_role(iq) != RPC_ROLE_UNSET;
+    default:
+        return false;
+    }
+}
+
+void iq_search_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct search_stanza wanted;
+    struct admin_settings settings;
+    (void)admin_settings_load(&settings, xmpp_iq_view(iq));
+    if (!search_is_allowed(iq, &settings)) {
+        xmpp_iq_fail(iq, settings.search_allowed == ADMIN_SETTINGS_SEARCH_ADMINS
+                             ? STANZA_ERROR_FORBIDDEN
+                             : STANZA_ERROR_SERVICE_UNAVAILABLE);
+        return;
+    }
+    if (iq->stanza->type == STANZA_GET) {
+        xmpp_iq_result(iq, search_stanza_form(iq->arena));
+        return;
+    }
+    if (!search_stanza_parse(payload, iq->arena, &wanted)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE); /* everybody is too many */
+        return;
+    }
+    struct search search = {.iq = iq,
+                            .wanted = &wanted,
+                            .result = search_stanza_result(iq->arena, wanted.is_form),
+                            .left = settings.search_results_max};
+    const int rc = search_run(&search);
+    hashmap_done(&search.seen);
+    if (rc < 0)
+        xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
+    else
+        xmpp_iq_result(iq, search.result);
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_upload.h"
+
+#include <assert.h>
+#include <openssl/crypto.h>
+#include <stdio.h>
+
+#include "admin/core/admin_settings.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "cluster/transfer/fileshelf.h"
+#include "node/xmpp/core/upload_place.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "proto/auth/upload_slot.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/entity_query.h"
+#include "proto/xmpp/ext/upload_stanza.h"
+#include "replication/read/read.h"
+
+#define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
+
+bool iq_upload_is_for(const struct xmpp_front *f, struct span domain)
+{
+    const struct span host = SPAN(UPLOAD_PLACE_HOST);
+    return f->uploads && span_has_prefix(domain, host) &&
+           span_is(span_from(domain, host.size), f->uploads->domain);
+}
+
+/* Bytes of the largest file; 0: uploads are switched off. */
+static uint64_t upload_max(const struct admin_settings *settings)
+{
+    return settings->upload_max < settings->upload_day_max ? settings->upload_max
+                                                           : settings->upload_day_max;
+}
+
+static void upload_settings(const struct xmpp_iq *iq, struct admin_settings *ret_settings)
+{
+    (void)admin_settings_load(ret_settings, xmpp_iq_view(iq));
+}
+
+void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
+{
+    struct admin_settings settings;
+    char address[sizeof(UPLOAD_PLACE_HOST) + 1024];
+    if (!iq->front->uploads)
+        return;
+    upload_settings(iq, &settings);
+    if (upload_max(&settings) == 0)
+        return;
+    (void)snprintf(address, sizeof(address), UPLOAD_PLACE_HOST "%s",
+                   iq->front->uploads->domain);
+    disco_add_item(iq->arena, items, arena_copy(iq->arena, span_text(address)),
+                   SPAN("File upload"));
+}
+
+/* ---- Slots ------------------------------------------------------------------------------ */
+
+/* Where files are for clients, without an end. */
+static void upload_base(const struct upload_place *place, const struct admin_settings *settings,
+                        struct strbuf *out)
+{
+    struct span url = span_text(settings->upload_url);
+    while (url.size && url.ptr[url.size - 1] == '/')
+        url.size--;
+    if (url.size)
+        strbuf_add(out, url);
+    else
+        strbuf_printf(out, "https://" UPLOAD_PLACE_HOST "%s:%u", place->domain,
+                      (unsigned)place->web_port);
+}
+
+static int upload_key(const struct xmpp_iq *iq, uint8_t ret_key[UPLOAD_SLOT_KEY_SIZE])
+{
+    Store__TicketKeyRow *row = NULL;
+    const int rc = read_ticket_key(xmpp_iq_view(iq), &row);
+    if (rc < 1)
+        return ERR_NOT_FOUND;
+    upload_slot_key(span_of(row->secret.data, row->secret.len), ret_key);
+    OPENSSL_cleanse(row->secret.data, row->secret.len);
+    OPENSSL_cleanse(row->former.data, row->former.len);
+    store__ticket_key_row__free_unpacked(row, NULL);
+    return 0;
+}
+
+/* The ticket: size of the address to put to, 4 bytes; that address, which begins with the one
+ * to get from; the ticket of xmpp_iq.h. */
+static void upload_granted(struct session *s, struct span ticket, int rc,
+                           const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct cursor c = cursor_of(ticket.ptr, ticket.size);
+    const uint32_t size = cursor_u32be(&c);
+    const uint8_t *url = cursor_take(&c, size);
+    assert(url); /* we have written it */
+    const struct span put = span_of(url, size);
+    const struct span get = span_first(put, span_index(put, '?'));
+    const struct span rest = span_of(c.pos, cursor_left(&c));
+    if (rc == 0 && span_is(span_text(result->reason), "over-quota"))
+        xmpp_iq_refuse_with(s, rest,
+                            upload_stanza_retry(&arena, (result->stamp_us / UPLOAD_DAY_US + 1) *
+                                                            UPLOAD_DAY_US));
+    else
+        xmpp_iq_answer(s, rest, rc, result, upload_stanza_slot(&arena, put, get));
+}
+
+static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *request,
+                         const struct admin_settings *settings)
+{
+    uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
+    char id[UPLOAD_SLOT_ID_SIZE];
+    CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
+    if (!fileshelf_has_room(iq->front->uploads->data_dir, request->size) ||
+        upload_key(iq, key) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
+        return;
+    }
+    entropy_fill(random, sizeof(random));
+    const struct upload_slot slot = {.id = hex_write(span_of(random, sizeof(random)), id),
+                                     .until_s =
+                                         monoclock_wall_us() / 1000000 + IQ_UPLOAD_SLOT_S,
+                                     .size = request->size,
+                                     .type = request->type};
+    upload_base(iq->front->uploads, settings, &put);
+    upload_slot_path(slot.id, request->name, &put);
+    strbuf_add_byte(&put, '?');
+    upload_slot_query(&slot, key, &put);
+    OPENSSL_cleanse(key, sizeof(key));
+    strbuf_add_u32be(&ticket, (uint32_t)put.size);
+    strbuf_add(&ticket, strbuf_span(&put));
+    xmpp_iq_ticket(iq, &ticket);
+    session_grant_upload(iq->front->session, iq->n, request->size, settings->upload_day_max,
+                         strbuf_span(&ticket), upload_granted);
+}
+
+static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct admin_settings settings;
+    struct upload_stanza request;
+    upload_settings(iq, &settings);
+    const uint64_t size_max = upload_max(&settings);
+    if (size_max == 0)
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
+    else if (iq->stanza->type != STANZA_GET || upload_stanza_parse(payload, &request) < 0)
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (request.size > size_max)
+        xmpp_iq_fail_with(iq, upload_stanza_too_large(iq->arena, size_max));
+    else
+        upload_grant(iq, &request, &settings);
+}
+
+/* ---- What it is ------------------------------------------------------------------------- */
+
+static void upload_disco(const struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct admin_settings settings;
+    struct span node = SPAN_NONE;
+    if (disco_parse(payload, &node) == DISCO_ITEMS) {
+        xmpp_iq_result(iq, disco_items(iq->arena, node));
+        return;
+    }
+    if (!span_is_none(node)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+        return;
+    }
+    upload_settings(iq, &settings);
+    struct xml_node *info = disco_info(iq->arena, &upload_stanza_service, node);
+    xml_node_add(info, upload_stanza_form(iq->arena, upload_max(&settings)));
+    xmpp_iq_result(iq, info);
+}
+
+void iq_upload_handle(struct xmpp_iq *iq)
+{
+    const struct xml_node *payload = stanza_payload(iq->stanza);
+    struct span node;
+    if (!payload)
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (xml_node_is(payload, "request", XMPP_NS_UPLOAD))
+        upload_ask(iq, payload);
+    else if (iq->stanza->type == STANZA_GET && disco_parse(payload, &node) != DISCO_NONE)
+        upload_disco(iq, payload);
+    else if (entity_query_parse(payload, iq->stanza->type == STANZA_SET) == ENTITY_QUERY_PING)
+        xmpp_iq_result(iq, NULL);
+    else
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+}

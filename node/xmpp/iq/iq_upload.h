@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery and slot requests.
+ *
+ * Called from xmpp_intake.c. Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+
+struct xml_node;
+struct xmpp_front;
+struct xmpp_iq;
+
+enum { IQ_UPLOAD_SLOT_S = 300 }; /* time allowed to start the upload */
+
+/* Whether the domain is the upload service. */
+bool iq_upload_is_for(const struct xmpp_front *f, struct span domain);
+void iq_upload_handle(struct xmpp_iq *iq);
+
+/* Adds the service to the domain's disco#items. */
+void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items);

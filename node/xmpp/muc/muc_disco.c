@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/muc/muc_disco.h"
+
+#include "base/util/arena.h"
+#include "base/util/hashmap.h"
+#include "node/im/core/im.h"
+#include "node/im/room/rooms.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/muc/muc_iq.h"
+#include "node/xmpp/muc/muc_options.h"
+#include "node/xmpp/pep/item_steps.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/rsm.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/muc_info.h"
+#include "replication/read/read_room.h"
+
+/* ---- The service ------------------------------------------------------------------------ */
+
+struct disco_rooms {
+    struct arena *arena;
+    struct xml_node *query;
+    struct span first, last;
+    size_t count, max;
+    bool is_cut; /* there are more */
+};
+
+static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
+{
+    struct disco_rooms *rooms = arg;
+
+    if (!row->config || row->config->is_hidden || row->is_locked)
+        return true;
+    rooms->is_cut = rooms->count == rooms->max;
+    if (rooms->is_cut)
+        return false;
+    rooms->last = arena_copy(rooms->arena, room);
+    if (rooms->count++ == 0)
+        rooms->first = rooms->last;
+    disco_add_item(rooms->arena, rooms->query, rooms->last,
+                   row->config->name[0] ? arena_copy(rooms->arena, span_text(row->config->name))
+                                        : SPAN_NONE);
+    return true;
+}
+
+static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct disco_rooms rooms = {.arena = iq->arena,
+                                .query = disco_items(iq->arena, SPAN_NONE),
+                                .first = SPAN_NONE,
+                                .last = SPAN_NONE,
+                                .max = MUC_DISCO_PAGE};
+    struct rsm rsm;
+
+    if (rsm_parse(payload, iq->arena, &rsm) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    if (!span_is_none(rsm.before) || rsm.has_index) { /* XEP-0059, 2.4 */
+        xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
+        return;
+    }
+    if (rsm.has_max)
+        rooms.max = rsm.max < MUC_DISCO_PAGE_MAX ? rsm.max : MUC_DISCO_PAGE_MAX;
+    if (read_room_page(xmpp_iq_view(iq), rsm.after, SIZE_MAX, disco_room, &rooms) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
+        return;
+    }
+    if (rsm.is_present || rooms.is_cut)
+        rsm_add_page(iq->arena, rooms.query,
+                     &(struct rsm_page){.first = rooms.first, .last = rooms.last});
+    xmpp_iq_result(iq, rooms.query);
+}
+
+/* ---- A room ----------------------------------------------------------------------------- */
+
+/* The text of the subject, from the message that has set it. */
+static struct span disco_subject(struct arena *arena, const Store__RoomRow *row)
+{
+    const struct xml_node *content =
+        row->subject && row->subject->body.len
+            ? item_steps_content(arena, arena_copy(arena, span_of(row->subject->body.data,
+                                                                  row->subject->body.len)))
+            : NULL;
+    const struct xml_node *subject =
+        content ? xml_node_child(content, "subject", XMPP_NS_CLIENT) : NULL;
+    return subject ? xml_node_text(subject, arena) : SPAN("");
+}
+
+static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row)
+{
+    struct muc_config config;
+
+    muc_options_show(row->config, &config);
+    const struct muc_info info = {.config = &config,
+                                  .name = config.name.size ? config.name : iq->to.local,
+                                  .occupant_count = row->occupant_count,
+                                  .history_max = im_worker_settings(iq->worker)->history_max,
+                                  .subject = muc_iq_may_read(iq) ? disco_subject(iq->arena, row)
+                                                                 : SPAN_NONE};
+    xmpp_iq_result(iq, muc_info_room(iq->arena, &info));
+}
+
+static void disco_nick(struct xmpp_iq *iq)
+{
+    Store__RoomMemberRow *member = NULL;
+
+    (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &member);
+    xmpp_iq_result(iq,
+                   muc_info_nick(iq->arena, member && member->nick[0] ? span_text(member->nick)
+                                                                      : SPAN_NONE));
+    if (member)
+        store__room_member_row__free_unpacked(member, NULL);
+}
+
+struct disco_occupants {
+    struct xmpp_iq *iq;
+    struct xml_node *query;
+    struct hashmap nicks; /* that are listed: several sessions of a user may share one */
+};
+
+static bool disco_occupant(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct disco_occupants *o = arg;
+    if (!hashmap_set(&o->nicks, span_text(row->nick), o))
+        disco_add_item(
+            o->iq->arena, o->query,
+            muc_render_address(o->iq->arena, address_bare(&o->iq->to), span_text(row->nick)),
+            SPAN_NONE);
+    return true;
+}
+
+static void disco_room_items(struct xmpp_iq *iq)
+{
+    struct disco_occupants o = {iq, disco_items(iq->arena, SPAN_NONE), {0}};
+
+    if (muc_iq_asker(iq).role != STORE__ROOM_ROLE__ROLE_NONE)
+        (void)read_room_occupants(xmpp_iq_view(iq), address_bare(&iq->to), disco_occupant, &o);
+    hashmap_done(&o.nicks);
+    xmpp_iq_result(iq, o.query);
+}
+
+static void disco_of_room(struct xmpp_iq *iq, enum disco_request request, struct span node)
+{
+    Store__RoomRow *row = NULL;
+
+    if (!span_is_none(node) && span_is(node, MUC_INFO_NICK_NODE))
+        disco_nick(iq);
+    else if (!span_is_none(node) ||
+             read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1 || !row->config)
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+    else if (request == DISCO_INFO)
+        disco_room_info(iq, row);
+    else
+        disco_room_items(iq);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
+}
+
+void muc_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct span node = SPAN_NONE;
+    const enum disco_request request = disco_parse(payload, &node);
+
+    if (iq->stanza->type != STANZA_GET || request == DISCO_NONE)
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (!span_is_none(iq->to.local))
+        disco_of_room(iq, request, node);
+    else if (!span_is_none(node))
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+    else if (request == DISCO_INFO)
+        xmpp_iq_result(iq, disco_info(iq->arena, &muc_info_service, SPAN_NONE));
+    else
+        disco_service_items(iq, payload);
+}

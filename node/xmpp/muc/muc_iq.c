@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/muc/muc_iq.h"
+
+#include <string.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/room/rooms.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_body.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/iq/iq_archive.h"
+#include "node/xmpp/muc/muc_disco.h"
+#include "node/xmpp/muc/muc_lists.h"
+#include "node/xmpp/muc/muc_options.h"
+#include "node/xmpp/pep/iq_storage.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/muc_moderate.h"
+#include "proto/xmpp/muc/muc_presence.h"
+#include "proto/xmpp/muc/muc_register.h"
+#include "replication/read/read_room.h"
+
+char *muc_iq_text(struct arena *arena, struct span text)
+{
+    return arena_text(arena, text.size ? text : SPAN(""));
+}
+
+/* ---- Who asks --------------------------------------------------------------------------- */
+
+struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq)
+{
+    const struct span room = address_bare(&iq->to);
+    struct muc_iq_asker asker = {0};
+    Store__RoomMemberRow *member = NULL;
+    Store__RoomOccupantRow *occupant = NULL;
+
+    if (read_room_member(xmpp_iq_view(iq), room, iq->asker, &member) == 1) {
+        asker.affiliation = member->affiliation;
+        store__room_member_row__free_unpacked(member, NULL);
+    }
+    if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->front->session),
+                           &occupant) == 1) {
+        asker.role = occupant->role;
+        store__room_occupant_row__free_unpacked(occupant, NULL);
+    }
+    return asker;
+}
+
+bool muc_iq_may_read(const struct xmpp_iq *iq)
+{
+    const struct muc_iq_asker asker = muc_iq_asker(iq);
+    Store__RoomRow *row = NULL;
+
+    if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
+        return false;
+    const bool is_free =
+        !row->config || (!row->config->is_members_only && !row->config->password[0]);
+    store__room_row__free_unpacked(row, NULL);
+    return asker.role != STORE__ROOM_ROLE__ROLE_NONE ||
+           asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER ||
+           (is_free && asker.affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST);
+}
+
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+static void muc_iq_changed(struct session *s, struct span ticket, int rc,
+                           const Store__Result *result)
+{
+    if (xmpp_iq_is_done(rc, result))
+        xmpp_iq_answer(s, ticket, rc, result, NULL);
+    else
+        xmpp_iq_refuse(s, ticket, muc_iq_condition(rc, result));
+}
+
+void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
+{
+    CLEANUP(strbuf_done) struct strbuf ticket = {0};
+
+    change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
+    xmpp_iq_ticket(iq, &ticket);
+    rooms_change(iq->front->session, iq->n, change, strbuf_span(&ticket), muc_iq_changed);
+}
+
+/* A change of one step. */
+static Store__RoomChange *muc_iq_step(struct arena *arena, Store__RoomStep__Kind kind,
+                                      struct span nick, Store__RoomStep **ret_step)
+{
+    Store__RoomChange *change = arena_zeroed(arena, sizeof(*change));
+    Store__RoomStep *step = arena_zeroed(arena, sizeof(*step));
+
+    store__room_change__init(change);
+    store__room_step__init(step);
+    step->kind = kind;
+    step->nick = muc_iq_text(arena, nick);
+    change->steps = arena_zeroed(arena, sizeof(void *));
+    change->steps[0] = step;
+    change->n_steps = 1;
+    *ret_step = step;
+    return change;
+}
+
+void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick)
+{
+    Store__RoomStep *step = NULL;
+    Store__RoomChange *change =
+        muc_iq_step(in->arena, STORE__ROOM_STEP__KIND__SET_ROLE, nick, &step);
+
+    step->role = STORE__ROOM_ROLE__ROLE_PARTICIPANT;
+    change->room = muc_iq_text(in->arena, address_bare(&in->to));
+    rooms_change(in->front->session, in->n, change, SPAN_NONE, NULL);
+}
+
+static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+    Store__RoomMemberRow *member = NULL;
+    Store__RoomStep *step = NULL;
+    struct muc_register r;
+
+    if (muc_register_parse(payload, iq->stanza->type == STANZA_SET, iq->arena, &r, &condition) <
+        0) {
+        xmpp_iq_fail(iq, condition);
+        return;
+    }
+    switch (r.kind) {
+    case MUC_REGISTER_FORM:
+        (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &member);
+        xmpp_iq_result(iq, muc_register_form(iq->arena, member && member->nick[0]
+                                                            ? span_text(member->nick)
+                                                            : SPAN_NONE));
+        if (member)
+            store__room_member_row__free_unpacked(member, NULL);
+        return;
+    case MUC_REGISTER_CANCEL:
+        xmpp_iq_result(iq, NULL);
+        return;
+    case MUC_REGISTER_NICK:
+        muc_iq_change(iq,
+                      muc_iq_step(iq->arena, STORE__ROOM_STEP__KIND__REGISTER, r.nick, &step));
+        return;
+    case MUC_REGISTER_REMOVE:
+        muc_iq_change(
+            iq, muc_iq_step(iq->arena, STORE__ROOM_STEP__KIND__UNREGISTER, SPAN_NONE, &step));
+        return;
+    }
+}
+
+/* ---- Taking back what was said ---------------------------------------------------------- */
+
+static ProtobufCBinaryData muc_iq_content(struct arena *arena, const struct xml_node *n)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    xml_writer_children(&bytes, n, SPAN(XMPP_NS_CLIENT));
+    const struct span copy = arena_copy(arena, strbuf_span(&bytes));
+    return (ProtobufCBinaryData){copy.size, (uint8_t *)(uintptr_t)copy.ptr};
+}
+
+static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
+{
+    const struct span room = address_bare(&iq->to);
+    const struct span nick = rooms_nick(iq->front->session, room);
+    struct muc_moderate_by by = {SPAN_NONE, SPAN_NONE};
+    Store__RoomRow *own = NULL;
+    const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
+
+    if (!span_is_none(nick))
+        by.address = muc_render_address(iq->arena, room, nick);
+    if (row && !span_is_none(nick))
+        by.occupant_id = muc_presence_occupant_id(
+            iq->arena, span_of(row->secret.data, row->secret.len), iq->asker);
+    if (own)
+        store__room_row__free_unpacked(own, NULL);
+    return by;
+}
+
+static void muc_iq_moderate(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct xml_node *gone = xml_node_new(iq->arena, "message", XMPP_NS_CLIENT);
+    struct xml_node *notice = xml_node_new(iq->arena, "message", XMPP_NS_CLIENT);
+    const struct muc_moderate_by by = muc_iq_moderator(iq);
+    struct muc_moderate moderate;
+    Store__RoomStep *step = NULL;
+
+    if (iq->stanza->type != STANZA_SET ||
+        muc_moderate_parse(payload, iq->arena, &moderate) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    if (muc_iq_asker(iq).role != STORE__ROOM_ROLE__ROLE_MODERATOR) {
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+        return;
+    }
+    Store__RoomChange *change =
+        muc_iq_step(iq->arena, STORE__ROOM_STEP__KIND__RETRACT, SPAN_NONE, &step);
+    if (decimal_u64(moderate.id, &step->message) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+        return;
+    }
+    muc_moderate_add_tombstone(iq->arena, gone, &moderate, &by, monoclock_wall_us());
+    muc_moderate_add(iq->arena, notice, &moderate, &by);
+    step->body = muc_iq_content(iq->arena, gone);
+    step->notice = muc_iq_content(iq->arena, notice);
+    step->notice_kind =
+        packet_stored_kind(&(struct packet){.kind = PACKET_GROUPCHAT, .is_important = true});
+    muc_iq_change(iq, change);
+}
+
+/* ---- To an occupant --------------------------------------------------------------------- */
+
+/* Clients ask who is beside them for a picture: their account has it. */
+static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    Store__RoomOccupantRow *occupant = NULL;
+
+    if (iq->stanza->type != STANZA_GET || !xml_node_is(payload, "vCard", XMPP_NS_VCARD) ||
+        read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), iq->to.resource, &occupant) !=
+            1)
+        return false;
+    struct xmpp_iq of_account = *iq;
+    const int rc =
+        address_parse_in(im_bare(span_text(occupant->address)), iq->arena, &of_account.to);
+    store__room_occupant_row__free_unpacked(occupant, NULL);
+    if (rc == 0)
+        iq_storage_vcard(&of_account, payload);
+    return rc == 0;
+}
+
+static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
+{
+    static const enum packet_kind kinds[] = {[STANZA_GET] = PACKET_GET,
+                                             [STANZA_SET] = PACKET_SET,
+                                             [STANZA_RESULT] = PACKET_REPLY,
+                                             [STANZA_ERROR] = PACKET_REPLY_FAULT};
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    xmpp_body_write(iq->front, iq->stanza->node, &body);
+    struct packet *p =
+        packet_new(&(struct packet){.kind = kinds[iq->stanza->type],
+                                    .class = PACKET_PASS,
+                                    .is_important = true,
+                                    .from = session_info_address(iq->front->session),
+                                    .to = address_full(&iq->to),
+                                    .id = iq->stanza->id,
+                                    .lang = xmpp_body_lang(iq->front, iq->stanza),
+                                    .body = strbuf_span(&body)});
+    const int rc = rooms_ask(iq->front->session, iq->n, p);
+    packet_unref(p);
+    if (rc == 0)
+        return;
+    if (is_request)
+        xmpp_iq_fail(iq, rc == ERR_DENIED      ? STANZA_ERROR_NOT_ACCEPTABLE
+                         : rc == ERR_NOT_FOUND ? STANZA_ERROR_ITEM_NOT_FOUND
+                                               : STANZA_ERROR_INTERNAL_SERVER_ERROR);
+    else
+        session_handled(iq->front->session, iq->n);
+}
+
+static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payload,
+                               bool is_request)
+{
+    const struct span nick = rooms_nick(iq->front->session, address_bare(&iq->to));
+
+    if (is_request && span_is_none(nick))
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
+    else if (is_request && span_equal(nick, iq->to.resource) &&
+             xml_node_is(payload, "ping", XMPP_NS_PING))
+        xmpp_iq_result(iq, NULL);
+    else if (!is_request || !muc_iq_vcard(iq, payload))
+        muc_iq_pass(iq, is_request);
+}
+
+/* ---- To the service, or to a room ------------------------------------------------------- */
+
+static void muc_iq_ping(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    (void)payload;
+    xmpp_iq_result(iq, NULL);
+}
+
+static void muc_iq_archive(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    if (!muc_iq_may_read(iq))
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    else if (xml_node_is(payload, "metadata", XMPP_NS_MAM))
+        iq_archive_metadata(iq, payload);
+    else
+        iq_archive_query(iq, payload);
+}
+
+static const struct muc_iq_handler {
+    const char *name, *ns;
+    bool is_of_service; /* else of rooms alone */
+    void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
+} muc_iq_handlers[] = {
+    {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle},
+    {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle},
+    {"ping", XMPP_NS_PING, true, muc_iq_ping},
+    {"query", XMPP_NS_MUC_ADMIN, false, muc_lists_handle},
+    {"query", XMPP_NS_MUC_OWNER, false, muc_options_handle},
+    {"query", XMPP_NS_REGISTER, false, muc_iq_register},
+    {"moderate", XMPP_NS_MODERATE, false, muc_iq_moderate},
+    {"query", XMPP_NS_MAM, false, muc_iq_archive},
+    {"metadata", XMPP_NS_MAM, false, muc_iq_archive},
+};
+
+static bool muc_iq_has_room(const struct xmpp_iq *iq)
+{
+    Store__RoomRow *row = NULL;
+    const int rc = read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
+    return rc == 1;
+}
+
+void muc_iq_handle(struct xmpp_iq *iq)
+{
+    const struct xml_node *payload = stanza_payload(iq->stanza);
+    const bool is_request = iq->stanza->type == STANZA_GET || iq->stanza->type == STANZA_SET;
+    const bool is_service = span_is_none(iq->to.local);
+
+    if (!address_is_bare(&iq->to) && !is_service) {
+        muc_iq_to_occupant(iq, payload, is_request);
+        return;
+    }
+    if (!is_request) {
+        session_handled(iq->front->session, iq->n);
+        return;
+    }
+    if (!is_service && !muc_iq_has_room(iq)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+        return;
+    }
+    for (size_t i = 0; i < sizeof(muc_iq_handlers) / sizeof(muc_iq_handlers[0]); i++) {
+        const struct muc_iq_handler *h = &muc_iq_handlers[i];
+        if ((h->is_of_service || !is_service) && xml_node_is(payload, h->name, h->ns)) {
+            h->handle(iq, payload);
+            return;
+        }
+    }
+    xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+}
+
+enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result)
+{
+    static const struct {
+        const char *reason;
+        enum stanza_error_condition condition;
+    } refusals[] = {
+        {"no-such-room", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"locked", STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
+        {"not-occupant", STANZA_ERROR_NOT_ACCEPTABLE},
+        {"no-such-occupant", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"no-such-message", STANZA_ERROR_ITEM_NOT_FOUND},
+        {"nick-conflict", STANZA_ERROR_CONFLICT},
+        {"banned", STANZA_ERROR_FORBIDDEN},
+        {"members-only", STANZA_ERROR_REGISTRATION_REQUIRED},
+        {"not-member", STANZA_ERROR_REGISTRATION_REQUIRED},
+        {"password", STANZA_ERROR_NOT_AUTHORIZED},
+        {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
+        {"no-voice", STANZA_ERROR_FORBIDDEN},
+        {"self", STANZA_ERROR_CONFLICT},
+        {"last-owner", STANZA_ERROR_CONFLICT},
+        {"too-many-rooms", STANZA_ERROR_RESOURCE_CONSTRAINT},
+        {"too-many-members", STANZA_ERROR_RESOURCE_CONSTRAINT},
+    };
+
+    if (rc < 0)
+        return STANZA_ERROR_RESOURCE_CONSTRAINT;
+    if (result->outcome != STORE__RESULT__OUTCOME__REFUSED)
+        return STANZA_ERROR_INTERNAL_SERVER_ERROR;
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(result->reason, refusals[i].reason) == 0)
+            return refusals[i].condition;
+    return STANZA_ERROR_NOT_ALLOWED;
+}

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/pep/iq_bookmarks.h"
+
+#include <stdint.h>
+
+#include "base/util/arena.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/pep/item_steps.h"
+#include "proto/auth/address.h"
+#include "proto/xmpp/ext/bookmarks.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/read/read_item.h"
+
+enum { BOOKMARKS_MAX = 1000 }; /* that are read or written at once */
+
+struct bookmarks_row {
+    struct span jid;
+    const struct xml_node *item;
+    bool is_wanted; /* it is still there after the change */
+};
+
+/* The user's rooms, the newest first. */
+struct bookmarks_rows {
+    struct arena *arena;
+    struct bookmarks_row rows[BOOKMARKS_MAX];
+    size_t count;
+};
+
+static bool bookmarks_read_row(uint64_t number, const Store__ItemRow *row, void *arg)
+{
+    struct bookmarks_rows *all = arg;
+    const struct xml_node *item = item_steps_element(
+        all->arena, span_of((const char *)row->payload.data, row->payload.len));
+    (void)number;
+
+    if (item)
+        all->rows[all->count++] = (struct bookmarks_row){
+            .jid = arena_copy(all->arena, span_text(row->id)), .item = item};
+    return all->count < BOOKMARKS_MAX;
+}
+
+static struct bookmarks_rows *bookmarks_read(const struct statedb_view *view, struct span user,
+                                             struct arena *arena)
+{
+    struct bookmarks_rows *all = arena_zeroed(arena, sizeof(*all));
+
+    all->arena = arena;
+    (void)read_item_each(view, user, SPAN(BOOKMARKS_NODE), bookmarks_read_row, all);
+    return all;
+}
+
+void iq_bookmarks_show(const struct statedb_view *view, struct span user, struct arena *arena,
+                       struct xml_node *storage)
+{
+    const struct bookmarks_rows *all = bookmarks_read(view, user, arena);
+
+    for (size_t i = all->count; i > 0; i--) /* in the order in which they were made */
+        bookmarks_add(arena, storage, all->rows[i - 1].jid, all->rows[i - 1].item);
+}
+
+static struct bookmarks_row *bookmarks_find(struct bookmarks_rows *all, struct span jid)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (span_equal(all->rows[i].jid, jid))
+            return &all->rows[i];
+    return NULL;
+}
+
+/* XEP-0402, 4.2: as new clients would make the node; one that is there is left as it is. */
+static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *step)
+{
+    Store__ItemNodeRow *node = NULL;
+
+    if (read_item_node(xmpp_iq_view(iq), iq->asker, SPAN(BOOKMARKS_NODE), &node) == 1) {
+        store__item_node_row__free_unpacked(node, NULL);
+        return;
+    }
+    step->options = arena_zeroed(iq->arena, sizeof(*step->options));
+    store__item_options__init(step->options);
+    step->options->fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX | APPLY_ITEM_LAST;
+    step->options->access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
+    step->options->items_max = UINT32_MAX;
+    step->options->last = STORE__ITEM_LAST__LAST_NEVER;
+}
+
+static void bookmarks_take_one(const struct xmpp_iq *iq, const struct xml_node *conference,
+                               struct bookmarks_rows *all, struct item_steps *steps)
+{
+    struct address jid;
+
+    if (address_parse_in(xml_node_attr(conference, "jid"), iq->arena, &jid) < 0)
+        return;
+    struct bookmarks_row *former = bookmarks_find(all, address_full(&jid));
+    const struct xml_node *item =
+        bookmarks_item(iq->arena, conference, former ? former->item : NULL);
+    const bool is_known = former && bookmarks_equal(iq->arena, item, former->item);
+    if (former)
+        former->is_wanted = true;
+    if (!is_known)
+        bookmarks_set_options(
+            iq, item_steps_publish(steps, SPAN(BOOKMARKS_NODE), address_full(&jid), item));
+}
+
+void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
+                       struct item_steps *steps)
+{
+    struct bookmarks_rows *all = bookmarks_read(xmpp_iq_view(iq), iq->asker, iq->arena);
+    const struct xml_node *c = xml_node_child(storage, "conference", BOOKMARKS_STORAGE);
+
+    for (; c; c = xml_node_next(c, "conference", BOOKMARKS_STORAGE))
+        bookmarks_take_one(iq, c, all, steps);
+    for (size_t i = 0; i < all->count; i++)
+        if (!all->rows[i].is_wanted)
+            item_steps_add(steps, STORE__ITEM_STEP__KIND__RETRACT, SPAN(BOOKMARKS_NODE),
+                           all->rows[i].jid)
+                ->is_told = true;
+    (void)xml_node_remove_all(storage, "conference", BOOKMARKS_STORAGE);
+}

@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/pep/iq_pubsub.h"
+
+#include <string.h>
+
+#include "base/sys/entropy.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/hex.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/packet.h"
+#include "node/im/presence/eventing.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/pep/old_bookmarks.h"
+#include "node/xmpp/pep/pubsub_page.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/ext/bookmarks.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
+#include "replication/read/read_item.h"
+
+enum {
+    PUBSUB_ID_SIZE = 16, /* letters of an id that we make up */
+};
+
+/* The fields of options stand in the same order here and there, the first at bit 2. */
+enum { PUBSUB_FIELDS_SHIFT = 2 };
+_Static_assert((int)PUBSUB_STANZA_WHITELIST == (int)STORE__ITEM_ACCESS__ACCESS_WHITELIST &&
+                   (int)PUBSUB_STANZA_LAST_ON_SUBSCRIBE ==
+                       (int)STORE__ITEM_LAST__LAST_ON_SUBSCRIBE,
+               "one order of words");
+
+/* ---- Options ---------------------------------------------------------------------------- */
+
+Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
+                                          const struct pubsub_stanza_options *o)
+{
+    Store__ItemOptions *row = arena_zeroed(arena, sizeof(*row));
+
+    store__item_options__init(row);
+    row->fields = o->fields << PUBSUB_FIELDS_SHIFT;
+    row->access = (Store__ItemAccess)o->access;
+    row->items_max = o->items_max;
+    row->is_volatile = o->is_volatile;
+    row->last = (Store__ItemLast)o->last;
+    row->is_retract_quiet = o->is_retract_quiet;
+    row->is_delete_quiet = o->is_delete_quiet;
+    row->is_configure_told = o->is_configure_told;
+    row->title =
+        packet_borrowed(span_is_none(o->title) ? SPAN("") : arena_copy(arena, o->title));
+    row->type = packet_borrowed(span_is_none(o->type) ? SPAN("") : arena_copy(arena, o->type));
+    row->groups = arena_zeroed(arena, (o->group_count + 1) * sizeof(char *));
+    for (size_t i = 0; i < o->group_count; i++)
+        row->groups[row->n_groups++] = packet_borrowed(arena_copy(arena, o->groups[i]));
+    return row;
+}
+
+/* The texts are copied. */
+struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
+                                                  const Store__ItemOptions *row)
+{
+    struct pubsub_stanza_options o = {.access = (enum pubsub_stanza_access)row->access,
+                                      .last = (enum pubsub_stanza_last)row->last,
+                                      .items_max = row->items_max,
+                                      .is_volatile = row->is_volatile,
+                                      .is_retract_quiet = row->is_retract_quiet,
+                                      .is_delete_quiet = row->is_delete_quiet,
+                                      .is_configure_told = row->is_configure_told};
+
+    o.title = arena_copy(arena, span_text(row->title));
+    o.type = arena_copy(arena, span_text(row->type));
+    o.groups = arena_zeroed(arena, (row->n_groups + 1) * sizeof(*o.groups));
+    for (size_t i = 0; i < row->n_groups; i++)
+        o.groups[o.group_count++] = arena_copy(arena, span_text(row->groups[i]));
+    return o;
+}
+
+static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
+{
+    Store__ItemNodeRow *row = NULL;
+
+    if (item_steps_is_hidden(node) ||
+        read_item_node(xmpp_iq_view(iq), iq->asker, node, &row) != 1) {
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+        return;
+    }
+    const struct pubsub_stanza_options options = iq_pubsub_options_of(iq->arena, row->options);
+    store__item_node_row__free_unpacked(row, NULL);
+    xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, node, &options));
+}
+
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+static void pubsub_refuse_change(struct session *s, struct span ticket,
+                                 const Store__Result *result)
+{
+    static const struct {
+        const char *reason;
+        struct pubsub_stanza_refusal refusal;
+    } refusals[] = {
+        {"precondition", {STANZA_ERROR_CONFLICT, "precondition-not-met", NULL}},
+        {"too-many-nodes", {STANZA_ERROR_RESOURCE_CONSTRAINT, "max-nodes-exceeded", NULL}},
+        {"over-quota", {STANZA_ERROR_RESOURCE_CONSTRAINT, NULL, NULL}},
+    };
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct pubsub_stanza_refusal refusal = {.condition = STANZA_ERROR_INTERNAL_SERVER_ERROR};
+
+    if (result->outcome == STORE__RESULT__OUTCOME__EXISTS)
+        refusal.condition = STANZA_ERROR_CONFLICT;
+    else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        refusal.condition = STANZA_ERROR_ITEM_NOT_FOUND;
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(result->reason, refusals[i].reason) == 0)
+            refusal = refusals[i].refusal;
+    xmpp_iq_refuse_with(s, ticket, pubsub_stanza_error(&arena, &refusal));
+}
+
+/* A ticket: size of the node's name, the name, size of the item's id, the id, then as
+ * xmpp_iq_ticket() makes it. Returns that rest. */
+static struct span pubsub_ticket_read(struct span ticket, struct span ret_texts[2])
+{
+    struct cursor c = cursor_of(ticket.ptr, ticket.size);
+
+    for (size_t i = 0; i < 2; i++) {
+        const uint32_t size = cursor_u32be(&c);
+        ret_texts[i] = span_of(cursor_take(&c, size), size);
+    }
+    return span_of(c.pos, cursor_left(&c));
+}
+
+static void pubsub_ticket(const struct xmpp_iq *iq, struct span node, struct span item,
+                          struct strbuf *out)
+{
+    const struct span texts[] = {node, item};
+
+    for (size_t i = 0; i < 2; i++) {
+        strbuf_add_u32be(out, (uint32_t)texts[i].size);
+        if (texts[i].size)
+            strbuf_add(out, texts[i]);
+    }
+    xmpp_iq_ticket(iq, out);
+}
+
+/* Without a node the answer says nothing. */
+static void pubsub_changed(struct session *s, struct span ticket, int rc,
+                           const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct span texts[2];
+    const struct span rest = pubsub_ticket_read(ticket, texts);
+
+    if (rc < 0 || xmpp_iq_is_done(rc, result))
+        xmpp_iq_answer(s, rest, rc, result,
+                       texts[0].size ? pubsub_stanza_published(&arena, texts[0], texts[1])
+                                     : NULL);
+    else
+        pubsub_refuse_change(s, rest, result);
+}
+
+/* node: to be named in the answer; SPAN_NONE: nothing is. */
+static void pubsub_commit(struct xmpp_iq *iq, const struct item_steps *steps, struct span node,
+                          struct span item)
+{
+    CLEANUP(strbuf_done) struct strbuf ticket = {0};
+
+    pubsub_ticket(iq, node, item, &ticket);
+    item_steps_commit(iq, steps, strbuf_span(&ticket), pubsub_changed);
+}
+
+static struct span pubsub_new_id(struct arena *arena)
+{
+    unsigned char random[PUBSUB_ID_SIZE / 2];
+    char id[PUBSUB_ID_SIZE];
+
+    entropy_fill(random, sizeof(random));
+    return arena_copy(arena, hex_write(span_of(random, sizeof(random)), id));
+}
+
+static void pubsub_publish(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    struct item_steps steps = {.arena = iq->arena};
+    Store__ItemOptions *options =
+        request->options.fields ? iq_pubsub_options_row(iq->arena, &request->options) : NULL;
+    struct span id = SPAN_NONE;
+
+    for (size_t i = 0; i < request->item_count; i++) {
+        id = request->items[i].id;
+        if (span_is_none(id))
+            id = pubsub_new_id(iq->arena);
+        item_steps_publish(&steps, request->node, id, request->items[i].payload)->options =
+            options;
+    }
+    pubsub_commit(iq, &steps, request->node, id);
+}
+
+static void pubsub_retract(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    struct item_steps steps = {.arena = iq->arena};
+
+    for (size_t i = 0; i < request->item_count; i++)
+        item_steps_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node,
+                       request->items[i].id)
+            ->is_told = request->is_told;
+    pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
+}
+
+/* A node as a whole. */
+static void pubsub_change_node(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    struct item_steps steps = {.arena = iq->arena};
+    const Store__ItemStep__Kind kind =
+        request->kind == PUBSUB_STANZA_CREATE      ? STORE__ITEM_STEP__KIND__CREATE
+        : request->kind == PUBSUB_STANZA_CONFIGURE ? STORE__ITEM_STEP__KIND__CONFIGURE
+        : request->kind == PUBSUB_STANZA_DELETE    ? STORE__ITEM_STEP__KIND__DELETE
+                                                   : STORE__ITEM_STEP__KIND__PURGE;
+
+    item_steps_add(&steps, kind, request->node, SPAN_NONE)->options =
+        iq_pubsub_options_row(iq->arena, &request->options);
+    pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
+}
+
+/* ---- Reading ---------------------------------------------------------------------------- */
+
+/* Whether the asker may read the account's node. */
+static bool pubsub_may_read(const struct xmpp_iq *iq, struct span node,
+                            const Store__ItemOptions *options)
+{
+    return !item_steps_is_hidden(node) &&
+           eventing_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->asker);
+}
+
+bool iq_pubsub_has_node(const struct xmpp_iq *iq, struct span node)
+{
+    Store__ItemNodeRow *row = NULL;
+
+    if (span_is_none(iq->to.local) ||
+        read_item_node(xmpp_iq_view(iq), address_full(&iq->to), node, &row) != 1)
+        return false;
+    const bool may_read = pubsub_may_read(iq, node, row->options);
+    store__item_node_row__free_unpacked(row, NULL);
+    return may_read;
+}
+
+static void pubsub_read(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    if (iq_pubsub_has_node(iq, request->node))
+        pubsub_page_answer(iq, request);
+    else
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+}
+
+/* ---- Subscriptions ---------------------------------------------------------------------- */
+
+static void pubsub_subscribed(struct session *s, struct span ticket, int rc,
+                              const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct span texts[2]; /* the node; whether events are wished: "", or not */
+    const struct span rest = pubsub_ticket_read(ticket, texts);
+
+    if (rc < 0 || xmpp_iq_is_done(rc, result))
+        xmpp_iq_answer(
+            s, rest, rc, result,
+            pubsub_stanza_subscription(&arena, texts[0], session_user(s), texts[1].size == 0));
+    else
+        pubsub_refuse_change(s, rest, result);
+}
+
+/* Who sees the owner's presence is told without asking (XEP-0163, 3): he is answered so. */
+static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    static const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_BAD_REQUEST,
+                                                         "invalid-jid", NULL};
+    CLEANUP(strbuf_done) struct strbuf ticket = {0};
+    const bool is_cancelled = request->kind == PUBSUB_STANZA_UNSUBSCRIBE;
+    const struct span user = iq->asker, owner = address_full(&iq->to);
+    struct address subscriber;
+
+    if (address_parse_in(request->subscriber, iq->arena, &subscriber) < 0 ||
+        !span_equal(address_bare(&subscriber), user)) {
+        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+    } else if (!iq->front) { /* nobody abroad is told of events */
+        xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
+    } else if (span_equal(owner, user) || eventing_is_trusted(xmpp_iq_view(iq), owner, user)) {
+        xmpp_iq_result(iq, pubsub_stanza_subscription(iq->arena, request->node, user, true));
+    } else {
+        pubsub_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
+        session_subscribe_items(iq->front->session, iq->n, owner, request->node, is_cancelled,
+                                strbuf_span(&ticket), pubsub_subscribed);
+    }
+}
+
+/* ---- Who asks for what ------------------------------------------------------------------ */
+
+static void pubsub_change_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    static const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_CONFLICT,
+                                                         "precondition-not-met", NULL};
+    const bool is_published = request->kind == PUBSUB_STANZA_PUBLISH;
+    struct item_steps steps = {.arena = iq->arena};
+
+    if (!old_bookmarks_take(iq, request, &steps))
+        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+    else
+        pubsub_commit(iq, &steps, is_published ? request->node : SPAN_NONE,
+                      is_published ? request->items[0].id : SPAN_NONE);
+}
+
+/* old_bookmarks.h: a node that is not there, with one item and options that cannot change.
+ * False: the request is about no node's content. */
+static bool pubsub_handle_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    static const struct pubsub_stanza_options options = {.access = PUBSUB_STANZA_WHITELIST};
+
+    switch (request->kind) {
+    case PUBSUB_STANZA_ITEMS:
+        xmpp_iq_result(iq, old_bookmarks_items(iq));
+        return true;
+    case PUBSUB_STANZA_OPTIONS:
+        xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, request->node, &options));
+        return true;
+    case PUBSUB_STANZA_CREATE:
+        xmpp_iq_fail(iq, STANZA_ERROR_CONFLICT);
+        return true;
+    case PUBSUB_STANZA_CONFIGURE:
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
+        return true;
+    case PUBSUB_STANZA_PUBLISH:
+    case PUBSUB_STANZA_RETRACT:
+    case PUBSUB_STANZA_PURGE:
+    case PUBSUB_STANZA_DELETE:
+        pubsub_change_old_bookmarks(iq, request);
+        return true;
+    case PUBSUB_STANZA_DEFAULTS:
+    case PUBSUB_STANZA_CANCEL:
+    case PUBSUB_STANZA_SUBSCRIBE:
+    case PUBSUB_STANZA_UNSUBSCRIBE:
+        break;
+    }
+    return false;
+}
+
+static void pubsub_handle_own(struct xmpp_iq *iq, const struct pubsub_stanza *request)
+{
+    const struct pubsub_stanza_options defaults = {0};
+
+    if (span_is(request->node, BOOKMARKS_STORAGE) && pubsub_handle_old_bookmarks(iq, request))
+        return;
+    switch (request->kind) {
+    case PUBSUB_STANZA_ITEMS:
+        pubsub_read(iq, request);
+        return;
+    case PUBSUB_STANZA_DEFAULTS:
+        xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, SPAN_NONE, &defaults));
+        return;
+    case PUBSUB_STANZA_OPTIONS:
+        pubsub_show_options(iq, request->node);
+        return;
+    case PUBSUB_STANZA_CANCEL:
+        xmpp_iq_result(iq, NULL);
+        return;
+    case PUBSUB_STANZA_SUBSCRIBE:
+    case PUBSUB_STANZA_UNSUBSCRIBE:
+        pubsub_subscribe(iq, request);
+        return;
+    case PUBSUB_STANZA_PUBLISH:
+    case PUBSUB_STANZA_RETRACT:
+    case PUBSUB_STANZA_CREATE:
+    case PUBSUB_STANZA_CONFIGURE:
+    case PUBSUB_STANZA_DELETE:
+    case PUBSUB_STANZA_PURGE:
+        break;
+    }
+    if (item_steps_is_hidden(request->node))
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
+    else if (request->kind == PUBSUB_STANZA_PUBLISH)
+        pubsub_publish(iq, request);
+    else if (request->kind == PUBSUB_STANZA_RETRACT)
+        pubsub_retract(iq, request);
+    else
+        pubsub_change_node(iq, request);
+}
+
+void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    const struct span user = iq->asker;
+    const struct span owner = address_full(&iq->to);
+    struct pubsub_stanza request = {0};
+    struct pubsub_stanza_refusal refusal = {0};
+    const int rc = pubsub_stanza_parse(payload, iq->stanza->type == STANZA_SET, iq->arena,
+                                       &request, &refusal);
+    const bool is_own = span_equal(owner, user);
+    const bool is_reader = request.kind == PUBSUB_STANZA_ITEMS ||
+                           request.kind == PUBSUB_STANZA_SUBSCRIBE ||
+                           request.kind == PUBSUB_STANZA_UNSUBSCRIBE;
+    const bool may_read = rc == 0 && is_reader && iq_pubsub_has_node(iq, request.node);
+
+    if (!is_own && !may_read && !eventing_is_trusted(xmpp_iq_view(iq), owner, user))
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (rc < 0)
+        xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
+    else if (is_own)
+        pubsub_handle_own(iq, &request);
+    else if (may_read && request.kind == PUBSUB_STANZA_ITEMS)
+        pubsub_read(iq, &request);
+    else if (may_read)
+        pubsub_subscribe(iq, &request);
+    else
+        xmpp_iq_fail(iq, is_reader ? STANZA_ERROR_ITEM_NOT_FOUND : STANZA_ERROR_FORBIDDEN);
+}
+
+/* ---- What there is ---------------------------------------------------------------------- */
+
+struct pubsub_nodes {
+    struct xmpp_iq *iq;
+    struct xml_node *query;
+};
+
+static bool pubsub_list_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+{
+    const struct pubsub_nodes *nodes = arg;
+    struct xmpp_iq *iq = nodes->iq;
+
+    if (pubsub_may_read(iq, node, row->options))
+        disco_add_node(iq->arena, nodes->query, address_full(&iq->to),
+                       arena_copy(iq->arena, node));
+    return true;
+}
+
+void iq_pubsub_list(struct xmpp_iq *iq, struct xml_node *query)
+{
+    struct pubsub_nodes nodes = {iq, query};
+
+    if (!span_is_none(iq->to.local))
+        (void)read_item_nodes(xmpp_iq_view(iq), address_full(&iq->to), pubsub_list_node,
+                              &nodes);
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/pep/iq_storage.h"
+
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "node/im/presence/eventing.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/pep/iq_bookmarks.h"
+#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/pep/user_avatar.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/bookmarks.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
+#include "replication/read/read_item.h"
+
+/* The stored element; NULL when there is none. */
+static struct xml_node *storage_get(const struct statedb_view *view, struct span owner,
+                                    struct span node, struct span id, struct arena *arena)
+{
+    Store__ItemRow *row = NULL;
+
+    if (read_item(view, owner, node, id, &row) != 1)
+        return NULL;
+    const struct span payload = arena_copy(arena, span_of(row->payload.data, row->payload.len));
+    store__item_row__free_unpacked(row, NULL);
+    return item_steps_element(arena, payload);
+}
+
+static void storage_commit(struct xmpp_iq *iq, const struct item_steps *steps)
+{
+    CLEANUP(strbuf_done) struct strbuf ticket = {0};
+
+    xmpp_iq_ticket(iq, &ticket);
+    item_steps_commit(iq, steps, strbuf_span(&ticket), xmpp_iq_done);
+}
+
+static struct span storage_bytes(const struct xmpp_iq *iq, const struct xml_node *element)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+
+    pubsub_stanza_format_payload(&bytes, element);
+    return arena_copy(iq->arena, strbuf_span(&bytes));
+}
+
+/* ---- vCard ------------------------------------------------------------------------------ */
+
+static void storage_vcard_set(struct xmpp_iq *iq, struct xml_node *vcard)
+{
+    struct item_steps steps = {.arena = iq->arena};
+
+    user_avatar_take(xmpp_iq_view(iq), iq->asker, vcard, &steps);
+    item_steps_hide(&steps, SPAN(ITEM_STEPS_VCARD), SPAN(ITEM_STEPS_VCARD_ID),
+                    storage_bytes(iq, vcard));
+    item_steps_introduce(&steps, vcard);
+    storage_commit(iq, &steps);
+}
+
+void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    const struct span user = iq->asker;
+    const struct span owner = address_full(&iq->to);
+    const bool is_own = span_equal(owner, user);
+
+    if (iq->stanza->type == STANZA_SET && is_own) {
+        storage_vcard_set(iq, xml_node_copy(iq->arena, payload));
+        return;
+    }
+    if (!is_own && !eventing_is_trusted(xmpp_iq_view(iq), owner, user)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE); /* as for nobody */
+        return;
+    }
+    if (iq->stanza->type == STANZA_SET) {
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+        return;
+    }
+    struct xml_node *vcard = storage_get(xmpp_iq_view(iq), owner, SPAN(ITEM_STEPS_VCARD),
+                                         SPAN(ITEM_STEPS_VCARD_ID), iq->arena);
+    if (!vcard)
+        vcard = xml_node_new(iq->arena, "vCard", XMPP_NS_VCARD);
+    user_avatar_show(xmpp_iq_view(iq), owner, user, iq->arena, vcard);
+    xmpp_iq_result(iq, vcard);
+}
+
+/* ---- Private data ----------------------------------------------------------------------- */
+
+/* XEP-0049, 2.3: data of a namespace of its own, which is none of the server's. */
+static bool storage_is_private(const struct xml_node *element)
+{
+    return element->ns.size > 0 && element->ns.size + element->name.size <= 1000 &&
+           !span_is(element->ns, XMPP_NS_PRIVATE) && !span_is(element->ns, XMPP_NS_CLIENT);
+}
+
+/* What is stored under the name of an element, or that element without content. */
+static struct xml_node *storage_private_find(const struct statedb_view *view, struct span user,
+                                             const struct xml_node *element,
+                                             struct arena *arena)
+{
+    struct xml_node *found = storage_get(view, user, SPAN(ITEM_STEPS_PRIVATE),
+                                         item_steps_private_id(arena, element), arena);
+
+    if (!found)
+        found = xml_node_new_span(arena, element->name, element->ns);
+    if (xml_node_is(found, "storage", BOOKMARKS_STORAGE))
+        iq_bookmarks_show(view, user, arena, found);
+    return found;
+}
+
+struct xml_node *iq_storage_bookmarks(const struct statedb_view *view, struct span user,
+                                      struct arena *arena)
+{
+    return storage_private_find(view, user, xml_node_new(arena, "storage", BOOKMARKS_STORAGE),
+                                arena);
+}
+
+static void storage_private_get(struct xmpp_iq *iq, const struct xml_node *element)
+{
+    struct xml_node *query = xml_node_new(iq->arena, "query", XMPP_NS_PRIVATE);
+
+    xml_node_add(query, storage_private_find(xmpp_iq_view(iq), iq->asker, element, iq->arena));
+    xmpp_iq_result(iq, query);
+}
+
+void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct item_steps *steps)
+{
+    if (xml_node_is(element, "storage", BOOKMARKS_STORAGE))
+        iq_bookmarks_take(iq, element, steps);
+    item_steps_hide(steps, SPAN(ITEM_STEPS_PRIVATE), item_steps_private_id(iq->arena, element),
+                    storage_bytes(iq, element));
+}
+
+void iq_storage_private(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    struct item_steps steps = {.arena = iq->arena};
+    const struct xml_node *element = xml_node_child(payload, NULL, NULL);
+    const bool is_set = iq->stanza->type == STANZA_SET;
+
+    if (!element || (!is_set && xml_node_next(element, NULL, NULL))) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    for (const struct xml_node *e = element; e; e = xml_node_next(e, NULL, NULL)) {
+        if (!storage_is_private(e)) {
+            xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
+            return;
+        }
+        if (is_set)
+            iq_storage_put(iq, xml_node_copy(iq->arena, e), &steps);
+    }
+    if (is_set)
+        storage_commit(iq, &steps);
+    else
+        storage_private_get(iq, element);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/pep/xmpp_caps.h"
+
+#include <stdlib.h>
+
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/core/presence.h"
+#include "node/im/presence/common_item.h"
+#include "node/im/session/session.h"
+#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/pep/old_bookmarks.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/caps.h"
+
+/* By which all nodes know what it stands for. */
+static void caps_name(const struct caps *caps, struct strbuf *out)
+{
+    strbuf_printf(out, "%.*s#%.*s", SPAN_ARG(caps->hash), SPAN_ARG(caps->ver));
+}
+
+static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct caps *caps)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    session_await_wishes(f->session);
+    xml_writer_node(&out,
+                    caps_question(arena, caps, realm_domain(span_text(f->user)),
+                                  session_info_address(f->session)),
+                    SPAN(XMPP_NS_CLIENT));
+    session_write(f->session, strbuf_span(&out));
+}
+
+static void caps_wish(struct xmpp_front *f, const struct strbuf *wishes)
+{
+    session_wish(f->session, strbuf_span(wishes));
+    old_bookmarks_wished(f);
+}
+
+static void caps_look(struct xmpp_front *f, struct arena *arena, const struct caps *caps)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0}, wishes = {0};
+
+    caps_name(caps, &name);
+    if (f->caps && span_is(strbuf_span(&name), f->caps))
+        return; /* the same as before: known, or asked */
+    free(f->caps);
+    f->caps = mem_text(name.data, name.size);
+    if (!span_is_none(caps->hash) &&
+        common_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &wishes))
+        caps_wish(f, &wishes);
+    else
+        caps_ask(f, arena, caps);
+}
+
+void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena, const struct xml_node *presence)
+{
+    struct caps caps;
+
+    if (!f->session)
+        return;
+    if (!presence) {
+        free(f->caps);
+        f->caps = NULL;
+        session_wish(f->session, SPAN(""));
+    } else if (caps_find(presence, &caps)) {
+        caps_look(f, arena, &caps);
+    }
+}
+
+void xmpp_caps_resumed(struct xmpp_front *f)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct presence *shown = session_shown(f->session);
+
+    if (!shown || shown->kind != PRESENCE_AVAILABLE)
+        return;
+    const struct xml_node *presence = item_steps_content(&arena, shown->body);
+    if (presence)
+        xmpp_caps_shown(f, &arena, presence);
+}
+
+void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct stanza *iq)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0}, wishes = {0}, known = {0};
+    const struct xml_node *query = NULL;
+    struct caps caps;
+
+    if (!caps_answer(iq, &caps, &query))
+        return;
+    caps_name(&caps, &name);
+    if (query)
+        caps_wishes(query, &wishes);
+    if (query && caps_verify(query, &caps, arena) &&
+        !common_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
+        common_item_put(f->worker, SPAN(XMPP_NS_CAPS), strbuf_span(&name),
+                        strbuf_span(&wishes));
+    caps_wish(f, &wishes);
+}

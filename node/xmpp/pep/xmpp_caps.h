@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Discovers a client's +notify interests (XEP-0163, 4.3) from the entity capabilities in its
+ * presence (XEP-0115). A hash is resolved by querying one client and then cached for all nodes
+ * (node/im/presence/common_item.h). Only a reply that matches the hash is cached; any other
+ * applies to its own session only.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+
+struct arena;
+struct stanza;
+struct xml_node;
+struct xmpp_front;
+
+/* The client broadcast a presence; NULL if it became unavailable. */
+void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena,
+                     const struct xml_node *presence);
+
+/* The session was resumed on this stream, possibly from another node. */
+void xmpp_caps_resumed(struct xmpp_front *f);
+
+/* Handles an IQ result or error if it answers our disco#info query. */
+void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct stanza *iq);

@@ -1,0 +1,496 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/bosh.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/sys/entropy.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "node/xmpp/c2s/c2s_state.h"
+#include "proto/xmpp/stream/xmpp_framing.h"
+
+enum {
+    BOSH_POLL_MS = 100,                     /* that who does not want to wait waits */
+    BOSH_SID_BYTES = 16,                    /* random */
+    BOSH_SID_SIZE = 2 + 2 * BOSH_SID_BYTES, /* hexadecimal, behind the worker's number */
+    BOSH_SLOTS = 8, /* > 2 * (BOSH_HOLD_MAX + 1): requests ahead, and answers kept */
+};
+
+struct bosh_hall {
+    unsigned count;
+    struct {
+        struct loop *loop;
+        struct bosh_desk *desk; /* touched on that loop only */
+    } places[];
+};
+
+struct bosh_desk {
+    struct bosh_hall *hall;
+    unsigned index;
+    struct c2s_service *c2s;
+    struct hashmap sessions; /* sid -> struct bosh */
+    void (*ended)(void *arg);
+    void *ended_arg;
+};
+
+/* A request by its number. */
+struct bosh_slot {
+    uint64_t rid;
+    struct bosh_call *call; /* until it is answered */
+    uint64_t due_ms;        /* then it is, whatever there is to say */
+    struct strbuf answer;   /* from then on, for who asks again */
+};
+
+struct bosh {
+    struct bosh_desk *desk;
+    char sid[BOSH_SID_SIZE + 1];
+    struct bytestream *pipe; /* NULL once c2s has closed it */
+    struct strbuf domain;
+    uint32_t wait_s, hold;
+    uint64_t next; /* the number whose turn it is */
+    struct bosh_slot slots[BOSH_SLOTS];
+    struct strbuf input;  /* from c2s, up to an element that is not whole */
+    struct strbuf output; /* whole elements for the client */
+    struct wheel_timer timer;
+    bool is_told;     /* its terms went out */
+    bool is_known;    /* the client has signed in */
+    bool is_ended;    /* c2s has ended the stream … */
+    bool is_in_error; /* … with an error */
+};
+
+/* ---- Calls: there and back -------------------------------------------------------------- */
+
+static void bosh_call_free(struct bosh_call *call)
+{
+    bosh_body_done(&call->body);
+    strbuf_wipe(&call->answer);
+    free(call);
+}
+
+static void bosh_call_came_back(struct message *message, void *owner)
+{
+    struct bosh_call *call = (struct bosh_call *)message;
+    (void)owner;
+    if (call->arg)
+        call->answered(call, call->arg);
+    bosh_call_free(call);
+}
+
+/* Loops end when no connection is left, so nobody waits for it. */
+static void bosh_call_lost(struct message *message)
+{
+    bosh_call_free((struct bosh_call *)message);
+}
+
+static void bosh_call_return(struct bosh_call *call)
+{
+    call->message = (struct message){.deliver = bosh_call_came_back, .discard = bosh_call_lost};
+    loop_reply(call->home, &call->message);
+}
+
+static void bosh_call_refuse(struct bosh_call *call, const char *condition)
+{
+    bosh_body_end(&call->answer, condition, SPAN(""));
+    bosh_call_return(call);
+}
+
+static void desk_take(struct bosh_desk *desk, struct bosh_call *call);
+
+static void bosh_call_arrived(struct message *message, void *owner)
+{
+    struct bosh_call *call = (struct bosh_call *)message;
+    struct bosh_desk *desk = call->hall->places[call->index].desk;
+    (void)owner;
+    if (desk && !desk->ended)
+        desk_take(desk, call);
+    else
+        bosh_call_refuse(call, "system-shutdown");
+}
+
+/* The worker that a session's id names; one that names none is looked for here, in vain. */
+static unsigned bosh_call_index(const struct bosh_hall *hall, unsigned here, struct span sid)
+{
+    char digits[3] = "";
+    if (sid.size != BOSH_SID_SIZE)
+        return here;
+    memcpy(digits, sid.ptr, 2);
+    const unsigned long index = strtoul(digits, NULL, 16);
+    return index < hall->count ? (unsigned)index : here;
+}
+
+int bosh_ask(struct bosh_hall *hall, unsigned here, struct bosh_body *body,
+             const struct sockaddr_storage *peer,
+             void (*answered)(struct bosh_call *call, void *arg), void *arg,
+             struct bosh_call **ret_call)
+{
+    struct bosh_call *call = mem_zeroed(1, sizeof(*call));
+    *call =
+        (struct bosh_call){.message = {.deliver = bosh_call_arrived, .discard = bosh_call_lost},
+                           .hall = hall,
+                           .index = bosh_call_index(hall, here, body->sid),
+                           .body = *body,
+                           .peer = *peer,
+                           .home = hall->places[here].loop,
+                           .answered = answered,
+                           .arg = arg};
+    *ret_call = call;
+    const int rc = loop_post(hall->places[call->index].loop, &call->message);
+    if (rc < 0) {
+        *ret_call = NULL;
+        free(call); /* the body is still the caller's */
+        return rc;
+    }
+    *body = (struct bosh_body){0};
+    return 0;
+}
+
+/* ---- A session's end -------------------------------------------------------------------- */
+
+static void desk_look_ended(struct bosh_desk *desk)
+{
+    if (!desk->ended || hashmap_count(&desk->sessions) > 0)
+        return;
+    desk->hall->places[desk->index].desk = NULL;
+    hashmap_done(&desk->sessions);
+    desk->ended(desk->ended_arg);
+    free(desk);
+}
+
+static struct loop *bosh_loop(const struct bosh *b)
+{
+    return b->desk->c2s->config.loop;
+}
+
+static void bosh_free(struct bosh *b)
+{
+    struct bosh_desk *desk = b->desk;
+    wheel_cancel(loop_wheel(bosh_loop(b)), &b->timer);
+    (void)hashmap_remove(&desk->sessions, span_of(b->sid, BOSH_SID_SIZE));
+    for (size_t i = 0; i < BOSH_SLOTS; i++) {
+        if (b->slots[i].call)
+            bosh_call_refuse(b->slots[i].call, "item-not-found");
+        strbuf_wipe(&b->slots[i].answer);
+    }
+    strbuf_done(&b->domain);
+    strbuf_done(&b->input);
+    strbuf_done(&b->output);
+    free(b);
+    desk_look_ended(desk);
+}
+
+/* ---- Answering -------------------------------------------------------------------------- */
+
+/* The oldest request that is held, or NULL; how many there are. */
+static struct bosh_slot *bosh_oldest(struct bosh *b, unsigned *ret_count)
+{
+    struct bosh_slot *oldest = NULL;
+    *ret_count = 0;
+    for (size_t i = 0; i < BOSH_SLOTS; i++) {
+        struct bosh_slot *slot = &b->slots[i];
+        if (!slot->call || slot->rid >= b->next)
+            continue;
+        ++*ret_count;
+        if (!oldest || slot->rid < oldest->rid)
+            oldest = slot;
+    }
+    return oldest;
+}
+
+static void bosh_return(struct bosh *b, struct bosh_slot *slot)
+{
+    struct bosh_call *call = STEAL(slot->call);
+    strbuf_add(&call->answer, strbuf_span(&slot->answer));
+    call->is_known = b->is_known;
+    bosh_call_return(call);
+}
+
+static void bosh_answer(struct bosh *b, struct bosh_slot *slot)
+{
+    const struct bosh_body_terms terms = {.sid = span_of(b->sid, BOSH_SID_SIZE),
+                                          .domain = strbuf_span(&b->domain),
+                                          .wait_s = b->wait_s,
+                                          .hold = b->hold,
+                                          .inactivity_s = BOSH_INACTIVITY_S};
+    if (b->is_ended || !b->pipe)
+        bosh_body_end(&slot->answer,
+                      b->is_in_error ? "remote-stream-error"
+                      : b->is_ended  ? NULL
+                                     : "remote-connection-failed",
+                      strbuf_span(&b->output));
+    else
+        bosh_body_answer(&slot->answer, b->is_told ? NULL : &terms, strbuf_span(&b->output));
+    b->is_told = true;
+    strbuf_done(&b->output);
+    bosh_return(b, slot);
+}
+
+/* Answers what can be or must be, and waits for what is next. Frees a session that is over and
+ * has said so. */
+static void bosh_settle(struct bosh *b)
+{
+    const uint64_t now_ms = loop_now_ms(bosh_loop(b));
+    unsigned count = 0;
+    struct bosh_slot *oldest = bosh_oldest(b, &count);
+    const bool is_over = b->is_ended || !b->pipe;
+    const unsigned held_max = b->hold ? b->hold : 1;
+
+    while (oldest &&
+           (b->output.size > 0 || count > held_max || oldest->due_ms <= now_ms || is_over)) {
+        bosh_answer(b, oldest);
+        if (is_over) {
+            if (b->pipe)
+                bytestream_close(b->pipe); /* and then it is freed */
+            else
+                bosh_free(b);
+            return;
+        }
+        oldest = bosh_oldest(b, &count);
+    }
+    wheel_set(loop_wheel(bosh_loop(b)), &b->timer,
+              oldest ? oldest->due_ms : now_ms + (uint64_t)BOSH_INACTIVITY_S * 1000);
+    if (!b->pipe)
+        return;
+    if (oldest || b->desk->ended)
+        bytestream_resume(b->pipe);
+    else
+        bytestream_pause(b->pipe);
+}
+
+static void bosh_timer_due(struct wheel_timer *timer, void *arg)
+{
+    struct bosh *b = arg;
+    unsigned count = 0;
+    (void)timer;
+    if (bosh_oldest(b, &count))
+        bosh_settle(b);
+    else if (b->pipe)
+        bytestream_abort(b->pipe); /* for c2s the connection broke: it may be resumed */
+    else
+        bosh_free(b);
+}
+
+/* ---- From c2s --------------------------------------------------------------------------- */
+
+static void bosh_received(struct span bytes, void *arg)
+{
+    struct bosh *b = arg;
+    CLEANUP(strbuf_done) struct strbuf element = {0};
+
+    strbuf_add(&b->input, bytes);
+    struct span rest = strbuf_span(&b->input);
+    while (xmpp_framing_next(&rest, &element)) {
+        const struct span one = strbuf_span(&element);
+        if (span_has_prefix(one, SPAN("<close ")))
+            b->is_ended = true;
+        else if (!span_has_prefix(one, SPAN("<open ")))
+            strbuf_add(&b->output, one);
+        b->is_in_error |= span_has_prefix(one, SPAN("<stream:error "));
+        b->is_known |= span_has_prefix(one, SPAN("<success "));
+        strbuf_clear(&element);
+    }
+    strbuf_consume(&b->input, b->input.size - rest.size);
+    bosh_settle(b);
+}
+
+static void bosh_pipe_closed(int rc, void *arg)
+{
+    struct bosh *b = arg;
+    unsigned count = 0;
+    b->pipe = NULL;
+    if (b->desk->ended || rc == UV_ECANCELED || (b->is_ended && !bosh_oldest(b, &count)))
+        bosh_free(b);
+    else
+        bosh_settle(b);
+}
+
+static const struct bytestream_events bosh_pipe_events = {.received = bosh_received,
+                                                          .closed = bosh_pipe_closed};
+
+/* ---- From the client -------------------------------------------------------------------- */
+
+/* The client broke the rules of its requests; its stream may still be resumed. */
+static void bosh_break(struct bosh *b, struct bosh_call *call)
+{
+    bosh_call_refuse(call, "item-not-found"); /* XEP-0124, 14.2 */
+    if (b->pipe)
+        bytestream_abort(b->pipe);
+}
+
+static void bosh_say(struct bosh *b, const struct bosh_body *body)
+{
+    CLEANUP(strbuf_wipe) struct strbuf text = {0};
+    bosh_body_stream(body, strbuf_span(&b->domain), &text);
+    if (b->pipe && text.size)
+        bytestream_write(b->pipe, strbuf_span(&text));
+}
+
+/* For how long a request is held; the setting may have changed since the client was told. */
+static uint32_t bosh_wait_ms(const struct bosh *b)
+{
+    const uint32_t wait_ms = b->wait_s * 1000;
+    const uint32_t most_ms = b->desk->c2s->config.limits.bosh_wait_ms;
+    if (!b->hold || !wait_ms)
+        return BOSH_POLL_MS;
+    return wait_ms < most_ms ? wait_ms : most_ms;
+}
+
+/* A request takes its place; the former call there, if any, lost its connection. */
+static void bosh_place(struct bosh *b, struct bosh_slot *slot, struct bosh_call *call)
+{
+    if (slot->call) {
+        bosh_body_replaced(&slot->call->answer);
+        bosh_call_return(slot->call);
+    }
+    slot->call = call;
+    slot->due_ms = loop_now_ms(bosh_loop(b)) + bosh_wait_ms(b);
+}
+
+/* Nobody may ask for these again (XEP-0124, 14.3). */
+static void bosh_forget_answers(struct bosh *b)
+{
+    for (size_t i = 0; i < BOSH_SLOTS; i++) {
+        struct bosh_slot *slot = &b->slots[i];
+        if (slot->call || slot->rid + b->hold + 2 >= b->next)
+            continue;
+        strbuf_wipe(&slot->answer);
+        slot->rid = 0;
+    }
+}
+
+static void bosh_take(struct bosh *b, struct bosh_call *call)
+{
+    const uint64_t rid = call->body.rid;
+    const unsigned ahead = b->hold + 1;
+    struct bosh_slot *slot = &b->slots[rid % BOSH_SLOTS];
+
+    if (rid >= b->next + ahead || (rid < b->next && slot->rid != rid)) {
+        bosh_break(b, call);
+        return;
+    }
+    if (rid < b->next && !slot->call) { /* it was answered: the same again */
+        slot->call = call;
+        bosh_return(b, slot);
+        return;
+    }
+    if (rid >= b->next && slot->rid != rid) {
+        slot->rid = rid;
+        strbuf_wipe(&slot->answer);
+    }
+    bosh_place(b, slot, call);
+    for (slot = &b->slots[b->next % BOSH_SLOTS]; slot->call && slot->rid == b->next;
+         slot = &b->slots[b->next % BOSH_SLOTS]) {
+        bosh_say(b, &slot->call->body);
+        bosh_body_done(&slot->call->body);
+        b->next++;
+    }
+    bosh_forget_answers(b);
+    bosh_settle(b);
+}
+
+/* ---- The desk --------------------------------------------------------------------------- */
+
+/* Joins a new client of c2s. Returns 0 or why there is none. */
+static int bosh_connect(struct bosh *b, const struct bosh_call *call, void *guest)
+{
+    const struct c2s_config *config = &b->desk->c2s->config;
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) < 0) {
+        const int rc = -errno;
+        config->left(guest);
+        return rc;
+    }
+    c2s_open(b->desk->c2s, ends[0], &call->peer, C2S_DOOR_BOSH, config->left, guest);
+    return bytestream_open(config->loop, ends[1], &bosh_pipe_events, b, &b->pipe);
+}
+
+static void desk_begin(struct bosh_desk *desk, struct bosh_call *call)
+{
+    const struct c2s_config *config = &desk->c2s->config;
+    const struct bosh_body *body = &call->body;
+    const uint32_t most_s = config->limits.bosh_wait_ms / 1000;
+    unsigned char id[BOSH_SID_BYTES];
+    void *guest = config->admit(&call->peer, config->guest_arg);
+    if (!guest) {
+        bosh_call_refuse(call, "policy-violation");
+        return;
+    }
+    struct bosh *b = mem_zeroed(1, sizeof(*b));
+    *b = (struct bosh){.desk = desk,
+                       .hold = body->hold > BOSH_HOLD_MAX ? BOSH_HOLD_MAX : body->hold,
+                       .wait_s = body->wait_s > most_s ? most_s : body->wait_s,
+                       .next = body->rid,
+                       .timer = {.expired = bosh_timer_due, .arg = b}};
+    entropy_fill(id, sizeof(id));
+    (void)snprintf(b->sid, 3, "%02x", desk->index);
+    (void)hex_write(span_of(id, sizeof(id)), b->sid + 2);
+    strbuf_add(&b->domain, body->to.size ? body->to : span_text(config->domain));
+    b->slots[body->rid % BOSH_SLOTS].rid = body->rid;
+    (void)hashmap_set(&desk->sessions, span_of(b->sid, BOSH_SID_SIZE), b);
+    if (bosh_connect(b, call, guest) < 0) {
+        bosh_call_refuse(call, "internal-server-error");
+        bosh_free(b);
+        return;
+    }
+    bosh_take(b, call);
+}
+
+static void desk_take(struct bosh_desk *desk, struct bosh_call *call)
+{
+    struct bosh *b = NULL;
+    if (span_is_none(call->body.sid)) {
+        desk_begin(desk, call);
+        return;
+    }
+    b = hashmap_find(&desk->sessions, call->body.sid);
+    if (b)
+        bosh_take(b, call);
+    else
+        bosh_call_refuse(call, "item-not-found");
+}
+
+struct bosh_desk *bosh_desk_open(struct bosh_hall *hall, unsigned index,
+                                 struct c2s_service *c2s)
+{
+    struct bosh_desk *desk = mem_zeroed(1, sizeof(*desk));
+    *desk = (struct bosh_desk){.hall = hall, .index = index, .c2s = c2s};
+    hall->places[index].desk = desk;
+    return desk;
+}
+
+void bosh_desk_close(struct bosh_desk *desk, void (*ended)(void *arg), void *arg)
+{
+    size_t position = 0;
+    void *value = NULL;
+    desk->ended = ended;
+    desk->ended_arg = arg;
+    while (hashmap_next(&desk->sessions, &position, NULL, &value)) {
+        struct bosh *b = value;
+        if (b->pipe)
+            bytestream_resume(b->pipe); /* c2s says its last words, and closes */
+        else
+            wheel_set(loop_wheel(bosh_loop(b)), &b->timer, loop_now_ms(bosh_loop(b)));
+    }
+    desk_look_ended(desk);
+}
+
+struct bosh_hall *bosh_hall_new(struct loop *const *loops, unsigned count)
+{
+    struct bosh_hall *hall = mem_zeroed(1, sizeof(*hall) + count * sizeof(hall->places[0]));
+    hall->count = count;
+    for (unsigned i = 0; i < count; i++)
+        hall->places[i].loop = loops[i];
+    return hall;
+}
+
+void bosh_hall_free(struct bosh_hall *hall)
+{
+    free(hall);
+}

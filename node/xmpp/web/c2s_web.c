@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/c2s_web.h"
+
+#include <stdlib.h>
+
+#include "base/net/bytestream.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/ha/signpost.h"
+#include "node/xmpp/c2s/c2s_state.h"
+#include "node/xmpp/web/bosh.h"
+#include "node/xmpp/web/upload_get.h"
+#include "node/xmpp/web/upload_put.h"
+#include "node/xmpp/web/upload_reply.h"
+#include "proto/auth/upload_slot.h"
+#include "proto/http/http1.h"
+#include "proto/http/websocket.h"
+#include "proto/xmpp/stream/host_meta.h"
+#include "proto/xmpp/stream/xmpp_framing.h"
+
+enum {
+    WEB_BODY_SLACK = 1024,   /* around an element, for BOSH */
+    WEB_BIG_BODIES_MAX = 64, /* at a time, of connections that nobody has signed in through */
+};
+
+struct c2s_web {
+    struct http1 *http;            /* NULL once it is a WebSocket */
+    struct http_exchange *waiting; /* for the answer to … */
+    struct bosh_call *call;
+    struct upload_put *put; /* a file comes, … */
+    struct upload_get *get; /* … or goes */
+    bool is_known;          /* a client has signed in through it */
+    bool is_big_body;       /* counted as such */
+    struct websocket socket;
+    enum websocket_code code; /* to end with */
+};
+
+/* ---- Where XMPP is -------------------------------------------------------------------- */
+
+void c2s_web_uri(const struct c2s *c, const struct signpost_node *node, const char *path,
+                 struct strbuf *out)
+{
+    const struct c2s_config *config = &c->service->config;
+    CLEANUP(strbuf_done) struct strbuf host = {0};
+    if (node) /* the name that `presencectl dns` gives it */
+        strbuf_printf(&host, "%s.", node->name);
+    strbuf_add_text(&host, config->domain);
+    const bool is_websocket = strcmp(path, C2S_WEB_PATH) == 0;
+    host_meta_uri(out, is_websocket ? "wss" : "https", strbuf_span(&host), config->web_port,
+                  path);
+}
+
+static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
+{
+    const struct signpost *signpost = c->service->config.signpost;
+    const struct signpost_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
+    const size_t known = signpost ? signpost_open(signpost, nodes) : 0;
+    const size_t count = known ? known : 1; /* no node: the domain itself */
+    struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};
+    struct host_meta_link links[2 * PLACEMENT_NODES_MAX];
+
+    for (size_t i = 0; i < 2 * count; i++) { /* first all of the better kind */
+        const bool is_bosh = i >= count;
+        c2s_web_uri(c, nodes[i % count], is_bosh ? C2S_WEB_PATH_BOSH : C2S_WEB_PATH, &uris[i]);
+        links[i] = (struct host_meta_link){is_bosh ? HOST_META_BOSH : HOST_META_WEBSOCKET,
+                                           strbuf_span(&uris[i])};
+    }
+    (is_json ? host_meta_json : host_meta_xrd)(out, links, 2 * count);
+    for (size_t i = 0; i < 2 * count; i++)
+        strbuf_done(&uris[i]);
+}
+
+/* Pages of any site may read it (XEP-0156, 4). */
+static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_json)
+{
+    const struct httpmsg_field fields[] = {
+        {SPAN("access-control-allow-origin"), SPAN("*")},
+        {SPAN("cache-control"), SPAN("max-age=60")},
+        {SPAN("allow"), SPAN("GET, HEAD, OPTIONS")},
+        {SPAN("content-type"),
+         is_json ? SPAN("application/json") : SPAN("application/xrd+xml")},
+    };
+    const struct span method = x->request.method;
+    const bool is_read = span_is(method, "GET") || span_is(method, "HEAD");
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    if (is_read)
+        web_add_nodes(c, is_json, &body);
+    httpmsg_head(x,
+                 is_read                      ? 200
+                 : span_is(method, "OPTIONS") ? 204
+                                              : 405,
+                 fields, is_read ? 4 : 3);
+    httpmsg_body(x, strbuf_span(&body));
+    httpmsg_end(x, NULL, 0);
+}
+
+/* ---- From HTTP to a WebSocket --------------------------------------------------------- */
+
+static void web_upgrade(const struct c2s *c, struct http_exchange *x)
+{
+    CLEANUP(strbuf_done) struct strbuf accept = {0};
+    int status = websocket_greet(&x->request, "xmpp", &accept);
+
+    if (status == 0 && c->service->is_closing)
+        status = 503;
+    if (status) {
+        const struct httpmsg_field fields[] = {{SPAN("sec-websocket-version"), SPAN("13")}};
+        httpmsg_head(x, status, fields, 1);
+        httpmsg_body(
+            x,
+            SPAN("This endpoint requires a WebSocket with the xmpp subprotocol (RFC 7395).\n"));
+    } else {
+        const struct httpmsg_field fields[] = {
+            {SPAN("upgrade"), SPAN("websocket")},
+            {SPAN("connection"), SPAN("upgrade")},
+            {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
+            {SPAN("sec-websocket-protocol"), SPAN("xmpp")},
+        };
+        httpmsg_head(x, 101, fields, 4);
+    }
+    httpmsg_end(x, NULL, 0);
+}
+
+/* ---- BOSH ------------------------------------------------------------------------------- */
+
+/* Pages of any site may ask: who asks proves who it is in the stream, not by a cookie. */
+static void web_answer_bosh(struct http_exchange *x, int status, struct span body)
+{
+    const struct httpmsg_field fields[] = {
+        {SPAN("access-control-allow-origin"), SPAN("*")},
+        {SPAN("access-control-allow-methods"), SPAN("POST, OPTIONS")},
+        {SPAN("access-control-allow-headers"), SPAN("content-type")},
+        {SPAN("access-control-max-age"), SPAN("86400")},
+        {SPAN("cache-control"), SPAN("no-store")},
+        {SPAN("content-type"), SPAN("text/xml; charset=utf-8")},
+    };
+    httpmsg_head(x, status, fields, 6);
+    httpmsg_body(x, body);
+    httpmsg_end(x, NULL, 0);
+}
+
+/* It may wait as long for the next request as others for their sign-in. */
+static void web_wait(struct c2s *c)
+{
+    const struct c2s_config *config = &c->service->config;
+    wheel_set(loop_wheel(config->loop), &c->patience,
+              loop_now_ms(config->loop) + config->limits.sign_in_ms);
+}
+
+static void web_bosh_answered(struct bosh_call *call, void *arg)
+{
+    struct c2s *c = arg;
+    struct c2s_web *w = c->web;
+    struct http_exchange *x = STEAL(w->waiting);
+
+    w->call = NULL;
+    w->is_known |= call->is_known;
+    web_wait(c);
+    web_answer_bosh(x, 200, strbuf_span(&call->answer));
+}
+
+static void web_bosh(struct c2s *c, struct http_exchange *x)
+{
+    struct c2s_web *w = c->web;
+    const struct c2s_config *config = &c->service->config;
+    struct bosh_body body;
+
+    if (span_is(x->request.method, "OPTIONS")) {
+        web_answer_bosh(x, 204, SPAN(""));
+        return;
+    }
+    if (!span_is(x->request.method, "POST") || !config->hall) {
+        web_answer_bosh(x, config->hall ? 405 : 404, SPAN(""));
+        return;
+    }
+    const int rc = bosh_body_parse(strbuf_span(&x->request.body),
+                                   config->limits.stanza_max + WEB_BODY_SLACK, &body);
+    strbuf_wipe(&x->request.body); /* it may wait long */
+    if (rc < 0) {
+        CLEANUP(strbuf_done) struct strbuf out = {0};
+        bosh_body_end(&out, "bad-request", SPAN(""));
+        web_answer_bosh(x, 200, strbuf_span(&out));
+        return;
+    }
+    if (bosh_ask(config->hall, config->index, &body, &c->peer, web_bosh_answered, c, &w->call) <
+        0) {
+        bosh_body_done(&body);
+        web_answer_bosh(x, 503, SPAN(""));
+        return;
+    }
+    w->waiting = x;
+}
+
+bool c2s_web_is_busy(const struct c2s_web *w)
+{
+    return w->call || w->put || w->get;
+}
+
+bool c2s_web_is_taking(const struct c2s_web *w)
+{
+    return w->put != NULL;
+}
+
+/* ---- Files ------------------------------------------------------------------------------ */
+
+int c2s_web_file_count(struct c2s_service *s, int change)
+{
+    if (change > 0 && s->file_count >= C2S_WEB_FILES_MAX)
+        return ERR_FULL;
+    s->file_count += (unsigned)change;
+    if (change < 0)
+        c2s_service_look_ended(s);
+    return 0;
+}
+
+void c2s_web_file_done(struct c2s *c)
+{
+    c->web->put = NULL;
+    c->web->get = NULL;
+    web_wait(c);
+}
+
+void c2s_web_drained(struct c2s *c)
+{
+    if (c->web->get)
+        upload_get_drained(c->web->get);
+}
+
+/* Only a file is taken as it comes. */
+static bool web_opened(struct http_exchange *x, void *arg)
+{
+    struct c2s *c = arg;
+    const bool is_file = c->service->config.uploads && span_is(x->request.method, "PUT") &&
+                         span_has_prefix(x->request.path, SPAN(UPLOAD_SLOT_PATH));
+    if (is_file)
+        c->web->put = upload_put_begin(c, x);
+    return c->web->put != NULL;
+}
+
+static void web_received(struct http_exchange *x, struct span bytes, void *arg)
+{
+    const struct c2s *c = arg;
+    (void)x;
+    if (c->web->put)
+        upload_put_received(c->web->put, bytes);
+}
+
+static void web_file(struct c2s *c, struct http_exchange *x)
+{
+    const struct span method = x->request.method;
+    if (!c->service->config.uploads)
+        upload_reply(x, 404, SPAN("File upload is not available here.\n"));
+    else if (span_is(method, "OPTIONS"))
+        upload_reply_options(x);
+    else if (span_is(method, "GET") || span_is(method, "HEAD"))
+        c->web->get = upload_get_begin(c, x);
+    else
+        upload_reply(x, 405, SPAN("Upload a file once with PUT, then download it with GET.\n"));
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void web_requested(struct http_exchange *x, void *arg)
+{
+    const struct span path = x->request.path;
+    if (span_is(path, C2S_WEB_PATH))
+        web_upgrade(arg, x);
+    else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
+        web_bosh(arg, x);
+    else if (span_is(path, "/.well-known/host-meta"))
+        web_describe(arg, x, false);
+    else if (span_is(path, "/.well-known/host-meta.json"))
+        web_describe(arg, x, true);
+    else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
+        web_file(arg, x);
+    else
+        httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
+}
+
+/* The connection goes; the answer will find nobody. */
+static void web_cancelled(struct http_exchange *x, void *arg)
+{
+    struct c2s *c = arg;
+    (void)x;
+    if (c->web->call)
+        c->web->call->arg = NULL;
+    c->web->call = NULL;
+    if (c->web->put)
+        upload_put_cancel(c->web->put);
+    if (c->web->get)
+        upload_get_cancel(c->web->get);
+    c->web->put = NULL;
+    c->web->get = NULL;
+}
+
+/* Sends what HTTP has to say, and goes over to what comes after it. */
+void c2s_web_flush(struct c2s *c)
+{
+    struct c2s_web *w = c->web;
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    http1_fetch(w->http, &out);
+    bytestream_write(c->stream, strbuf_span(&out));
+    const struct span rest = http1_rest(w->http);
+    if (!span_is_none(rest)) {
+        websocket_feed(&w->socket, rest);
+        http1_free(STEAL(w->http));
+        xmpp_framing_begin(c->reader);
+    } else if (http1_is_done(w->http)) {
+        bytestream_close(c->stream);
+    }
+}
+
+static void web_wrote(void *arg)
+{
+    struct c2s *c = arg;
+    if (c->stream)
+        c2s_web_flush(c);
+}
+
+/* Before sign-in a client may say little; through a new connection any client may come. So
+ * large bodies are taken there as well, but few at a time. */
+static void web_limit_body(struct c2s *c)
+{
+    struct c2s_web *w = c->web;
+    struct c2s_service *s = c->service;
+    const struct c2s_limits *limits = &s->config.limits;
+    const bool may_be_big =
+        w->is_known || w->is_big_body || s->big_body_count < WEB_BIG_BODIES_MAX;
+    http1_set_body_max(w->http, WEB_BODY_SLACK + (may_be_big ? limits->stanza_max
+                                                             : limits->sign_in_stanza_max));
+}
+
+static void web_count_body(struct c2s *c, bool is_big)
+{
+    struct c2s_web *w = c->web;
+    if (is_big == w->is_big_body)
+        return;
+    w->is_big_body = is_big;
+    c->service->big_body_count += is_big ? 1U : -1U;
+}
+
+struct c2s_web *c2s_web_new(struct c2s *c)
+{
+    const struct httpmsg_events events = {.requested = web_requested,
+                                          .opened = web_opened,
+                                          .received = web_received,
+                                          .cancelled = web_cancelled,
+                                          .wrote = web_wrote,
+                                          .arg = c};
+    struct c2s_web *w = mem_zeroed(1, sizeof(*w));
+    w->http = http1_new(WEB_BODY_SLACK, &events);
+    w->code = WEBSOCKET_NORMAL;
+    return w;
+}
+
+void c2s_web_free(struct c2s *c)
+{
+    struct c2s_web *w = c->web;
+    if (!w)
+        return;
+    web_count_body(c, false);
+    http1_free(w->http);
+    websocket_done(&w->socket);
+    free(w);
+}
+
+void c2s_web_received(struct c2s *c, struct span bytes)
+{
+    struct c2s_web *w = c->web;
+    if (!w->http) {
+        websocket_feed(&w->socket, bytes);
+        return;
+    }
+    web_limit_body(c);
+    const int rc = http1_receive(w->http, bytes);
+    web_count_body(c, !w->is_known && http1_body_size(w->http) >
+                                          c->service->config.limits.sign_in_stanza_max);
+    c2s_web_flush(c);
+    if (rc < 0)
+        bytestream_close(c->stream);
+}
+
+/* ---- The WebSocket -------------------------------------------------------------------- */
+
+/* What broke the framing breaks the stream, in the words that TCP's clients hear. */
+static void web_failed(struct c2s_web *w, const struct websocket_event *got,
+                       struct xml_reader_event *ret_event)
+{
+    w->code = got->code;
+    *ret_event = (struct xml_reader_event){
+        .kind = XML_READER_FAILED, .error = XML_READER_BAD_FORMAT, .why = got->why};
+    if (got->code == WEBSOCKET_TOO_BIG)
+        ret_event->error = XML_READER_TOO_BIG;
+    else if (got->code == WEBSOCKET_BAD_DATA)
+        ret_event->error = XML_READER_NOT_WELL_FORMED;
+}
+
+int c2s_web_next(struct c2s *c, struct xml_reader_event *ret_event)
+{
+    struct c2s_web *w = c->web;
+    struct websocket_event got;
+
+    w->socket.message_max = c2s_element_max(c);
+    while (!w->http && websocket_next(&w->socket, &got) == 1) {
+        CLEANUP(strbuf_done) struct strbuf out = {0};
+        switch (got.kind) {
+        case WEBSOCKET_TEXT:
+            xmpp_framing_read(c->reader, got.payload, ret_event);
+            return 1;
+        case WEBSOCKET_FAILED:
+            web_failed(w, &got, ret_event);
+            return 1;
+        case WEBSOCKET_PING:
+            websocket_pong(&out, got.payload);
+            bytestream_write(c->stream, strbuf_span(&out));
+            break;
+        case WEBSOCKET_PONG:
+            break;
+        case WEBSOCKET_CLOSE: /* the stream is not over: it may be resumed (RFC 7395, 3.6) */
+            w->code = got.code;
+            c2s_end(c, true);
+            return 0;
+        }
+    }
+    return 0;
+}
+
+void c2s_web_write(struct c2s *c, struct span elements)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0}, message = {0};
+    if (c->web->http)
+        return;
+    while (xmpp_framing_next(&elements, &message)) {
+        websocket_text(&out, strbuf_span(&message));
+        strbuf_clear(&message);
+    }
+    bytestream_write(c->stream, strbuf_span(&out));
+}
+
+void c2s_web_end(struct c2s *c, bool is_stream_over)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (c->web->http)
+        return;
+    websocket_close(&out, is_stream_over ? c->web->code : WEBSOCKET_GOING_AWAY);
+    bytestream_write(c->stream, strbuf_span(&out));
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/upload_get.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/transfer/filedesk.h"
+#include "node/xmpp/c2s/c2s_state.h"
+#include "node/xmpp/core/upload_place.h"
+#include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/upload_reply.h"
+#include "proto/auth/upload_slot.h"
+#include "proto/http/http_range.h"
+
+/*     begin -> open -> opened -> head -> read -> sent -> drained -> read -> ... -> end
+ *               ^- fetched <- (it is elsewhere)  */
+struct upload_get {
+    uv_work_t work; /* must stay first */
+    struct filedesk_ask ask;
+    struct c2s *c; /* NULL: gone */
+    struct c2s_service *service;
+    struct loop *loop;
+    const struct upload_place *place;
+    struct http_exchange *x;
+    char id[FILESHELF_ID_SIZE];
+    struct fileshelf_label label;
+    int fd;
+    uint64_t from, left; /* of what is to be sent */
+    struct strbuf piece;
+    struct wheel_timer patience;
+    bool is_working, is_fetched, is_read;
+    bool is_unsure; /* the other nodes had no time to look */
+    int rc;
+};
+
+static void get_free(struct upload_get *g)
+{
+    struct c2s_service *service = g->service;
+    wheel_cancel(loop_wheel(g->loop), &g->patience);
+    if (g->fd >= 0)
+        (void)close(g->fd);
+    strbuf_done(&g->piece);
+    free(g);
+    c2s_web_file_count(service, -1);
+}
+
+/* The connection is for the next request. */
+static struct http_exchange *get_end(struct upload_get *g)
+{
+    struct http_exchange *x = g->x;
+    struct c2s *c = g->c;
+    get_free(g);
+    c2s_web_file_done(c);
+    return x;
+}
+
+/* ---- Pieces ----------------------------------------------------------------------------- */
+
+static void get_read(uv_work_t *work)
+{
+    struct upload_get *g = (struct upload_get *)work;
+    const size_t size = g->left < UPLOAD_GET_PIECE_SIZE ? g->left : UPLOAD_GET_PIECE_SIZE;
+    const long got = fileshelf_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
+    g->piece.size = got > 0 ? (size_t)got : 0;
+    g->rc = got == (long)size ? 0 : ERR_STORAGE;
+}
+
+static void get_sent(uv_work_t *work, int status)
+{
+    struct upload_get *g = (struct upload_get *)work;
+    (void)status;
+    g->is_working = false;
+    if (!g->c) {
+        get_free(g);
+        return;
+    }
+    if (g->rc < 0) { /* the head has promised more */
+        log_error("upload: a file cannot be read", LOG_RC(g->rc));
+        bytestream_abort(g->c->stream);
+        return;
+    }
+    g->from += g->piece.size;
+    g->left -= g->piece.size;
+    httpmsg_body(g->x, strbuf_span(&g->piece));
+    strbuf_clear(&g->piece);
+    wheel_set(loop_wheel(g->loop), &g->patience, loop_now_ms(g->loop) + UPLOAD_GET_PIECE_MS);
+    c2s_web_flush(g->c);
+}
+
+void upload_get_drained(struct upload_get *g)
+{
+    if (g->is_working || !g->is_read)
+        return;
+    if (g->left == 0) { /* now the connection may be closed */
+        httpmsg_end(get_end(g), NULL, 0);
+        return;
+    }
+    g->is_working = true;
+    (void)uv_queue_work(loop_uv(g->loop), &g->work, get_read, get_sent);
+}
+
+static void get_lost_patience(struct wheel_timer *timer, void *arg)
+{
+    const struct upload_get *g = arg;
+    (void)timer;
+    bytestream_abort(g->c->stream);
+}
+
+/* ---- The head --------------------------------------------------------------------------- */
+
+static void get_head(struct upload_get *g)
+{
+    const struct httpmsg *m = &g->x->request;
+    const struct span type = span_text(g->label.type);
+    char tag[FILESHELF_ID_SIZE + 3], length[24], range[80];
+    (void)snprintf(tag, sizeof(tag), "\"%.*s\"", FILESHELF_ID_SIZE, g->id);
+    const struct span condition = httpmsg_find(m, "if-range");
+    const bool has_range = span_is_none(condition) || span_is(condition, tag);
+    const enum http_range_outcome part = http_range_parse(
+        has_range ? httpmsg_find(m, "range") : SPAN_NONE, g->label.size, &g->from, &g->left);
+    const bool is_known = span_is(httpmsg_find(m, "if-none-match"), tag);
+    if (part == HTTP_RANGE_NONE || is_known)
+        g->left = 0;
+    (void)snprintf(length, sizeof(length), "%" PRIu64, g->left);
+    if (part == HTTP_RANGE_PART)
+        (void)snprintf(range, sizeof(range), "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, g->from,
+                       g->from + g->left - 1, g->label.size);
+    else
+        (void)snprintf(range, sizeof(range), "bytes */%" PRIu64, g->label.size);
+
+    struct httpmsg_field fields[UPLOAD_REPLY_FIELDS + 7];
+    size_t count = upload_reply_begin(fields);
+    fields[count++] = (struct httpmsg_field){SPAN("etag"), span_text(tag)};
+    fields[count++] = (struct httpmsg_field){SPAN("accept-ranges"), SPAN("bytes")};
+    fields[count++] = (struct httpmsg_field){SPAN("cache-control"),
+                                             SPAN("private, max-age=604800, immutable")};
+    fields[count++] = (struct httpmsg_field){SPAN("content-type"), type};
+    fields[count++] =
+        (struct httpmsg_field){SPAN("content-disposition"), upload_reply_disposition(type)};
+    if (!is_known)
+        fields[count++] = (struct httpmsg_field){SPAN("content-length"), span_text(length)};
+    if (part != HTTP_RANGE_ALL && !is_known)
+        fields[count++] = (struct httpmsg_field){SPAN("content-range"), span_text(range)};
+    httpmsg_head(g->x,
+                 is_known                  ? 304
+                 : part == HTTP_RANGE_ALL  ? 200
+                 : part == HTTP_RANGE_PART ? 206
+                                           : 416,
+                 fields, count);
+}
+
+/* ---- Finding it ------------------------------------------------------------------------- */
+
+static void get_open(uv_work_t *work)
+{
+    struct upload_get *g = (struct upload_get *)work;
+    g->rc =
+        fileshelf_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
+}
+
+static void get_opened(uv_work_t *work, int status);
+
+static void get_fetched(struct filedesk_ask *ask, void *owner)
+{
+    struct upload_get *g =
+        (struct upload_get *)((char *)ask - offsetof(struct upload_get, ask));
+    (void)owner;
+    g->is_unsure = ask->rc < 0 && ask->rc != ERR_NOT_FOUND;
+    (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+}
+
+static void get_opened(uv_work_t *work, int status)
+{
+    struct upload_get *g = (struct upload_get *)work;
+    (void)status;
+    if (!g->c) {
+        get_free(g);
+        return;
+    }
+    if (g->rc == ERR_NOT_FOUND && g->place->desk && !g->is_fetched) {
+        g->is_fetched = true;
+        g->ask = (struct filedesk_ask){
+            .home = g->loop, .wish = FILEDESK_FETCH, .answered = get_fetched};
+        memcpy(g->ask.id, g->id, sizeof(g->id));
+        filedesk_ask(g->place->desk, &g->ask);
+        return;
+    }
+    g->is_working = false;
+    if (g->rc < 0) {
+        const int http = g->is_unsure ? 503 : g->rc == ERR_NOT_FOUND ? 404 : 500;
+        upload_reply(get_end(g), http,
+                     http == 503 ? SPAN("Try again in a moment.\n")
+                                 : SPAN("The file does not exist or has expired.\n"));
+        return;
+    }
+    get_head(g);
+    if (g->left == 0 || span_is(g->x->request.method, "HEAD")) {
+        httpmsg_end(get_end(g), NULL, 0);
+        return;
+    }
+    g->is_read = true;
+    upload_get_drained(g);
+}
+
+struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
+{
+    struct span id;
+    if (upload_slot_parse(x->request.path, &id) < 0) {
+        upload_reply(x, 404, SPAN("There is no such file.\n"));
+        return NULL;
+    }
+    if (c2s_web_file_count(c->service, 1) < 0) {
+        upload_reply(x, 503, SPAN("Too many transfers are in progress.\n"));
+        return NULL;
+    }
+    struct upload_get *g = mem_zeroed(1, sizeof(*g));
+    g->c = c;
+    g->service = c->service;
+    g->x = x;
+    g->loop = c->service->config.loop;
+    g->place = c->service->config.uploads;
+    g->fd = -1;
+    g->patience = (struct wheel_timer){.expired = get_lost_patience, .arg = g};
+    memcpy(g->id, id.ptr, sizeof(g->id));
+    g->is_working = true;
+    (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+    return g;
+}
+
+void upload_get_cancel(struct upload_get *g)
+{
+    g->c = NULL;
+    wheel_cancel(loop_wheel(g->loop), &g->patience);
+    if (!g->is_working)
+        get_free(g);
+}

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/upload_put.h"
+
+#include <openssl/crypto.h>
+#include <stdlib.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/transfer/filedesk.h"
+#include "node/xmpp/c2s/c2s_state.h"
+#include "node/xmpp/core/upload_place.h"
+#include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/upload_reply.h"
+#include "proto/auth/upload_slot.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+#define UPLOAD_PUT_TYPE "application/octet-stream" /* of who says none */
+
+/*     begin -> write <-> wrote -> (all is there) finish -> share -> 201
+ *               any failure, or the client left -> drop -> its status */
+struct upload_put {
+    uv_work_t work; /* must stay first */
+    struct filedesk_ask ask;
+    struct c2s *c; /* NULL: gone */
+    struct c2s_service *service;
+    struct loop *loop;
+    const struct upload_place *place;
+    struct http_exchange *x;
+    char id[FILESHELF_ID_SIZE];
+    struct fileshelf_label label;
+    struct fileshelf_draft draft;
+    struct strbuf waiting, writing;
+    uint64_t written;  /* bytes in the file */
+    uint64_t paced;    /* bytes that had come when it was looked at last */
+    uint64_t received; /* bytes that have come */
+    struct wheel_timer pace;
+    bool is_working, is_whole, is_finished;
+    int rc;
+};
+
+static void put_free(struct upload_put *p)
+{
+    wheel_cancel(loop_wheel(p->loop), &p->pace);
+    strbuf_done(&p->waiting);
+    strbuf_done(&p->writing);
+    free(p);
+}
+
+/* ---- The answer ------------------------------------------------------------------------- */
+
+static void put_answer(struct upload_put *p)
+{
+    static const struct {
+        int rc, status;
+        struct span text;
+    } answers[] = {{0, 201, {"", 0}},
+                   {ERR_EXISTS, 409, {"This slot has already been used.\n", 24}},
+                   {ERR_NO_SPACE, 507, {"Not enough storage space for the file.\n", 37}},
+                   {ERR_STORAGE, 500, {"The file could not be stored.\n", 30}}};
+    size_t i = 0;
+    while (i < 3 && answers[i].rc != p->rc)
+        i++;
+    if (i == 3)
+        log_error("upload: a file could not be stored", LOG_RC(p->rc));
+    struct c2s *c = p->c;
+    struct http_exchange *x = p->x;
+    struct c2s_service *service = p->service;
+    put_free(p);
+    c2s_web_file_count(service, -1);
+    if (!c)
+        return;
+    c2s_unhold(c, C2S_HOLD_FILE);
+    c2s_web_file_done(c);
+    upload_reply(x, answers[i].status, answers[i].text);
+}
+
+static void put_remove(uv_work_t *work)
+{
+    struct upload_put *p = (struct upload_put *)work;
+    fileshelf_drop(&p->draft);
+    if (p->is_finished)
+        fileshelf_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
+}
+
+static void put_removed(uv_work_t *work, int status)
+{
+    (void)status;
+    put_answer((struct upload_put *)work);
+}
+
+static void put_drop(struct upload_put *p)
+{
+    p->is_working = true;
+    (void)uv_queue_work(loop_uv(p->loop), &p->work, put_remove, put_removed);
+}
+
+/* ---- To another node -------------------------------------------------------------------- */
+
+static void put_shared(struct filedesk_ask *ask, void *owner)
+{
+    struct upload_put *p =
+        (struct upload_put *)((char *)ask - offsetof(struct upload_put, ask));
+    (void)owner;
+    if (ask->rc == ERR_EXISTS) { /* the slot was used at another node */
+        p->rc = ERR_EXISTS;
+        put_drop(p);
+        return;
+    }
+    if (ask->rc < 0 && ask->rc != ERR_NOT_FOUND)
+        log_warn("upload: the file was not copied to another node", LOG_RC(ask->rc));
+    put_answer(p);
+}
+
+static void put_share(struct upload_put *p)
+{
+    if (!p->place->desk) {
+        put_answer(p);
+        return;
+    }
+    p->ask = (struct filedesk_ask){
+        .home = p->loop, .wish = FILEDESK_SHARE, .label = p->label, .answered = put_shared};
+    memcpy(p->ask.id, p->id, sizeof(p->id));
+    filedesk_ask(p->place->desk, &p->ask);
+}
+
+/* ---- To the disk ------------------------------------------------------------------------ */
+
+static void put_write(uv_work_t *work)
+{
+    struct upload_put *p = (struct upload_put *)work;
+    p->rc = p->draft.is_open
+                ? 0
+                : fileshelf_create(p->place->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
+                                   &p->draft);
+    if (p->rc == 0)
+        p->rc = fileshelf_write(&p->draft, p->written, strbuf_span(&p->writing));
+    if (p->rc == 0 && p->written + p->writing.size == p->label.size) {
+        p->rc = fileshelf_finish(&p->draft);
+        p->is_finished = p->rc == 0;
+    }
+}
+
+static void put_next(struct upload_put *p);
+
+static void put_wrote(uv_work_t *work, int status)
+{
+    struct upload_put *p = (struct upload_put *)work;
+    (void)status;
+    p->is_working = false;
+    p->written += p->writing.size;
+    strbuf_clear(&p->writing);
+    if (p->rc < 0 || !p->c)
+        put_drop(p);
+    else
+        put_next(p);
+}
+
+/* Writes what has come meanwhile. */
+static void put_next(struct upload_put *p)
+{
+    if (p->is_working)
+        return;
+    if (p->is_finished && p->is_whole) {
+        p->is_working = true;
+        wheel_cancel(loop_wheel(p->loop), &p->pace);
+        put_share(p);
+        return;
+    }
+    if (p->waiting.size == 0)
+        return;
+    const struct strbuf empty = p->writing;
+    p->writing = p->waiting;
+    p->waiting = empty;
+    p->is_working = true;
+    (void)uv_queue_work(loop_uv(p->loop), &p->work, put_write, put_wrote);
+    c2s_unhold(p->c, C2S_HOLD_FILE);
+}
+
+/* ---- From the client -------------------------------------------------------------------- */
+
+void upload_put_received(struct upload_put *p, struct span bytes)
+{
+    p->is_whole |= span_is_none(bytes);
+    p->received += bytes.size;
+    strbuf_add(&p->waiting, bytes);
+    if (p->waiting.size > UPLOAD_PUT_WAITING_MAX)
+        c2s_hold(p->c, C2S_HOLD_FILE);
+    put_next(p);
+}
+
+void upload_put_cancel(struct upload_put *p)
+{
+    p->c = NULL;
+    wheel_cancel(loop_wheel(p->loop), &p->pace);
+    if (!p->is_working)
+        put_drop(p);
+}
+
+/* The disk may be slow; the client may not. */
+static void put_pace(struct wheel_timer *timer, void *arg)
+{
+    struct upload_put *p = arg;
+    const bool is_held = p->is_working && p->waiting.size > 0;
+    if (p->received - p->paced < UPLOAD_PUT_PACE_SIZE && !is_held && !p->is_whole) {
+        log_debug("upload: too slow, connection closed");
+        bytestream_abort(p->c->stream);
+        return;
+    }
+    p->paced = p->received;
+    wheel_set(loop_wheel(p->loop), timer, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
+}
+
+/* Whether a slot of ours, now or until a moment ago, is for this file. */
+static bool put_is_allowed(const struct upload_place *place, struct span query,
+                           struct upload_slot *slot)
+{
+    Store__TicketKeyRow *row = NULL;
+    uint8_t key[UPLOAD_SLOT_KEY_SIZE];
+    const uint64_t now_s = monoclock_wall_us() / 1000000;
+    if (read_ticket_key(replica_view(place->replica), &row) < 1)
+        return false;
+    upload_slot_key(span_of(row->secret.data, row->secret.len), key);
+    bool is_allowed = upload_slot_allows(query, slot, now_s, key);
+    if (!is_allowed && row->former.len) {
+        upload_slot_key(span_of(row->former.data, row->former.len), key);
+        is_allowed = upload_slot_allows(query, slot, now_s, key);
+    }
+    OPENSSL_cleanse(key, sizeof(key));
+    OPENSSL_cleanse(row->secret.data, row->secret.len);
+    OPENSSL_cleanse(row->former.data, row->former.len);
+    store__ticket_key_row__free_unpacked(row, NULL);
+    return is_allowed;
+}
+
+/* What goes into headers some day, and between nodes. */
+static struct span put_type(struct span type)
+{
+    for (size_t i = 0; i < type.size; i++)
+        if (type.ptr[i] < ' ' || type.ptr[i] > '~')
+            return SPAN(UPLOAD_PUT_TYPE);
+    return type.size < FILESHELF_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
+}
+
+static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
+                                  const struct upload_slot *slot)
+{
+    struct upload_put *p = mem_zeroed(1, sizeof(*p));
+    const struct span type = put_type(slot->type);
+    p->c = c;
+    p->service = c->service;
+    p->x = x;
+    p->loop = c->service->config.loop;
+    p->place = c->service->config.uploads;
+    memcpy(p->id, slot->id.ptr, sizeof(p->id));
+    p->label = (struct fileshelf_label){
+        .size = slot->size, .created_us = monoclock_wall_us(), .origin = p->place->node_id};
+    memcpy(p->label.type, type.ptr, type.size);
+    p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};
+    wheel_set(loop_wheel(p->loop), &p->pace, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
+    return p;
+}
+
+struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x)
+{
+    const struct httpmsg *m = &x->request;
+    struct upload_slot slot = {.type = httpmsg_find(m, "content-type")};
+    if (span_is_none(slot.type))
+        slot.type = SPAN(UPLOAD_PUT_TYPE);
+    if (decimal_u64(httpmsg_find(m, "content-length"), &slot.size) < 0)
+        upload_reply(x, 411, SPAN("Content-Length is required.\n"));
+    else if (upload_slot_parse(m->path, &slot.id) < 0 ||
+             !put_is_allowed(c->service->config.uploads, m->query, &slot))
+        upload_reply(
+            x, 403,
+            SPAN("The slot is invalid or expired, or does not match this length and type.\n"));
+    else if (c2s_web_file_count(c->service, 1) < 0)
+        upload_reply(x, 503, SPAN("Too many transfers are in progress.\n"));
+    else
+        return put_new(c, x, &slot);
+    return NULL;
+}

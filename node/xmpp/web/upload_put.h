@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* HTTP upload of one file into a slot (XEP-0363, 7). A file thread writes it to disk as it
+ * arrives. A client faster than the disk is paused, and one that is too slow is disconnected.
+ * Status 201 means that a second node, if there is one, also has the file.
+ *
+ * Threads: the connection's loop. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+
+struct c2s;
+struct http_exchange;
+struct upload_put;
+
+enum {
+    UPLOAD_PUT_WAITING_MAX = 256 * 1024, /* bytes queued for the disk */
+    UPLOAD_PUT_PACE_MS = 30000,          /* minimum speed: in this time */
+    UPLOAD_PUT_PACE_SIZE = 64 * 1024,    /* this many bytes must arrive */
+};
+
+/* Starts a PUT after its headers. Returns NULL if it is already answered; its body is not
+ * read. */
+struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x);
+/* Handles a chunk of the body; SPAN_NONE marks the end. */
+void upload_put_received(struct upload_put *p, struct span bytes);
+/* The connection is gone. The upload cleans up after itself and deletes the partial file. */
+void upload_put_cancel(struct upload_put *p);

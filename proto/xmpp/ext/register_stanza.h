@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* In-band registration (XEP-0077): password change and account removal for authenticated users,
+ * and account creation for unauthenticated clients, which xmpp_stream.h handles. */
+#pragma once
+
+#include "base/util/strbuf.h"
+#include "proto/xml/xml_node.h"
+#include "proto/xmpp/core/stanza_error.h"
+
+enum register_stanza_request {
+    REGISTER_STANZA_PASSWORD, /* username and password */
+    REGISTER_STANZA_REMOVE,
+    REGISTER_STANZA_MALFORMED,
+};
+
+struct register_stanza {
+    enum register_stanza_request request;
+    struct span username; /* as written: a local part */
+    struct span password; /* in the arena or node: the caller wipes what it copies */
+};
+
+/* Reads the `<query/>` of an IQ set. */
+void register_stanza_parse(const struct xml_node *query, struct arena *arena,
+                           struct register_stanza *ret_register);
+
+/* `<query/>` that answers an IQ get of the signed-in user with this local part. */
+struct xml_node *register_stanza_form(struct arena *arena, struct span username);
+
+/* ---- Before authentication ------------------------------------------------------------- */
+
+enum register_stanza_kind {
+    REGISTER_STANZA_OTHER,    /* no request of this protocol */
+    REGISTER_STANZA_QUESTION, /* requests the registration fields */
+    REGISTER_STANZA_INCOMPLETE,
+    REGISTER_STANZA_ACCOUNT, /* with both texts, borrowed from the element */
+};
+enum register_stanza_kind register_stanza_read(const struct xml_node *iq,
+                                               struct span *ret_username,
+                                               struct span *ret_password);
+
+/* Responses to the request with this id: the required fields; success; an error, with a text or
+ * NULL. */
+void register_stanza_offer(struct strbuf *out, struct span id);
+void register_stanza_accept(struct strbuf *out, struct span id);
+void register_stanza_refuse(struct strbuf *out, struct span id,
+                            enum stanza_error_condition condition, const char *text);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Classifies a message: whether it is archived, queued or transient, who gets carbon copies,
+ * and whether it should wake an inactive client.
+ *
+ * The type decides first (error, groupchat and headline are never stored), then the sender's
+ * hints (XEP-0334), then the content. Carbons follow urn:xmpp:carbons:rules:0 (XEP-0280,
+ * 6.1). */
+#pragma once
+
+#include "proto/xmpp/core/stanza.h"
+
+enum message_class_kind {
+    MESSAGE_CLASS_PASS,  /* transient: not stored */
+    MESSAGE_CLASS_QUEUE, /* stored until delivered; not archived */
+    MESSAGE_CLASS_KEEP,  /* archived, and queued until delivered */
+};
+
+struct message_class {
+    enum message_class_kind kind;
+    bool is_private;         /* the sender wants no carbons (XEP-0280, 9; no-copy) */
+    bool is_carbon_sent;     /* copies to the sender's other resources */
+    bool is_carbon_received; /* copies to the recipient's other resources */
+    bool is_lone_state;      /* a chat state and nothing else that matters (XEP-0085) */
+    bool is_event;           /* a PubSub or PEP notification without a body */
+};
+
+void message_class_of(const struct stanza *message, struct message_class *ret_class);

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/xmpp/muc/muc_config.h"
+
+#include <stddef.h>
+
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "proto/auth/address.h"
+#include "proto/xmpp/core/dataform.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+#define MUC_CONFIG_FORM XMPP_NS_MUC "#roomconfig"
+
+/* One field on its way in or out. */
+struct muc_config_value {
+    struct arena *arena;
+    struct xml_node *form;        /* out */
+    const struct xml_node *field; /* in */
+    struct span text;             /* in: its first value; empty without */
+    const char *var;
+    void *at; /* in struct muc_config */
+};
+
+/* ---- Kinds of fields -------------------------------------------------------------------- */
+
+static bool muc_config_read_text(const struct muc_config_value *v)
+{
+    *(struct span *)v->at = v->text;
+    return v->text.size <= MUC_CONFIG_TEXT_MAX;
+}
+
+static struct xml_node *muc_config_show_text(const struct muc_config_value *v)
+{
+    return dataform_add_field(v->arena, v->form, v->var, "text-single",
+                              *(const struct span *)v->at);
+}
+
+static struct xml_node *muc_config_show_secret(const struct muc_config_value *v)
+{
+    return dataform_add_field(v->arena, v->form, v->var, "text-private",
+                              *(const struct span *)v->at);
+}
+
+static bool muc_config_read_bool(const struct muc_config_value *v)
+{
+    return dataform_bool(v->text, v->at);
+}
+
+static struct xml_node *muc_config_show_bool(const struct muc_config_value *v)
+{
+    return dataform_add_bool(v->arena, v->form, v->var, *(const bool *)v->at);
+}
+
+static bool muc_config_read_count(const struct muc_config_value *v)
+{
+    *(uint32_t *)v->at = 0;
+    return v->text.size == 0 || span_is(v->text, "none") || decimal_u32(v->text, v->at) == 0;
+}
+
+static struct xml_node *muc_config_show_count(const struct muc_config_value *v)
+{
+    return dataform_add_field(v->arena, v->form, v->var, "text-single",
+                              decimal_text(v->arena, *(const uint32_t *)v->at));
+}
+
+static const char *const muc_config_whois[] = {"moderators", "anyone"};
+
+static bool muc_config_read_whois(const struct muc_config_value *v)
+{
+    const unsigned word = dataform_choice(v->text, muc_config_whois, 2);
+    *(bool *)v->at = word == 1;
+    return word < 2;
+}
+
+static struct xml_node *muc_config_show_whois(const struct muc_config_value *v)
+{
+    return dataform_add_choice(v->arena, v->form, v->var, muc_config_whois, 2,
+                               *(const bool *)v->at);
+}
+
+static const char *const muc_config_privacies[] = {
+    [MUC_CONFIG_ANYONE] = "anyone",
+    [MUC_CONFIG_PARTICIPANTS] = "participants",
+    [MUC_CONFIG_MODERATORS] = "moderators",
+    [MUC_CONFIG_NOBODY] = "none",
+};
+enum { MUC_CONFIG_PRIVACIES = sizeof(muc_config_privacies) / sizeof(muc_config_privacies[0]) };
+
+static bool muc_config_read_privacy(const struct muc_config_value *v)
+{
+    const unsigned word = dataform_choice(v->text, muc_config_privacies, MUC_CONFIG_PRIVACIES);
+    *(enum muc_config_privacy *)v->at = (enum muc_config_privacy)word;
+    return word < MUC_CONFIG_PRIVACIES;
+}
+
+static struct xml_node *muc_config_show_privacy(const struct muc_config_value *v)
+{
+    return dataform_add_choice(v->arena, v->form, v->var, muc_config_privacies,
+                               MUC_CONFIG_PRIVACIES, *(const enum muc_config_privacy *)v->at);
+}
+
+static bool muc_config_read_people(const struct muc_config_value *v)
+{
+    const struct xml_node *value = xml_node_child(v->field, "value", XMPP_NS_DATA);
+    const size_t count = dataform_value_count(v->field);
+    struct muc_config_people *people = v->at;
+    struct address a;
+
+    if (count > MUC_CONFIG_PEOPLE_MAX)
+        return false;
+    people->addresses = arena_zeroed(v->arena, count * sizeof(people->addresses[0]));
+    for (people->count = 0; value; value = xml_node_next(value, "value", XMPP_NS_DATA)) {
+        const struct span text = xml_node_text(value, v->arena);
+        if (text.size == 0)
+            continue; /* an empty line of a text box */
+        if (address_parse_in(text, v->arena, &a) < 0)
+            return false;
+        people->addresses[people->count++] = address_bare(&a);
+    }
+    return true;
+}
+
+static struct xml_node *muc_config_show_people(const struct muc_config_value *v)
+{
+    const struct muc_config_people *people = v->at;
+    struct xml_node *field =
+        dataform_add_field(v->arena, v->form, v->var, "jid-multi", SPAN_NONE);
+
+    for (size_t i = 0; i < people->count; i++)
+        xml_node_add_leaf(v->arena, field, "value", people->addresses[i]);
+    return field;
+}
+
+/* ---- The form --------------------------------------------------------------------------- */
+
+enum muc_config_type {
+    MUC_CONFIG_TEXT,
+    MUC_CONFIG_SECRET,
+    MUC_CONFIG_BOOL,
+    MUC_CONFIG_COUNT,
+    MUC_CONFIG_WHOIS,
+    MUC_CONFIG_PRIVACY,
+    MUC_CONFIG_PEOPLE,
+};
+static const struct {
+    bool (*read)(const struct muc_config_value *v); /* false: cannot be */
+    struct xml_node *(*show)(const struct muc_config_value *v);
+} muc_config_types[] = {
+    [MUC_CONFIG_TEXT] = {muc_config_read_text, muc_config_show_text},
+    [MUC_CONFIG_SECRET] = {muc_config_read_text, muc_config_show_secret},
+    [MUC_CONFIG_BOOL] = {muc_config_read_bool, muc_config_show_bool},
+    [MUC_CONFIG_COUNT] = {muc_config_read_count, muc_config_show_count},
+    [MUC_CONFIG_WHOIS] = {muc_config_read_whois, muc_config_show_whois},
+    [MUC_CONFIG_PRIVACY] = {muc_config_read_privacy, muc_config_show_privacy},
+    [MUC_CONFIG_PEOPLE] = {muc_config_read_people, muc_config_show_people},
+};
+
+#define MUC_CONFIG_AT(member) offsetof(struct muc_config, member)
+/* In order of enum muc_config_field. */
+static const struct {
+    const char *var;
+    const char *label;
+    enum muc_config_type type;
+    size_t offset;
+} muc_config_fields[] = {
+    {"muc#roomconfig_roomname", "Name", MUC_CONFIG_TEXT, MUC_CONFIG_AT(name)},
+    {"muc#roomconfig_roomdesc", "Description", MUC_CONFIG_TEXT, MUC_CONFIG_AT(description)},
+    {"muc#roomconfig_lang", "Language", MUC_CONFIG_TEXT, MUC_CONFIG_AT(lang)},
+    {"muc#roomconfig_roomsecret", "Password", MUC_CONFIG_SECRET, MUC_CONFIG_AT(password)},
+    {"muc#roomconfig_passwordprotectedroom", "Require a password", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_protected)},
+    {"muc#roomconfig_publicroom", "List the room publicly", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_public)},
+    {"muc#roomconfig_persistentroom", "Keep the room when it is empty", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_persistent)},
+    {"muc#roomconfig_moderatedroom", "Only occupants with voice may speak", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_moderated)},
+    {"muc#roomconfig_membersonly", "Only members may enter", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_members_only)},
+    {"muc#roomconfig_whois", "Who sees real addresses", MUC_CONFIG_WHOIS,
+     MUC_CONFIG_AT(shows_addresses)},
+    {"muc#roomconfig_enablearchiving", "Archive messages", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_archived)},
+    {"muc#roomconfig_changesubject", "Occupants may change the subject", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(can_change_subject)},
+    {"muc#roomconfig_allowinvites", "Occupants may invite others", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(can_invite)},
+    {"muc#roomconfig_allowpm", "Who may send private messages", MUC_CONFIG_PRIVACY,
+     MUC_CONFIG_AT(privacy)},
+    {"muc#roomconfig_maxusers", "Maximum occupants (0: no limit)", MUC_CONFIG_COUNT,
+     MUC_CONFIG_AT(occupants_max)},
+    {"muc#roomconfig_roomadmins", "Administrators", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(admins)},
+    {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(owners)},
+};
+enum { MUC_CONFIG_FIELDS = sizeof(muc_config_fields) / sizeof(muc_config_fields[0]) };
+_Static_assert(MUC_CONFIG_HAS_OWNERS == 1 << (MUC_CONFIG_FIELDS - 1), "every field has a row");
+
+int muc_config_parse(const struct xml_node *form, struct arena *arena,
+                     struct muc_config *ret_config)
+{
+    const struct span form_type = dataform_form_type(form, arena);
+    struct muc_config config = {0};
+
+    if (!span_is_none(form_type) && !span_is(form_type, MUC_CONFIG_FORM))
+        return ERR_PROTOCOL;
+    for (unsigned i = 0; i < MUC_CONFIG_FIELDS; i++) {
+        const struct xml_node *field = dataform_field(form, muc_config_fields[i].var);
+        const struct muc_config_value value = {
+            .arena = arena,
+            .field = field,
+            .text = dataform_value(field, arena),
+            .at = (char *)&config + muc_config_fields[i].offset,
+        };
+        if (!field)
+            continue;
+        if (!muc_config_types[muc_config_fields[i].type].read(&value))
+            return ERR_PROTOCOL;
+        config.fields |= 1U << i;
+    }
+    /* 10.1.3: a room whose password nobody has said would be closed to everybody */
+    if (config.is_protected && config.fields & MUC_CONFIG_HAS_PASSWORD &&
+        config.password.size == 0)
+        return ERR_PROTOCOL;
+    *ret_config = config;
+    return 0;
+}
+
+struct xml_node *muc_config_form(struct arena *arena, const struct muc_config *config)
+{
+    struct xml_node *form = dataform_new(arena, "form", MUC_CONFIG_FORM);
+    struct muc_config copy = *config;
+
+    for (unsigned i = 0; i < MUC_CONFIG_FIELDS; i++) {
+        const struct muc_config_value value = {
+            .arena = arena,
+            .form = form,
+            .var = muc_config_fields[i].var,
+            .at = (char *)&copy + muc_config_fields[i].offset,
+        };
+        xml_node_set(arena, muc_config_types[muc_config_fields[i].type].show(&value), "label",
+                     span_text(muc_config_fields[i].label));
+    }
+    return form;
+}

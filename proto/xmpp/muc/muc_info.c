@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/xmpp/muc/muc_info.h"
+
+#include "base/util/decimal.h"
+#include "proto/xmpp/core/dataform.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+static const struct disco_identity muc_info_identities[] = {{"conference", "text", "Rooms"}};
+static const char *const muc_info_service_features[] = {
+    XMPP_NS_MUC, XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_RSM, XMPP_NS_OCCUPANT_ID,
+};
+const struct disco_entity muc_info_service = {muc_info_identities, 1, muc_info_service_features,
+                                              sizeof(muc_info_service_features) /
+                                                  sizeof(muc_info_service_features[0])};
+
+/* What every room can. */
+static const char *const muc_info_room_features[] = {
+    XMPP_NS_MUC,
+    XMPP_NS_MUC "#register",
+    XMPP_NS_MUC "#request",
+    XMPP_NS_MUC "#self-ping-optimization", /* XEP-0410, 3.3 */
+    XMPP_NS_MUC "#stable_id",
+    XMPP_NS_DISCO_INFO,
+    XMPP_NS_DISCO_ITEMS,
+    XMPP_NS_REGISTER,
+    XMPP_NS_OCCUPANT_ID,
+    XMPP_NS_MODERATE,
+    XMPP_NS_SID,
+};
+
+static void muc_info_feature(struct arena *arena, struct xml_node *query, const char *feature)
+{
+    xml_node_set(arena, xml_node_add_new(arena, query, "feature", XMPP_NS_DISCO_INFO), "var",
+                 span_text(feature));
+}
+
+/* 15.3.2: each option has a word for yes and one for no. */
+static void muc_info_options(struct arena *arena, struct xml_node *query,
+                             const struct muc_config *c)
+{
+    muc_info_feature(arena, query, c->is_public ? "muc_public" : "muc_hidden");
+    muc_info_feature(arena, query, c->is_persistent ? "muc_persistent" : "muc_temporary");
+    muc_info_feature(arena, query, c->is_members_only ? "muc_membersonly" : "muc_open");
+    muc_info_feature(arena, query, c->is_moderated ? "muc_moderated" : "muc_unmoderated");
+    muc_info_feature(arena, query,
+                     c->shows_addresses ? "muc_nonanonymous" : "muc_semianonymous");
+    muc_info_feature(arena, query, c->is_protected ? "muc_passwordprotected" : "muc_unsecured");
+    if (c->is_archived) {
+        muc_info_feature(arena, query, XMPP_NS_MAM);
+        muc_info_feature(arena, query, XMPP_NS_MAM_EXTENDED);
+    }
+}
+
+static struct xml_node *muc_info_form(struct arena *arena, const struct muc_info *info)
+{
+    const struct muc_config *c = info->config;
+    struct xml_node *form = dataform_new(arena, "result", XMPP_NS_MUC "#roominfo");
+
+    dataform_add_field(arena, form, "muc#roomconfig_roomname", NULL, c->name);
+    dataform_add_field(arena, form, "muc#roominfo_description", NULL, c->description);
+    dataform_add_field(arena, form, "muc#roominfo_lang", NULL, c->lang);
+    dataform_add_field(arena, form, "muc#roominfo_occupants", NULL,
+                       decimal_text(arena, info->occupant_count));
+    dataform_add_field(arena, form, "muc#maxhistoryfetch", NULL,
+                       decimal_text(arena, info->history_max));
+    if (!span_is_none(info->subject))
+        dataform_add_field(arena, form, "muc#roominfo_subject", NULL, info->subject);
+    dataform_add_field(arena, form, "muc#roominfo_subjectmod", NULL,
+                       c->can_change_subject ? SPAN("1") : SPAN("0"));
+    return form;
+}
+
+struct xml_node *muc_info_room(struct arena *arena, const struct muc_info *info)
+{
+    const struct disco_entity room = {muc_info_identities, 1, muc_info_room_features,
+                                      sizeof(muc_info_room_features) /
+                                          sizeof(muc_info_room_features[0])};
+    struct xml_node *query = disco_info(arena, &room, SPAN_NONE);
+
+    xml_node_set(arena, query->first_child, "name", info->name);
+    muc_info_options(arena, query, info->config);
+    xml_node_add(query, muc_info_form(arena, info));
+    return query;
+}
+
+struct xml_node *muc_info_nick(struct arena *arena, struct span nick)
+{
+    struct xml_node *query = xml_node_new(arena, "query", XMPP_NS_DISCO_INFO);
+
+    xml_node_set(arena, query, "node", SPAN(MUC_INFO_NICK_NODE));
+    if (!span_is_none(nick)) {
+        struct xml_node *n = xml_node_add_new(arena, query, "identity", XMPP_NS_DISCO_INFO);
+        xml_node_set(arena, n, "category", SPAN("conference"));
+        xml_node_set(arena, n, "type", SPAN("text"));
+        xml_node_set(arena, n, "name", nick);
+    }
+    return query;
+}

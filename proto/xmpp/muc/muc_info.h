@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* disco#info of the MUC service and its rooms (XEP-0045, 6 and 7.12). */
+#pragma once
+
+#include <stdint.h>
+
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/muc/muc_config.h"
+
+extern const struct disco_entity muc_info_service;
+
+/* disco#info nodes of a room. */
+#define MUC_INFO_NICK_NODE "x-roomuser-item" /* "what is my reserved nick?" */
+
+struct muc_info {
+    const struct muc_config *config;
+    struct span name; /* never empty, or profanity 0.13 crashes: if need be, the address's */
+    uint64_t occupant_count;
+    uint32_t history_max; /* history messages for a new occupant */
+    struct span subject;  /* SPAN_NONE: hidden from the requester */
+};
+
+/* `<query/>` of disco#info of a room, with the form muc#roominfo. */
+struct xml_node *muc_info_room(struct arena *arena, const struct muc_info *info);
+
+/* The answer for MUC_INFO_NICK_NODE; nick SPAN_NONE: none is reserved. */
+struct xml_node *muc_info_nick(struct arena *arena, struct span nick);

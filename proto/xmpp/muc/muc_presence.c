@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/xmpp/muc/muc_presence.h"
+
+#include "base/util/base64.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
+#include "proto/auth/scram_verifier.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_time.h"
+
+/* ---- To a room -------------------------------------------------------------------------- */
+
+/* A number that may be absent: *number is what it was. */
+static int muc_history_number(const struct xml_node *history, const char *name,
+                              uint32_t *number)
+{
+    const struct span value = xml_node_attr(history, name);
+    return span_is_none(value) ? 0 : decimal_u32(value, number);
+}
+
+static int muc_history_parse(const struct xml_node *history, uint64_t now_us,
+                             struct muc_presence_history *h)
+{
+    const struct span since = xml_node_attr(history, "since");
+    uint32_t seconds = UINT32_MAX;
+
+    if (muc_history_number(history, "maxstanzas", &h->stanzas) < 0 ||
+        muc_history_number(history, "maxchars", &h->chars) < 0 ||
+        muc_history_number(history, "seconds", &seconds) < 0 ||
+        (!span_is_none(since) && xmpp_time_parse(since, &h->since_us) < 0))
+        return ERR_PROTOCOL;
+    const uint64_t ago_us = (uint64_t)seconds * 1000000;
+    if (seconds != UINT32_MAX && ago_us < now_us && now_us - ago_us > h->since_us)
+        h->since_us = now_us - ago_us;
+    return 0;
+}
+
+int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint64_t now_us,
+                       struct muc_presence_join *ret_join)
+{
+    struct muc_presence_join join = {.password = SPAN_NONE,
+                                     .history = {.stanzas = UINT32_MAX, .chars = UINT32_MAX}};
+    const struct xml_node *x = xml_node_child(presence->node, "x", XMPP_NS_MUC);
+
+    if (x) {
+        const struct xml_node *password = xml_node_child(x, "password", XMPP_NS_MUC);
+        const struct xml_node *history = xml_node_child(x, "history", XMPP_NS_MUC);
+        const int rc = history ? muc_history_parse(history, now_us, &join.history) : 0;
+        if (rc < 0)
+            return rc;
+        join.is_joining = true;
+        join.password = password ? xml_node_text(password, arena) : SPAN_NONE;
+    }
+    *ret_join = join;
+    return 0;
+}
+
+size_t muc_presence_strip(struct xml_node *stanza)
+{
+    return xml_node_remove_all(stanza, "x", XMPP_NS_MUC) +
+           xml_node_remove_all(stanza, "x", XMPP_NS_MUC_USER) +
+           xml_node_remove_all(stanza, "occupant-id", XMPP_NS_OCCUPANT_ID);
+}
+
+/* ---- From a room ------------------------------------------------------------------------ */
+
+struct xml_node *muc_presence_add(struct arena *arena, struct xml_node *stanza,
+                                  const struct muc_presence_item *item)
+{
+    struct xml_node *x = xml_node_add_new(arena, stanza, "x", XMPP_NS_MUC_USER);
+    struct xml_node *n = xml_node_add_new(arena, x, "item", XMPP_NS_MUC_USER);
+
+    xml_node_set(arena, n, "affiliation", span_text(muc_affiliation_name(item->affiliation)));
+    xml_node_set(arena, n, "role", span_text(muc_role_name(item->role)));
+    xml_node_set(arena, n, "jid", item->address);
+    xml_node_set(arena, n, "nick", item->nick);
+    if (item->actor.size)
+        xml_node_set(arena, xml_node_add_new(arena, n, "actor", XMPP_NS_MUC_USER), "nick",
+                     item->actor);
+    muc_add_reason(arena, n, item->reason);
+    muc_add_status(arena, x, item->status);
+    return x;
+}
+
+void muc_presence_add_destroy(struct arena *arena, struct xml_node *x, struct span alternate,
+                              struct span reason)
+{
+    struct xml_node *destroy = xml_node_add_new(arena, x, "destroy", XMPP_NS_MUC_USER);
+    xml_node_set(arena, destroy, "jid", alternate.size ? alternate : SPAN_NONE);
+    muc_add_reason(arena, destroy, reason);
+}
+
+void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct span occupant_id)
+{
+    xml_node_set(arena, xml_node_add_new(arena, stanza, "occupant-id", XMPP_NS_OCCUPANT_ID),
+                 "id", occupant_id);
+}
+
+struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
+                                     struct span address)
+{
+    uint8_t key[SCRAM_VERIFIER_KEY_MAX], mac[SCRAM_VERIFIER_KEY_MAX];
+    struct strbuf text = {0};
+
+    /* A secret of any size becomes a key of the one size that the function takes. */
+    scram_verifier_hash(SCRAM_VERIFIER_SHA_256, secret, key);
+    scram_verifier_hmac(SCRAM_VERIFIER_SHA_256, key, address, mac);
+    base64_encode(&text, span_of(mac, scram_verifier_key_size(SCRAM_VERIFIER_SHA_256)));
+    const struct span id = arena_copy(arena, strbuf_span(&text));
+    strbuf_done(&text);
+    return id;
+}

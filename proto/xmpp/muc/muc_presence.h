@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence to a room and from it (XEP-0045, 7.1 to 7.7, 9 and 10.9; XEP-0421). */
+#pragma once
+
+#include <stdint.h>
+
+#include "proto/xmpp/core/stanza.h"
+#include "proto/xmpp/muc/muc.h"
+
+/* Limits on the discussion history (XEP-0045, 7.2.14); the strictest applies. */
+struct muc_presence_history {
+    uint32_t stanzas;  /* UINT32_MAX: absent */
+    uint32_t chars;    /* of whole stanzas; the same */
+    uint64_t since_us; /* 0: absent; `seconds` is converted to this */
+};
+
+struct muc_presence_join {
+    bool is_joining;      /* has `<x/>`; without: a change, or a client of groupchat 1.0 */
+    struct span password; /* SPAN_NONE without; the caller wipes what it copies */
+    struct muc_presence_history history;
+};
+
+/* Parses an available presence to room/nick. Returns 0; or ERR_PROTOCOL (bad-request) for an
+ * invalid number or time. */
+int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint64_t now_us,
+                       struct muc_presence_join *ret_join);
+
+/* Removes elements that only a room may send or that were meant only for the room: both kinds
+ * of `<x/>` and `<occupant-id/>`. Also for messages. Returns how many. */
+size_t muc_presence_strip(struct xml_node *stanza);
+
+/* An occupant as shown to one recipient. */
+struct muc_presence_item {
+    enum muc_affiliation affiliation;
+    enum muc_role role;
+    struct span address; /* the real one; SPAN_NONE where it is hidden */
+    struct span nick;    /* the new one (303), or the reserved one; SPAN_NONE */
+    struct span actor;   /* nick of the actor; SPAN_NONE */
+    struct span reason;  /* SPAN_NONE */
+    unsigned status;     /* enum muc_status, or-ed */
+};
+
+/* Appends `<x><item/><status/></x>`, and returns it. */
+struct xml_node *muc_presence_add(struct arena *arena, struct xml_node *stanza,
+                                  const struct muc_presence_item *item);
+
+/* Adds `<destroy/>` (10.9) to that `<x/>`; the alternate room and reason may be SPAN_NONE. */
+void muc_presence_add_destroy(struct arena *arena, struct xml_node *x, struct span alternate,
+                              struct span reason);
+
+/* Appends `<occupant-id/>`; the id is borrowed. */
+void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct span occupant_id);
+
+/* Computes a bare JID's occupant id from the room's secret, in the arena. */
+struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
+                                     struct span address);

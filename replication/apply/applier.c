@@ -1,0 +1,455 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/applier.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/apply_group.h"
+#include "replication/apply/apply_node.h"
+#include "replication/apply/apply_object.h"
+#include "replication/apply/apply_probe.h"
+#include "replication/apply/apply_setting.h"
+#include "replication/apply/apply_ticket.h"
+#include "replication/apply/apply_trim.h"
+#include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_groupchat.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_room.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_directory.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_note.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_roster.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/apply/user/apply_token.h"
+#include "replication/apply/user/apply_upload.h"
+#include "replication/raft/command_level.h"
+#include "replication/read/read_node.h"
+#include "replication/state/statedb.h"
+
+/* Sequences of one proposer whose results may be kept at once; the window of a proposer
+ * that names an older one is moved up. Far above what a replica keeps in flight. */
+enum { APPLIER_WINDOW_MAX = 1 << 20, APPLIER_FORGET_MAX = 1024 };
+
+/* Most keys and rows fit, so that their buffers do not grow in steps at each entry. */
+enum { APPLIER_KEY_SIZE = 255, APPLIER_VALUE_SIZE = 1023 };
+
+/* ---- Exactly once ----------------------------------------------------------------------- */
+
+/* Deletes the results with from <= sequence < to. */
+static void applier_forget(struct apply *a, const struct command_header *h, uint64_t epoch,
+                           uint64_t from, uint64_t to)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    if (to > from && to - from <= APPLIER_FORGET_MAX) {
+        for (uint64_t sequence = from; sequence < to; sequence++) {
+            keyspace_proposal(&a->key, a->group, h->proposer_node, epoch, sequence);
+            apply_delete(a, KEYSPACE_PROPOSALS);
+        }
+        return;
+    }
+    keyspace_proposal(&a->key, a->group, h->proposer_node, epoch, from);
+    keyspace_proposal(&upper, a->group, h->proposer_node, epoch, to);
+    statedb_delete_range(a->batch, KEYSPACE_PROPOSALS, strbuf_span(&a->key),
+                         strbuf_span(&upper));
+}
+
+/* Moves the proposer's window to what the header says. */
+static void applier_move_window(struct apply *a, const struct command_header *h,
+                                Store__ProposerRow *row, bool is_there)
+{
+    uint64_t oldest = h->oldest_unanswered;
+
+    if (oldest > h->sequence)
+        oldest = h->sequence;
+    if (h->sequence - oldest > APPLIER_WINDOW_MAX)
+        oldest = h->sequence - APPLIER_WINDOW_MAX;
+    const bool is_new_epoch = h->proposer_epoch > row->epoch;
+    if (is_there && !is_new_epoch && oldest <= row->oldest)
+        return;
+    if (is_there && is_new_epoch)
+        applier_forget(a, h, row->epoch, 0, UINT64_MAX);
+    else if (is_there)
+        applier_forget(a, h, row->epoch, row->oldest, oldest);
+    row->epoch = h->proposer_epoch;
+    row->oldest = oldest;
+    keyspace_number(&a->key, a->group, h->proposer_node);
+    apply_put(a, KEYSPACE_PROPOSERS, &row->base);
+}
+
+/* True when the entry is to be applied; else the result is what it was, or says why not. */
+static bool applier_is_first(struct apply *a, const struct command_header *h)
+{
+    if (h->proposer_node == 0)
+        return true;
+    keyspace_number(&a->key, a->group, h->proposer_node);
+    Store__ProposerRow *row =
+        apply_get(a, KEYSPACE_PROPOSERS, &store__proposer_row__descriptor);
+    Store__ProposerRow fresh = STORE__PROPOSER_ROW__INIT;
+    const bool is_there = row != NULL;
+    if (!row)
+        row = &fresh;
+
+    if (h->proposer_epoch < row->epoch) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+        return false;
+    }
+    if (h->proposer_epoch == row->epoch && is_there) {
+        if (h->sequence < row->oldest) {
+            apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+            a->result->reason = apply_text(a, SPAN("already-applied"));
+            return false;
+        }
+        keyspace_proposal(&a->key, a->group, h->proposer_node, h->proposer_epoch, h->sequence);
+        const Store__Result *former =
+            apply_get(a, KEYSPACE_PROPOSALS, &store__result__descriptor);
+        if (former) {
+            *a->result = *former;
+            return false;
+        }
+    }
+    applier_move_window(a, h, row, is_there);
+    return true;
+}
+
+/* A node's new life has begun: what the former one has sent may still be on its way to the log.
+ * Not so in entries of builds without boot ids: their log makes the state that it always made.
+ */
+static void applier_begin_life(struct apply *a, const Store__NodeUp *up)
+{
+    const struct command_header first = {.proposer_node = up->node_id,
+                                         .proposer_epoch = up->epoch,
+                                         .sequence = 1,
+                                         .oldest_unanswered = 1};
+    Store__ProposerRow fresh = STORE__PROPOSER_ROW__INIT;
+
+    if (up->boot_id == 0 || a->result->outcome != STORE__RESULT__OUTCOME__DONE)
+        return;
+    keyspace_number(&a->key, a->group, up->node_id);
+    Store__ProposerRow *row =
+        apply_get(a, KEYSPACE_PROPOSERS, &store__proposer_row__descriptor);
+    if (!row || row->epoch < up->epoch)
+        applier_move_window(a, &first, row ? row : &fresh, row != NULL);
+}
+
+static void applier_keep_result(struct apply *a, const struct command_header *h)
+{
+    if (h->proposer_node == 0)
+        return;
+    keyspace_proposal(&a->key, a->group, h->proposer_node, h->proposer_epoch, h->sequence);
+    apply_put_new(a, KEYSPACE_PROPOSALS, &a->result->base);
+}
+
+/* ---- Two versions at once --------------------------------------------------------------- */
+
+/* What one node does not know, nobody does, or their states would differ. What all others know
+ * and this program does not, it must not pass over: ERR_FOREIGN. */
+static bool applier_is_known(struct apply *a, const struct command_header *h)
+{
+    uint32_t level = 0;
+
+    if (h->level == 0)
+        return true;
+    const int rc = read_node_level(a->view, &level);
+    if (rc < 0 || (h->level <= level && h->level > COMMAND_LEVEL))
+        a->rc = rc < 0 ? rc : ERR_FOREIGN;
+    return h->level <= level;
+}
+
+/* ---- Dispatch --------------------------------------------------------------------------- */
+
+/* The session that asked for the command, or NULL. */
+static const Store__Origin *applier_origin(const Store__Command *c)
+{
+    switch (c->body_case) {
+    case STORE__COMMAND__BODY_USER_PUT:
+        return c->user_put->origin;
+    case STORE__COMMAND__BODY_MESSAGE_PUT:
+        return c->message_put->origin;
+    case STORE__COMMAND__BODY_ROSTER_SET:
+        return c->roster_set->origin;
+    case STORE__COMMAND__BODY_ROSTER_REMOVE:
+        return c->roster_remove->origin;
+    case STORE__COMMAND__BODY_SUBSCRIBE:
+        return c->subscribe->origin;
+    case STORE__COMMAND__BODY_BLOCK_SET:
+        return c->block_set->origin;
+    case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
+        return c->archive_prefs_set->origin;
+    case STORE__COMMAND__BODY_ITEMS_CHANGE:
+        return c->items_change->origin;
+    case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
+        return c->item_subscribe->origin;
+    case STORE__COMMAND__BODY_ROOM_ENTER:
+        return c->room_enter->origin;
+    case STORE__COMMAND__BODY_ROOM_LEAVE:
+        return c->room_leave->origin;
+    case STORE__COMMAND__BODY_ROOM_CHANGE:
+        return c->room_change->origin;
+    case STORE__COMMAND__BODY_UPLOAD_GRANT:
+        return c->upload_grant->origin;
+    case STORE__COMMAND__BODY__NOT_SET:
+    case STORE__COMMAND__BODY_CLUSTER_INIT:
+    case STORE__COMMAND__BODY_NODE_UP:
+    case STORE__COMMAND__BODY_NODE_DOWN:
+    case STORE__COMMAND__BODY_USER_REMOVE:
+    case STORE__COMMAND__BODY_USER_IMPORT:
+    case STORE__COMMAND__BODY_SETTING_SET:
+    case STORE__COMMAND__BODY_SESSION_CLAIM:
+    case STORE__COMMAND__BODY_SESSION_END:
+    case STORE__COMMAND__BODY_SEND_MARKS:
+    case STORE__COMMAND__BODY_PROGRESS:
+    case STORE__COMMAND__BODY_ARCHIVE_TRIM:
+    case STORE__COMMAND__BODY_AUTHORITY_PUT:
+    case STORE__COMMAND__BODY_JOIN_TOKEN_PUT:
+    case STORE__COMMAND__BODY_NODE_JOIN:
+    case STORE__COMMAND__BODY_NODE_PUT:
+    case STORE__COMMAND__BODY_NODE_REMOVE:
+    case STORE__COMMAND__BODY_CLUSTER_RECOVER:
+    case STORE__COMMAND__BODY_STATE_VERDICT:
+    case STORE__COMMAND__BODY_GROUP_PUT:
+    case STORE__COMMAND__BODY_GROUP_REMOVE:
+    case STORE__COMMAND__BODY_NODE_ORDER:
+    case STORE__COMMAND__BODY_NODE_STATES:
+    case STORE__COMMAND__BODY_TOKEN_PUT:
+    case STORE__COMMAND__BODY_TOKEN_USE:
+    case STORE__COMMAND__BODY_TOKENS_REVOKE:
+    case STORE__COMMAND__BODY_TICKET_KEY_PUT:
+    case STORE__COMMAND__BODY_USER_NOTE:
+    case STORE__COMMAND__BODY_ANNOUNCE:
+    case STORE__COMMAND__BODY_ARCHIVE_POLICY_SET:
+    case STORE__COMMAND__BODY_ROSTER_PUT:
+    case STORE__COMMAND__BODY_TEAM_CHANGE:
+    case STORE__COMMAND__BODY_PROBE_CHANGE:
+    case STORE__COMMAND__BODY_OBJECT_CHANGE:
+    case _STORE__COMMAND__BODY__CASE_IS_INT_SIZE:
+        break;
+    }
+    return NULL;
+}
+
+static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_USER_PUT)
+        apply_directory_put(a, c->user_put);
+    else if (c->body_case == STORE__COMMAND__BODY_USER_REMOVE)
+        apply_directory_remove(a, c->user_remove);
+    else if (c->body_case == STORE__COMMAND__BODY_USER_NOTE)
+        apply_note_user(a, c->user_note);
+    else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
+        apply_team_change(a, c->team_change);
+    else
+        apply_directory_import(a, c->user_import);
+}
+
+static void applier_dispatch_roster(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_ROSTER_SET)
+        apply_roster_set(a, c->roster_set);
+    else if (c->body_case == STORE__COMMAND__BODY_ROSTER_REMOVE)
+        apply_roster_remove(a, c->roster_remove);
+    else if (c->body_case == STORE__COMMAND__BODY_ROSTER_PUT)
+        apply_roster_put(a, c->roster_put);
+    else
+        apply_roster_subscribe(a, c->subscribe);
+}
+
+static void applier_dispatch_session(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_SESSION_CLAIM)
+        apply_session_claim(a, c->session_claim);
+    else if (c->body_case == STORE__COMMAND__BODY_SESSION_END)
+        apply_session_end(a, c->session_end);
+    else if (c->body_case == STORE__COMMAND__BODY_SEND_MARKS)
+        apply_session_marks(a, c->send_marks);
+    else
+        apply_session_progress(a, c->progress);
+}
+
+static void applier_dispatch_room(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_ROOM_ENTER)
+        apply_occupant_enter(a, c->room_enter);
+    else if (c->body_case == STORE__COMMAND__BODY_ROOM_LEAVE)
+        apply_occupant_leave(a, c->room_leave);
+    else
+        apply_room_change(a, c->room_change);
+}
+
+static void applier_dispatch_archive(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_ARCHIVE_TRIM)
+        apply_archive_trim(a, c->archive_trim);
+    else if (c->body_case == STORE__COMMAND__BODY_ARCHIVE_POLICY_SET)
+        apply_policy_set(a, c->archive_policy_set);
+    else
+        apply_archive_prefs(a, c->archive_prefs_set);
+}
+
+/* And what nobody else takes. That no command is forgotten, applier_origin() sees to. */
+static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
+{
+    switch (c->body_case) {
+    case STORE__COMMAND__BODY_CLUSTER_INIT:
+    case STORE__COMMAND__BODY_NODE_UP:
+    case STORE__COMMAND__BODY_NODE_DOWN:
+    case STORE__COMMAND__BODY_AUTHORITY_PUT:
+    case STORE__COMMAND__BODY_JOIN_TOKEN_PUT:
+    case STORE__COMMAND__BODY_NODE_JOIN:
+    case STORE__COMMAND__BODY_NODE_PUT:
+    case STORE__COMMAND__BODY_NODE_REMOVE:
+    case STORE__COMMAND__BODY_CLUSTER_RECOVER:
+        apply_node_command(a, c);
+        if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
+            applier_begin_life(a, c->node_up);
+        return;
+    case STORE__COMMAND__BODY_GROUP_PUT:
+    case STORE__COMMAND__BODY_GROUP_REMOVE:
+    case STORE__COMMAND__BODY_NODE_ORDER:
+    case STORE__COMMAND__BODY_NODE_STATES:
+        apply_group_command(a, c);
+        return;
+    case STORE__COMMAND__BODY_TOKEN_PUT:
+    case STORE__COMMAND__BODY_TOKEN_USE:
+    case STORE__COMMAND__BODY_TOKENS_REVOKE:
+        apply_token_command(a, c);
+        return;
+    case STORE__COMMAND__BODY_TICKET_KEY_PUT:
+        apply_ticket_put(a, c->ticket_key_put);
+        return;
+    case STORE__COMMAND__BODY_STATE_VERDICT: /* applyrun.c compares */
+        return;
+    default:
+        break;
+    }
+    apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED); /* of a newer version, or empty */
+}
+
+static void applier_dispatch(struct apply *a, const Store__Command *c)
+{
+    switch (c->body_case) {
+    case STORE__COMMAND__BODY_USER_PUT:
+    case STORE__COMMAND__BODY_USER_REMOVE:
+    case STORE__COMMAND__BODY_USER_IMPORT:
+    case STORE__COMMAND__BODY_USER_NOTE:
+    case STORE__COMMAND__BODY_TEAM_CHANGE:
+        applier_dispatch_directory(a, c);
+        return;
+    case STORE__COMMAND__BODY_ANNOUNCE:
+        apply_note_announce(a, c->announce);
+        return;
+    case STORE__COMMAND__BODY_SETTING_SET:
+        apply_setting_set(a, c->setting_set);
+        return;
+    case STORE__COMMAND__BODY_SESSION_CLAIM:
+    case STORE__COMMAND__BODY_SESSION_END:
+    case STORE__COMMAND__BODY_SEND_MARKS:
+    case STORE__COMMAND__BODY_PROGRESS:
+        applier_dispatch_session(a, c);
+        return;
+    case STORE__COMMAND__BODY_MESSAGE_PUT:
+        if (c->message_put->room[0])
+            apply_groupchat_put(a, c->message_put);
+        else
+            apply_message_put(a, c->message_put);
+        return;
+    case STORE__COMMAND__BODY_ROOM_ENTER:
+    case STORE__COMMAND__BODY_ROOM_LEAVE:
+    case STORE__COMMAND__BODY_ROOM_CHANGE:
+        applier_dispatch_room(a, c);
+        return;
+    case STORE__COMMAND__BODY_ROSTER_SET:
+    case STORE__COMMAND__BODY_ROSTER_REMOVE:
+    case STORE__COMMAND__BODY_SUBSCRIBE:
+    case STORE__COMMAND__BODY_ROSTER_PUT:
+        applier_dispatch_roster(a, c);
+        return;
+    case STORE__COMMAND__BODY_BLOCK_SET:
+        apply_block_set(a, c->block_set);
+        return;
+    case STORE__COMMAND__BODY_ARCHIVE_TRIM:
+    case STORE__COMMAND__BODY_ARCHIVE_POLICY_SET:
+    case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
+        applier_dispatch_archive(a, c);
+        return;
+    case STORE__COMMAND__BODY_ITEMS_CHANGE:
+        apply_item_change(a, c->items_change);
+        return;
+    case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
+        apply_item_subscribe(a, c->item_subscribe);
+        return;
+    case STORE__COMMAND__BODY_UPLOAD_GRANT:
+        apply_upload_grant(a, c->upload_grant);
+        return;
+    case STORE__COMMAND__BODY_PROBE_CHANGE:
+        apply_probe_change(a, c->probe_change);
+        return;
+    case STORE__COMMAND__BODY_OBJECT_CHANGE:
+        apply_object_change(a, c->object_change);
+        return;
+    default:
+        applier_dispatch_cluster(a, c);
+    }
+}
+
+bool applier_concerns_cluster(const Store__Command *command)
+{
+    switch (command->body_case) {
+    case STORE__COMMAND__BODY_CLUSTER_INIT:
+    case STORE__COMMAND__BODY_NODE_UP:
+    case STORE__COMMAND__BODY_NODE_DOWN:
+    case STORE__COMMAND__BODY_NODE_JOIN:
+    case STORE__COMMAND__BODY_NODE_PUT:
+    case STORE__COMMAND__BODY_NODE_REMOVE:
+    case STORE__COMMAND__BODY_CLUSTER_RECOVER:
+    case STORE__COMMAND__BODY_AUTHORITY_PUT:
+    case STORE__COMMAND__BODY_JOIN_TOKEN_PUT:
+    case STORE__COMMAND__BODY_GROUP_PUT:
+    case STORE__COMMAND__BODY_GROUP_REMOVE:
+    case STORE__COMMAND__BODY_NODE_ORDER:
+    case STORE__COMMAND__BODY_NODE_STATES:
+    case STORE__COMMAND__BODY_SETTING_SET:
+        return true;
+    default:
+        return false;
+    }
+}
+
+int applier_apply(struct statedb_batch *batch, uint64_t index,
+                  const struct command_header *header, const Store__Command *command,
+                  struct arena *arena, Store__Result *ret_result)
+{
+    store__result__init(ret_result);
+    struct apply a = {
+        .batch = batch,
+        .view = statedb_batch_view(batch),
+        .arena = arena,
+        .group = header->group,
+        .index = index,
+        .stamp_us = header->stamp_us,
+        .result = ret_result,
+    };
+    a.result->index = index;
+    a.result->stamp_us = header->stamp_us;
+    (void)strbuf_reserve(&a.key, APPLIER_KEY_SIZE);
+    (void)strbuf_reserve(&a.value, APPLIER_VALUE_SIZE);
+
+    if (applier_is_first(&a, header)) {
+        const bool is_known = applier_is_known(&a, header);
+        if (!command || !is_known || command_level(command) > header->level)
+            apply_outcome(&a, STORE__RESULT__OUTCOME__MALFORMED);
+        else if (apply_session_origin(&a, applier_origin(command)))
+            applier_dispatch(&a, command);
+        apply_counters_write(&a);
+        applier_keep_result(&a, header);
+    }
+    if (index % APPLY_TRIM_EVERY == 0)
+        apply_trim(&a);
+    strbuf_done(&a.key);
+    strbuf_done(&a.value);
+    return a.rc;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Helpers shared by the command handlers: row access through the batch, the change feed,
+ * counters and JIDs.
+ *
+ * A read error is stored in `rc` and treated as "not found". applier_apply() reports it at the
+ * end and the batch is abandoned, so handlers never check for it. All memory belongs to the
+ * arena. Keys are built in `key`, which the row functions do not modify. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/realm.h"
+#include "replication/state/keyspace.h"
+
+struct statedb_batch;
+struct statedb_view;
+
+enum {
+    APPLY_BARE_MAX = 1023 + 1 + 1023,           /* RFC 6122: local part @ domain */
+    APPLY_FULL_MAX = APPLY_BARE_MAX + 1 + 1023, /* / resource */
+    APPLY_COUNTED_MAX = 4,     /* cached counters rows: sender, recipient and spares */
+    APPLY_PARTS_MAX = 1 << 24, /* feed rows of one entry: 1 MiB asks for far fewer */
+};
+
+/* A counters row cached for the current command. */
+struct apply_counted {
+    struct span user; /* SPAN_NONE: none */
+    Store__CountersRow *row;
+    bool is_changed;
+};
+
+struct apply {
+    struct statedb_batch *batch;
+    const struct statedb_view *view; /* of the batch: sees what was put */
+    struct arena *arena;
+    uint32_t group;
+    uint64_t index;
+    uint64_t stamp_us;
+    Store__Result *result;
+    Store__SessionRow *session; /* the requesting session (Origin), or NULL */
+    struct span domain;         /* default domain; SPAN_NONE until first used */
+    uint32_t feed_count;        /* parts of this entry so far */
+    struct apply_counted counted[APPLY_COUNTED_MAX];
+    unsigned counted_next; /* next slot to evict */
+    int rc;
+    struct strbuf key; /* of the next row */
+    struct strbuf value;
+};
+
+/* Rows at a->key. apply_get() returns the row, or NULL when it is not there. */
+void *apply_get(struct apply *a, enum keyspace_cf cf, const ProtobufCMessageDescriptor *type);
+bool apply_has(struct apply *a, enum keyspace_cf cf);
+void apply_put(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
+void apply_put_bytes(struct apply *a, enum keyspace_cf cf, struct span bytes);
+/* For a key that does not exist yet; most contain this entry's index. */
+void apply_put_new(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
+void apply_put_number(struct apply *a, enum keyspace_cf cf, uint64_t number);
+void apply_put_new_number(struct apply *a, enum keyspace_cf cf, uint64_t number);
+uint64_t apply_get_number(struct apply *a, enum keyspace_cf cf);
+void apply_delete(struct apply *a, enum keyspace_cf cf);
+
+/* Rows copied out of a scan, because a batch is not written to under an open scan. */
+struct apply_found {
+    struct span key, value;
+};
+struct apply_list {
+    struct apply_found *rows;
+    size_t count;
+};
+
+/* The rows with a->key <= key < upper, at most max. */
+struct apply_list apply_list_range(struct apply *a, enum keyspace_cf cf, struct span upper,
+                                   size_t max);
+/* The same from the highest key down. */
+struct apply_list apply_list_last(struct apply *a, enum keyspace_cf cf, struct span upper,
+                                  size_t max);
+/* The rows whose keys begin with a->key, at most max of them. */
+struct apply_list apply_list_prefix(struct apply *a, enum keyspace_cf cf, size_t max);
+/* Whether any key starts with a->key. Searches from the end, because rows are removed from the
+ * start. */
+bool apply_has_prefix(struct apply *a, enum keyspace_cf cf);
+void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, struct span bytes);
+void apply_delete_key(struct apply *a, enum keyspace_cf cf, struct span key);
+void apply_delete_prefix(struct apply *a, enum keyspace_cf cf);
+
+/* Adds a change feed row of any kind except MESSAGE and SENT, which are derived from the
+ * message (read_feed.h). */
+void apply_feed(struct apply *a, const Store__FeedRow *row);
+
+/* Indexes a message that is not in this user's archive: adds a feed_of row, and a feed row with
+ * which it is trimmed. */
+void apply_feed_of(struct apply *a, struct span user, uint64_t index, bool is_sent);
+/* Removes that index row, if any, when the message is deleted. */
+void apply_feed_of_remove(struct apply *a, struct span user, uint64_t index, bool is_sent);
+
+/* Sets the outcome REFUSED with a stable reason code (static string). */
+void apply_refuse(struct apply *a, const char *reason);
+void apply_outcome(struct apply *a, Store__Result__Outcome outcome);
+
+/* A copy in the arena, for the fields of rows. */
+char *apply_text(struct apply *a, struct span text);
+
+/* ---- Users ------------------------------------------------------------------------------ */
+
+Store__UserRow *apply_user(struct apply *a, struct span user); /* NULL: no such user */
+void apply_user_put(struct apply *a, struct span user, const Store__UserRow *row);
+bool apply_has_user(struct apply *a, struct span user);
+
+/* Never NULL; zeroed if there is no row. Read once per command while it stays cached. */
+Store__CountersRow *apply_counters(struct apply *a, struct span user);
+/* Marks a row from apply_counters() as changed; it is written when the command ends. */
+void apply_counters_put(struct apply *a, struct span user, Store__CountersRow *row);
+void apply_counters_write(struct apply *a);
+void apply_counters_delete(struct apply *a, struct span user);
+
+/* Whether the user's block list covers an address (bare, full, domain, domain/resource). */
+bool apply_is_blocked(struct apply *a, struct span user, struct span address);
+
+/* Returns false and sets MALFORMED if the command's user is not a bare JID or does not own the
+ * requesting session. */
+bool apply_is_asker(struct apply *a, struct span user);
+
+/* ---- Addresses -------------------------------------------------------------------------- */
+
+struct span apply_bare(struct span address);
+bool apply_is_bare(struct span address);    /* non-empty, short enough, no resource */
+bool apply_is_address(struct span address); /* the same, a resource is fine */
+struct span apply_default_domain(struct apply *a);
+bool apply_is_local(struct apply *a, struct span address); /* of a domain of the cluster */
+enum realm apply_realm(struct apply *a, struct span address);

@@ -1,0 +1,518 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/apply_node.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/apply_group.h"
+
+enum {
+    NODE_CLUSTER_ID_SIZE = 16, /* bytes, like all of these: */
+    NODE_NAME_MAX = 255,
+    NODE_DOMAIN_MAX = 1023, /* RFC 6122, 2.2 */
+    NODE_ADDRESS_MAX = 45,  /* an IPv6 address with an IPv4 tail */
+    NODE_VERSION_MAX = 64,
+    NODE_PEM_MAX = 16 << 10,
+    NODE_FINGERPRINT_SIZE = 32,
+    NODE_ADDRESSES_MAX = 16, /* of one node */
+    NODE_PORT_MAX = 65535,
+};
+
+/* ---- The table -------------------------------------------------------------------------- */
+
+struct node_table {
+    Store__NodeRow **rows; /* removed ones too */
+    size_t count;
+};
+
+Store__NodeRow *apply_node_get(struct apply *a, uint64_t node_id)
+{
+    keyspace_node(&a->key, a->group, node_id);
+    return apply_get(a, KEYSPACE_CLUSTER, &store__node_row__descriptor);
+}
+
+static void node_put(struct apply *a, const Store__NodeRow *row)
+{
+    keyspace_node(&a->key, a->group, row->node_id);
+    apply_put(a, KEYSPACE_CLUSTER, &row->base);
+}
+
+static void node_tell(struct apply *a, const Store__NodeRow *row)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+
+    feed.kind = STORE__FEED_ROW__KIND__NODE;
+    feed.contact = row->name;
+    feed.node_id = row->node_id;
+    apply_feed(a, &feed);
+}
+
+void apply_node_change(struct apply *a, const Store__NodeRow *row)
+{
+    node_put(a, row);
+    node_tell(a, row);
+}
+
+static struct node_table node_list(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, 'n');
+    /* Without a limit: each row was once let in by an administrator's token. */
+    const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
+    struct node_table table = {
+        .rows = arena_zeroed(a->arena, found.count * sizeof(Store__NodeRow *))};
+
+    for (size_t i = 0; i < found.count; i++) {
+        Store__NodeRow *row =
+            apply_unpack(a, &store__node_row__descriptor, found.rows[i].value);
+        if (row)
+            table.rows[table.count++] = row;
+    }
+    return table;
+}
+
+/* The living node of a name, or NULL. */
+static Store__NodeRow *node_named(const struct node_table *table, const char *name)
+{
+    for (size_t i = 0; i < table->count; i++)
+        if (!table->rows[i]->is_removed && strcmp(table->rows[i]->name, name) == 0)
+            return table->rows[i];
+    return NULL;
+}
+
+static bool node_is_name(const char *name)
+{
+    const size_t size = strlen(name);
+    return size > 0 && size <= NODE_NAME_MAX;
+}
+
+static bool node_is_good_data(const Store__NodeData *data)
+{
+    if (!data || data->n_addresses == 0 || data->n_addresses > NODE_ADDRESSES_MAX ||
+        data->port > NODE_PORT_MAX || strlen(data->version) > NODE_VERSION_MAX ||
+        strlen(data->group) > NODE_NAME_MAX ||
+        strlen(data->client_address) > NODE_ADDRESS_MAX || data->xmpp_port > NODE_PORT_MAX ||
+        data->xmpps_port > NODE_PORT_MAX)
+        return false;
+    for (size_t i = 0; i < data->n_addresses; i++) {
+        const size_t size = strlen(data->addresses[i]);
+        if (size == 0 || size > NODE_ADDRESS_MAX)
+            return false;
+    }
+    return true;
+}
+
+static void node_fill(Store__NodeRow *row, const Store__NodeData *data)
+{
+    row->addresses = data->addresses;
+    row->n_addresses = data->n_addresses;
+    row->port = data->port;
+    row->version = data->version;
+    row->group = data->group;
+    row->client_address = data->client_address;
+    row->xmpp_port = data->xmpp_port;
+    row->xmpps_port = data->xmpps_port;
+}
+
+/* ---- The first node --------------------------------------------------------------------- */
+
+static void node_put_first(struct apply *a, const Store__ClusterInit *c)
+{
+    Store__NodeRow fresh = STORE__NODE_ROW__INIT;
+    Store__NodeRow *row =
+        apply_node_get(a, c->node_id); /* it may be up already, with its epoch */
+
+    if (row && !c->node)
+        return;
+    if (!row) {
+        row = &fresh;
+        row->node_id = c->node_id;
+        row->name = c->node_name;
+    }
+    if (c->node) {
+        node_fill(row, c->node);
+        row->joined_us = a->stamp_us;
+        node_tell(a, row);
+    }
+    node_put(a, row);
+}
+
+static void node_init(struct apply *a, const Store__ClusterInit *c)
+{
+    const size_t domain_size = strlen(c->domain);
+
+    keyspace_cluster(&a->key, a->group, 'c');
+    const Store__ClusterRow *former =
+        apply_get(a, KEYSPACE_CLUSTER, &store__cluster_row__descriptor);
+    if (former) {
+        apply_refuse(a, "has-domain");
+        return;
+    }
+    if (c->cluster_id.len != NODE_CLUSTER_ID_SIZE || domain_size == 0 ||
+        domain_size > NODE_DOMAIN_MAX || strpbrk(c->domain, "@/") || c->node_id == 0 ||
+        !node_is_name(c->node_name) || (c->node && !node_is_good_data(c->node))) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__ClusterRow row = STORE__CLUSTER_ROW__INIT;
+    row.cluster_id = c->cluster_id;
+    row.domain = c->domain;
+    row.created_us = a->stamp_us;
+    keyspace_cluster(&a->key, a->group, 'c');
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+    node_put_first(a, c);
+}
+
+/* ---- A node starts, and ends ------------------------------------------------------------- */
+
+static void node_begin_life(struct apply *a, Store__NodeRow *row)
+{
+    row->is_down = false;
+    row->up_us = a->stamp_us;
+    apply_node_change(a, row);
+}
+
+static void node_up(struct apply *a, const Store__NodeUp *c)
+{
+    Store__NodeRow fresh = STORE__NODE_ROW__INIT;
+
+    if (c->node_id == 0 || !node_is_name(c->node_name)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__NodeRow *row = apply_node_get(a, c->node_id);
+    if (!row) {
+        row = &fresh;
+        row->node_id = c->node_id;
+        row->name = c->node_name;
+    }
+    if (row->is_removed) {
+        apply_refuse(a, "node-removed");
+        return;
+    }
+    if (c->boot_id != 0 && c->boot_id == row->boot_id && c->epoch == row->epoch) {
+        if (row->is_down) /* it was only cut off */
+            node_begin_life(a, row);
+        return; /* else the answer to this start was lost */
+    }
+    if (c->epoch != row->epoch + 1) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+        return;
+    }
+    /* A renamed node keeps its former name while another one has the new: a start is not
+     * refused for that. */
+    if (strcmp(row->name, c->node_name) != 0) {
+        const struct node_table table = node_list(a);
+        if (!node_named(&table, c->node_name))
+            row->name = c->node_name;
+    }
+    /* No session ends by this: a node that was only cut off keeps what nobody resumed. */
+    row->epoch = c->epoch;
+    row->boot_id = c->boot_id;
+    row->level = c->level;
+    if (c->boot_id != 0)
+        node_begin_life(a, row);
+    else
+        node_put(a, row);
+}
+
+static void node_down(struct apply *a, const Store__NodeDown *c)
+{
+    if (c->node_id == 0 || c->epoch == 0) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__NodeRow *row = apply_node_get(a, c->node_id);
+    if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+    } else if (row->is_removed) {
+        apply_refuse(a, "node-removed");
+    } else if (row->epoch != c->epoch) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+    } else if (row->is_down) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+    } else {
+        row->is_down = true;
+        row->down_us = a->stamp_us;
+        apply_node_change(a, row);
+    }
+}
+
+static void node_put_data(struct apply *a, const Store__NodePut *c)
+{
+    if (!node_is_good_data(c->node)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__NodeRow *row = apply_node_get(a, c->node_id);
+    if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (row->is_removed) {
+        apply_refuse(a, "node-removed");
+        return;
+    }
+    node_fill(row, c->node);
+    apply_node_change(a, row);
+}
+
+/* ---- Tokens ----------------------------------------------------------------------------- */
+
+/* Deletes the tokens that have expired; returns how many are left. */
+static size_t node_trim_tokens(struct apply *a)
+{
+    size_t left = 0;
+
+    keyspace_cluster(&a->key, a->group, 'j');
+    const struct apply_list found =
+        apply_list_prefix(a, KEYSPACE_CLUSTER, APPLY_NODE_TOKENS_MAX);
+    for (size_t i = 0; i < found.count; i++) {
+        const Store__JoinTokenRow *row =
+            apply_unpack(a, &store__join_token_row__descriptor, found.rows[i].value);
+        if (row && row->expires_us <= a->stamp_us)
+            apply_delete_key(a, KEYSPACE_CLUSTER, found.rows[i].key);
+        else
+            left++;
+    }
+    return left;
+}
+
+/* Sets a->key, too. */
+static Store__JoinTokenRow *node_get_token(struct apply *a, ProtobufCBinaryData hash)
+{
+    keyspace_join_token(&a->key, a->group, span_of(hash.data, hash.len));
+    return apply_get(a, KEYSPACE_CLUSTER, &store__join_token_row__descriptor);
+}
+
+static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
+{
+    if (c->hash.len != KEYSPACE_TOKEN_SIZE || strlen(c->created_by) > NODE_NAME_MAX) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (c->expires_us <= a->stamp_us) {
+        apply_refuse(a, "token-expired");
+        return;
+    }
+    const size_t left = node_trim_tokens(a);
+    if (node_get_token(a, c->hash)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+        return;
+    }
+    if (left >= APPLY_NODE_TOKENS_MAX) {
+        apply_refuse(a, "too-many-tokens");
+        return;
+    }
+    Store__JoinTokenRow row = STORE__JOIN_TOKEN_ROW__INIT;
+    row.expires_us = c->expires_us;
+    row.created_by = c->created_by;
+    row.created_us = a->stamp_us;
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+}
+
+/* ---- Join and leave --------------------------------------------------------------------- */
+
+/* Why the token does not let the node in; NULL: it does. */
+static const char *node_token_fault(const struct apply *a, const Store__NodeJoin *c,
+                                    const Store__JoinTokenRow *token)
+{
+    if (!token)
+        return "token-unknown";
+    if (token->expires_us <= a->stamp_us)
+        return "token-expired";
+    if (token->node_id != 0 && token->node_id != c->node_id)
+        return "token-used";
+    return NULL;
+}
+
+/* Why the table has no place for the node; NULL: it has. */
+static const char *node_table_fault(const struct node_table *table, const Store__NodeJoin *c)
+{
+    size_t living = 0;
+
+    for (size_t i = 0; i < table->count; i++) {
+        const Store__NodeRow *row = table->rows[i];
+        if (row->node_id == c->node_id)
+            return row->is_removed ? "node-removed" : "node-known";
+        living += !row->is_removed;
+    }
+    if (node_named(table, c->node_name))
+        return "name-taken";
+    return living >= APPLY_NODE_MAX ? "cluster-full" : NULL;
+}
+
+static void node_add(struct apply *a, const Store__NodeJoin *c)
+{
+    Store__NodeRow row = STORE__NODE_ROW__INIT;
+
+    row.node_id = c->node_id;
+    row.name = c->node_name;
+    row.role = c->role;
+    row.joined_us = a->stamp_us;
+    node_fill(&row, c->node);
+    node_put(a, &row);
+    node_tell(a, &row);
+}
+
+static void node_join(struct apply *a, const Store__NodeJoin *c)
+{
+    if (c->token_hash.len != KEYSPACE_TOKEN_SIZE || c->node_id == 0 ||
+        !node_is_name(c->node_name) || !node_is_good_data(c->node) ||
+        (c->role != STORE__NODE_ROLE__NODE_FULL && c->role != STORE__NODE_ROLE__NODE_WITNESS)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__JoinTokenRow *token = node_get_token(a, c->token_hash);
+    const char *fault = node_token_fault(a, c, token);
+    if (fault) {
+        apply_refuse(a, fault);
+        return;
+    }
+    if (token->node_id == c->node_id) {
+        /* It has joined with this token, and has not heard so unless it was up since. */
+        const Store__NodeRow *row = apply_node_get(a, c->node_id);
+        if (row && row->is_removed)
+            apply_refuse(a, "node-removed");
+        else if (!row || row->epoch > 0 || strcmp(row->name, c->node_name) != 0)
+            apply_refuse(a, "token-used");
+        return;
+    }
+    const struct node_table table = node_list(a);
+    fault = node_table_fault(&table, c);
+    if (fault) {
+        apply_refuse(a, fault); /* and the token is good for another try */
+        return;
+    }
+    token->node_id = c->node_id;
+    keyspace_join_token(&a->key, a->group, span_of(c->token_hash.data, c->token_hash.len));
+    apply_put(a, KEYSPACE_CLUSTER, &token->base);
+    node_add(a, c);
+    (void)node_trim_tokens(a);
+}
+
+/* Whether no other living node has the state. */
+static bool node_is_last(const struct node_table *table, const Store__NodeRow *row)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        const Store__NodeRow *other = table->rows[i];
+        if (other->node_id != row->node_id && !other->is_removed &&
+            other->role == STORE__NODE_ROLE__NODE_FULL)
+            return false;
+    }
+    return true;
+}
+
+static void node_remove(struct apply *a, const Store__NodeRemove *c)
+{
+    const struct node_table table = node_list(a);
+    Store__NodeRow *row =
+        c->node_id ? apply_node_get(a, c->node_id) : node_named(&table, c->node_name);
+
+    if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (row->is_removed) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+        return;
+    }
+    if (node_is_last(&table, row)) {
+        apply_refuse(a, "last-node");
+        return;
+    }
+    row->is_removed = true;
+    apply_node_change(a, row);
+    apply_group_forget(a, row->node_id);
+}
+
+static void node_recover(struct apply *a, const Store__ClusterRecover *c)
+{
+    const struct node_table table = node_list(a);
+    const Store__NodeRow *left = apply_node_get(a, c->node_id);
+
+    if (!left) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (left->is_removed) {
+        apply_refuse(a, "node-removed");
+        return;
+    }
+    for (size_t i = 0; i < table.count; i++) {
+        Store__NodeRow *row = table.rows[i];
+        if (row->is_removed || row->node_id == c->node_id)
+            continue;
+        row->is_removed = row->is_lost = true;
+        apply_node_change(a, row);
+        apply_group_forget(a, row->node_id);
+    }
+}
+
+/* ---- The CA ----------------------------------------------------------------------------- */
+
+static bool node_is_pem(const char *text)
+{
+    const size_t size = strlen(text);
+    return size > 0 && size <= NODE_PEM_MAX;
+}
+
+static void node_put_authority(struct apply *a, const Store__AuthorityPut *c)
+{
+    if (!node_is_pem(c->certificate) || !node_is_pem(c->key) ||
+        c->fingerprint.len != NODE_FINGERPRINT_SIZE) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    keyspace_cluster(&a->key, a->group, 'a');
+    const Store__AuthorityRow *former =
+        apply_get(a, KEYSPACE_CLUSTER, &store__authority_row__descriptor);
+    const struct span replaces = span_of(c->replaces.data, c->replaces.len);
+    if (former && replaces.size == 0) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+        return;
+    }
+    if (!span_equal(replaces, former
+                                  ? span_of(former->fingerprint.data, former->fingerprint.len)
+                                  : SPAN(""))) {
+        apply_refuse(a, "other-authority");
+        return;
+    }
+    Store__AuthorityRow row = STORE__AUTHORITY_ROW__INIT;
+    row.certificate = c->certificate;
+    row.key = c->key;
+    row.fingerprint = c->fingerprint;
+    row.created_us = a->stamp_us;
+    if (former) {
+        row.former = former->certificate;
+        row.index = a->index;
+    }
+    apply_put(a, KEYSPACE_CLUSTER, &row.base);
+
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    feed.kind = STORE__FEED_ROW__KIND__AUTHORITY;
+    apply_feed(a, &feed);
+}
+
+/* ---- Dispatch --------------------------------------------------------------------------- */
+
+void apply_node_command(struct apply *a, const Store__Command *c)
+{
+    if (c->body_case == STORE__COMMAND__BODY_CLUSTER_INIT)
+        node_init(a, c->cluster_init);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
+        node_up(a, c->node_up);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_DOWN)
+        node_down(a, c->node_down);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_PUT)
+        node_put_data(a, c->node_put);
+    else if (c->body_case == STORE__COMMAND__BODY_JOIN_TOKEN_PUT)
+        node_add_token(a, c->join_token_put);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_JOIN)
+        node_join(a, c->node_join);
+    else if (c->body_case == STORE__COMMAND__BODY_NODE_REMOVE)
+        node_remove(a, c->node_remove);
+    else if (c->body_case == STORE__COMMAND__BODY_CLUSTER_RECOVER)
+        node_recover(a, c->cluster_recover);
+    else if (c->body_case == STORE__COMMAND__BODY_AUTHORITY_PUT)
+        node_put_authority(a, c->authority_put);
+    else
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The applier of ObjectChange (object_store.proto); its keys are in read_object.h. */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+enum {
+    APPLY_OBJECT_OPS_MAX = 1000,
+    APPLY_OBJECT_KEY_MAX = 2048, /* bytes of a key or an indexed value */
+    APPLY_OBJECT_LINKS_MAX = 64, /* references, or index entries, of one object */
+    /* The version of an account without a directory entry. No command has this log index. */
+    APPLY_OBJECT_NO_ENTRY = 1,
+};
+
+void apply_object_change(struct apply *a, const Store__ObjectChange *c);
+
+/* An account was created outside the default domain: its domain cannot be deleted now. */
+void apply_object_user_created(struct apply *a, struct span user);
+
+/* An account is removed, and with it its directory entry. */
+void apply_object_user_removed(struct apply *a, struct span user);

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/apply_trim.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_token.h"
+
+enum {
+    TRIM_STEP = 1024, /* rows of one: more than APPLY_TRIM_EVERY entries make, to keep up */
+    TRIM_SECOND_US = 1000 * 1000,
+    /* A look costs a scan, and most find little: entries and stamps to go on in between. */
+    TRIM_FEED_EVERY = 1024,
+    TRIM_ENDED_EVERY_US = 10 * TRIM_SECOND_US,
+};
+
+static uint64_t trim_reached(struct apply *a, char what)
+{
+    keyspace_cluster(&a->key, a->group, what);
+    return apply_get_number(a, KEYSPACE_CLUSTER);
+}
+
+static void trim_reach(struct apply *a, char what, uint64_t number)
+{
+    keyspace_cluster(&a->key, a->group, what);
+    apply_put_number(a, KEYSPACE_CLUSTER, number);
+}
+
+/* Rows of a family with from <= number < to, where a number follows the group. */
+static struct apply_list trim_list(struct apply *a, enum keyspace_cf cf, uint64_t from,
+                                   uint64_t to)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    if (from >= to)
+        return (struct apply_list){0};
+    keyspace_number(&upper, a->group, to);
+    keyspace_number(&a->key, a->group, from);
+    return apply_list_range(a, cf, strbuf_span(&upper), TRIM_STEP);
+}
+
+static uint64_t trim_before(const struct apply *a, uint64_t kept_s)
+{
+    const uint64_t kept_us = kept_s * TRIM_SECOND_US;
+    return a->stamp_us > kept_us ? a->stamp_us - kept_us : 0;
+}
+
+static void trim_feed(struct apply *a)
+{
+    const uint64_t to = a->index > APPLIER_FEED_KEPT ? a->index - APPLIER_FEED_KEPT : 0;
+    const uint64_t from = trim_reached(a, 'f');
+
+    if (to < from + TRIM_FEED_EVERY)
+        return;
+    const struct apply_list rows = trim_list(a, KEYSPACE_FEED, from, to);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__FeedRow *row =
+            apply_unpack(a, &store__feed_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return;
+        const uint64_t index = keyspace_head_u64(rows.rows[i].key);
+        apply_delete_key(a, KEYSPACE_FEED, rows.rows[i].key);
+        if (row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
+            row->kind == STORE__FEED_ROW__KIND__SENT) {
+            keyspace_user_number(&a->key, a->group, span_text(row->user), index);
+            apply_delete(a, KEYSPACE_FEED_OF);
+        } else if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE) {
+            apply_message_erase(a, index); /* nothing else has led to it */
+        }
+    }
+    /* An entry's rows may be cut in two: its index comes again. */
+    trim_reach(a, 'f',
+               rows.count < TRIM_STEP ? to : keyspace_head_u64(rows.rows[rows.count - 1].key));
+}
+
+static void trim_origin_ids(struct apply *a)
+{
+    const uint64_t to = trim_before(a, APPLIER_DEDUPE_KEPT_S) / KEYSPACE_BUCKET_US;
+    const uint64_t from = trim_reached(a, 'o');
+
+    if (from >= to)
+        return;
+    const struct apply_list rows = trim_list(a, KEYSPACE_ORIGIN_IDS, from, to);
+    for (size_t i = 0; i < rows.count; i++)
+        apply_delete_key(a, KEYSPACE_ORIGIN_IDS, rows.rows[i].key);
+    trim_reach(a, 'o',
+               rows.count < TRIM_STEP ? to : keyspace_head_u64(rows.rows[rows.count - 1].key));
+}
+
+static void trim_ended(struct apply *a)
+{
+    const uint64_t before = trim_before(a, APPLIER_ENDED_KEPT_S);
+    const uint64_t from = trim_reached(a, 'e');
+
+    if (before < from + TRIM_ENDED_EVERY_US)
+        return;
+    const struct apply_list rows = trim_list(a, KEYSPACE_ENDED, from, before);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__SessionRow *row =
+            apply_session_find(a, keyspace_tail(rows.rows[i].key, KEYSPACE_SESSION_SIZE));
+        if (row && row->ended_us)
+            apply_session_erase(a, row);
+        apply_delete_key(a, KEYSPACE_ENDED, rows.rows[i].key);
+    }
+    trim_reach(a, 'e',
+               rows.count < TRIM_STEP ? before
+                                      : keyspace_head_u64(rows.rows[rows.count - 1].key));
+}
+
+void apply_trim(struct apply *a)
+{
+    trim_feed(a);
+    trim_origin_ids(a);
+    trim_ended(a);
+    apply_token_trim(a);
+    apply_roomrow_trim(a);
+}

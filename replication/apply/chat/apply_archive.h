@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Message archives: which messages are archived for whom, and for how long. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+void apply_archive_prefs(struct apply *a, const Store__ArchivePrefsSet *c);
+void apply_archive_trim(struct apply *a, const Store__ArchiveTrim *c);
+
+/* Whether the user's archive policy, or else the preferences (XEP-0313, 5), archive a message
+ * with this bare JID. is_off: users without their own policy archive nothing. */
+bool apply_archive_wants(struct apply *a, struct span user, struct span with, bool is_off);
+
+/* Adds the entry's message to the archives of its sender, of its recipient or of both. */
+void apply_archive_add(struct apply *a, struct span sender, struct span recipient,
+                       bool has_sender, bool has_recipient);
+/* Adds it to a room's archive, which has no per-contact index. */
+void apply_archive_add_room(struct apply *a, struct span room);
+/* Whether the message is in the user's archive and that archive is on hold. */
+bool apply_archive_holds(struct apply *a, struct span user, uint64_t index);
+/* Removes a message from the archive of a user, if it is there. */
+void apply_archive_remove(struct apply *a, struct span user, struct span with, uint64_t index);
+
+/* Removes the user's preferences and all archive rows that name the user, except those on
+ * hold. */
+void apply_archive_forget(struct apply *a, struct span user);

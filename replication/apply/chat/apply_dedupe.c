@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_dedupe.h"
+
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_session.h"
+
+enum {
+    DEDUPE_ID_MAX = 1024, /* bytes of the sender's ids; longer ones are not deduped */
+    DEDUPE_STEP = 64,     /* archive rows listed at once: most users send fewer in the time */
+    DEDUPE_SECOND_US = 1000 * 1000,
+};
+
+static bool dedupe_is_id(const char *origin_id)
+{
+    return origin_id[0] != '\0' && strlen(origin_id) <= DEDUPE_ID_MAX;
+}
+
+/* The stamp from which on ids are remembered. */
+static uint64_t dedupe_oldest(const struct apply *a)
+{
+    const uint64_t kept_us = (uint64_t)APPLIER_DEDUPE_KEPT_S * DEDUPE_SECOND_US;
+    return a->stamp_us > kept_us ? a->stamp_us - kept_us : 0;
+}
+
+/* ---- Looking ---------------------------------------------------------------------------- */
+
+/* The newest row of the message's id, with a->key at it; NULL when there is none. */
+static Store__DedupeRow *dedupe_former(struct apply *a, const Store__MessagePut *c,
+                                       uint64_t oldest_us)
+{
+    uint64_t bucket = a->stamp_us / KEYSPACE_BUCKET_US;
+
+    keyspace_origin_id(&a->key, a->group, bucket, span_text(a->session->user), span_text(c->to),
+                       span_text(c->origin_id));
+    for (;; bucket--) {
+        keyspace_set_bucket(&a->key, bucket);
+        Store__DedupeRow *row =
+            apply_get(a, KEYSPACE_ORIGIN_IDS, &store__dedupe_row__descriptor);
+        if (row || bucket <= oldest_us / KEYSPACE_BUCKET_US)
+            return row;
+    }
+}
+
+/* Only after a failed resume: some clients number their messages from 1 in every session. */
+bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
+{
+    const uint64_t oldest_us = dedupe_oldest(a);
+
+    if (!a->session || !dedupe_is_id(c->origin_id))
+        return false;
+    const uint64_t failed_us = apply_counters(a, span_text(a->session->user))->resume_failed_us;
+    if (failed_us == 0 || failed_us < oldest_us)
+        return false;
+
+    Store__DedupeRow *row = dedupe_former(a, c, oldest_us);
+    const struct span mine = span_of(a->session->session_id.data, a->session->session_id.len);
+    if (!row || span_equal(mine, span_of(row->session_id.data, row->session_id.len)))
+        return false;
+    const struct span at = arena_copy(a->arena, strbuf_span(&a->key));
+    const Store__SessionRow *first =
+        apply_session_find(a, span_of(row->session_id.data, row->session_id.len));
+    if (!first || !first->is_resume_failed)
+        return false;
+
+    /* Should this session's resume fail too, the copy is this session's. */
+    row->session_id = a->session->session_id;
+    strbuf_clear(&a->key);
+    strbuf_add(&a->key, at);
+    apply_put(a, KEYSPACE_ORIGIN_IDS, &row->base);
+    return true;
+}
+
+/* ---- Remembering ------------------------------------------------------------------------ */
+
+static void dedupe_put(struct apply *a, const Store__SessionRow *session, uint64_t index,
+                       uint64_t stamp_us, const char *to, const char *origin_id)
+{
+    Store__DedupeRow row = STORE__DEDUPE_ROW__INIT;
+
+    row.message = index;
+    row.session_id = session->session_id;
+    keyspace_origin_id(&a->key, a->group, stamp_us / KEYSPACE_BUCKET_US,
+                       span_text(session->user), span_text(to), span_text(origin_id));
+    apply_put(a, KEYSPACE_ORIGIN_IDS, &row.base);
+}
+
+void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c)
+{
+    if (a->session && a->session->is_resumable && dedupe_is_id(c->origin_id))
+        dedupe_put(a, a->session, a->index, a->stamp_us, c->to, c->origin_id);
+}
+
+/* Remembers an archived message, if the session sent it. */
+static void dedupe_remember_sent(struct apply *a, const Store__SessionRow *session,
+                                 uint64_t index)
+{
+    keyspace_number(&a->key, a->group, index);
+    const Store__MessageRow *m =
+        apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+
+    if (m && dedupe_is_id(m->origin_id) &&
+        span_equal(span_of(m->session_id.data, m->session_id.len),
+                   span_of(session->session_id.data, session->session_id.len)))
+        dedupe_put(a, session, index, m->stamp_us, m->to, m->origin_id);
+}
+
+/* The archive since the bind, newest first. */
+void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    const struct span user = span_text(session->user);
+    const uint64_t oldest_us = dedupe_oldest(a);
+    uint64_t before = a->index;
+
+    for (size_t looks = 0; looks < APPLY_DEDUPE_LOOKS_MAX; looks += DEDUPE_STEP) {
+        keyspace_user_number(&upper, a->group, user, before);
+        keyspace_user_number(&a->key, a->group, user, session->bind_index);
+        const struct apply_list rows =
+            apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), DEDUPE_STEP);
+        for (size_t i = 0; i < rows.count; i++) {
+            const Store__ArchiveRow *row =
+                apply_unpack(a, &store__archive_row__descriptor, rows.rows[i].value);
+            if (!row || row->stamp_us < oldest_us)
+                return;
+            before = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
+            if (row->is_sent)
+                dedupe_remember_sent(a, session, before);
+        }
+        if (rows.count < DEDUPE_STEP)
+            return;
+    }
+}
+
+/* ---- Forgetting ------------------------------------------------------------------------- */
+
+/* The ids of what a user sent, bucket by bucket. */
+void apply_dedupe_forget(struct apply *a, struct span user)
+{
+    uint64_t bucket = 0;
+
+    for (;; bucket++) {
+        keyspace_number(&a->key, a->group, bucket);
+        const struct apply_list rows = apply_list_range(a, KEYSPACE_ORIGIN_IDS, SPAN_NONE, 1);
+        if (rows.count == 0)
+            return;
+        bucket = keyspace_head_u64(rows.rows[0].key);
+        keyspace_origin_ids_of(&a->key, a->group, bucket, user);
+        apply_delete_prefix(a, KEYSPACE_ORIGIN_IDS);
+        if (bucket == UINT64_MAX)
+            return;
+    }
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Duplicate detection. After a failed resumption a client resends its unacknowledged stanzas
+ * with new sequence numbers. The original is identified by sender, recipient and origin id
+ * (origin_ids).
+ *
+ * Resumption rarely fails, so a message in the sender's archive gets its row only then, from
+ * the archive. Other messages get theirs at once, because they may be delivered and deleted
+ * before the resumption fails. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+enum {
+    /* Archive rows scanned after a failed resumption, over all devices and both directions.
+     * More than a session can send in its burst (1 MiB). Takes about 10 ms, during which later
+     * commands wait. */
+    APPLY_DEDUPE_LOOKS_MAX = 4096,
+};
+
+/* Whether the message is a duplicate. If so, it is reassigned to the requesting session, whose
+ * resumption may fail too. */
+bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c);
+
+/* Records the origin id of the entry's message, which is not in its sender's archive. */
+void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c);
+
+/* On the session's first failed resumption: records the origin ids of the messages it sent that
+ * are in the user's archive. */
+void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session);
+
+/* Removes the ids of what a user sent. */
+void apply_dedupe_forget(struct apply *a, struct span user);

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_groupchat.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_room.h"
+#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/roomright.h"
+
+/* A message on its way into a room. */
+struct groupchat {
+    const Store__MessagePut *command;
+    struct apply_roomrow room;
+    Store__RoomOccupantRow *sender; /* NULL: is not inside */
+    struct roomright right;         /* the sender's */
+};
+
+/* ---- To all ----------------------------------------------------------------------------- */
+
+static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
+{
+    Store__RoomSubject subject = STORE__ROOM_SUBJECT__INIT;
+
+    subject.body = g->command->body;
+    subject.nick = g->sender->nick;
+    subject.stamp_us = a->stamp_us;
+    subject.lang = g->command->lang;
+    subject.message = a->index;
+    g->room.row->subject = &subject;
+    apply_roomrow_put(a, &g->room);
+}
+
+static const char *groupchat_say(struct apply *a, const struct groupchat *g)
+{
+    const Store__MessagePut *c = g->command;
+    const Store__RoomConfig *config = g->room.row->config;
+    const bool is_for_all = c->only_role == ROOMRIGHT_OUTSIDE;
+    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+
+    if (c->is_subject && !roomright_may_set_subject(g->right, config))
+        return "not-allowed";
+    /* XEP-0045, 7.13: who has no voice may still ask the moderators for it. */
+    if (is_for_all && g->right.role < ROOMRIGHT_PARTICIPANT)
+        return "no-voice";
+    said.nick = g->sender->nick;
+    said.only_role = c->only_role;
+    said.is_subject = c->is_subject;
+    apply_message_put_in_room(a, c, g->room.name, &said,
+                              is_for_all && !config->is_passing && !c->is_unarchived &&
+                                  c->class_ == STORE__MESSAGE_CLASS__KEEP);
+    if (c->is_subject)
+        groupchat_set_subject(a, g);
+    return NULL;
+}
+
+/* ---- To one occupant -------------------------------------------------------------------- */
+
+/* Who is not to be written to names an occupant. Who is not to write may be named as who he is,
+ * too. The other way round, to block somebody would tell which nick is his. */
+static const char *groupchat_block(struct apply *a, const struct groupchat *g,
+                                   const Store__RoomOccupantRow *to)
+{
+    const struct span user = apply_bare(span_text(to->address));
+    const struct span from = span_text(g->command->from);
+    CLEANUP(strbuf_done) struct strbuf sender = {0};
+
+    strbuf_printf(&sender, "%.*s/%s", SPAN_ARG(g->room.name), g->sender->nick);
+    if (apply_is_blocked(a, apply_bare(from), span_text(g->command->to)))
+        return "blocked-by-sender";
+    return apply_is_blocked(a, user, from) || apply_is_blocked(a, user, strbuf_span(&sender))
+               ? "blocked"
+               : NULL;
+}
+
+static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
+{
+    const struct span to = span_text(g->command->to);
+    const char *nick = to.ptr + g->room.name.size + 1;
+    const struct apply_roomrow_list others = apply_roomrow_by_nick(a, g->room.name, nick);
+    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+
+    if (others.count == 0)
+        return "no-such-occupant";
+    const char *block = groupchat_block(a, g, others.rows[0]);
+    if (block)
+        return block;
+    if (!roomright_may_whisper(g->right, roomright_of(others.rows[0]), g->room.row->config))
+        return "not-allowed";
+    said.nick = g->sender->nick;
+    said.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
+    apply_message_put_in_room(a, g->command, g->room.name, &said, false);
+    return NULL;
+}
+
+/* ---- Through the room ------------------------------------------------------------------- */
+
+/* An invitation into a room for members makes one. */
+static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct span guest)
+{
+    const Store__RoomConfig *config = g->room.row->config;
+    const Store__RoomAffiliation affiliation =
+        apply_roomrow_affiliation(a, g->room.name, guest);
+    Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
+
+    if (!roomright_may_invite(g->right, config))
+        return "not-allowed";
+    if (affiliation == ROOMRIGHT_OUTCAST)
+        return "banned";
+    if (!config->is_members_only || affiliation != ROOMRIGHT_NONE)
+        return NULL;
+    if (g->room.row->member_count >= APPLY_ROOM_MEMBERS_MAX)
+        return "too-many-members";
+    member.affiliation = ROOMRIGHT_MEMBER;
+    member.stamp_us = a->stamp_us;
+    apply_roomrow_put_member(a, &g->room, guest, &member);
+    apply_roomrow_put(a, &g->room);
+    return NULL;
+}
+
+static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
+{
+    const struct span to = apply_bare(span_text(g->command->to));
+    Store__MessagePut put = *g->command;
+
+    if (!apply_is_local(a, to))
+        return "remote-server-not-found";
+    if (apply_is_blocked(a, to, span_text(put.from)))
+        return "blocked";
+    put.from = apply_text(a, g->room.name);
+    put.n_early = 0;
+    const char *refusal = apply_message_refusal(a, &put);
+    if (!refusal && g->sender)
+        refusal = groupchat_invite(a, g, to);
+    if (!refusal)
+        apply_message_store(a, &put);
+    return refusal;
+}
+
+/* Who is outside answers somebody inside, and reaches nobody else by way of the room; nor does
+ * he learn whether that one is there. */
+static const char *groupchat_answer(struct apply *a, struct groupchat *g)
+{
+    if (apply_roomrow_by_user(a, g->room.name, apply_bare(span_text(g->command->to))).count > 0)
+        (void)groupchat_pass_on(a, g);
+    return NULL;
+}
+
+/* ---- Put -------------------------------------------------------------------------------- */
+
+/* Why nothing came of it, or NULL. */
+static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
+{
+    struct groupchat g = {.command = c};
+    const struct span to = span_text(c->to);
+
+    if (!apply_roomrow_find(a, span_text(c->room), &g.room))
+        return "no-such-room";
+    g.sender = apply_roomrow_occupant(a, g.room.name, a->session->session_id);
+    if (g.sender)
+        g.right = roomright_of(g.sender);
+    if (!span_equal(apply_bare(to), g.room.name))
+        return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
+    if (!g.sender)
+        return "not-occupant";
+    return to.size == g.room.name.size ? groupchat_say(a, &g) : groupchat_whisper(a, &g);
+}
+
+void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
+{
+    if (!a->session) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!apply_message_is_new(a, c))
+        return;
+    const char *refusal = groupchat_put(a, c);
+    if (refusal)
+        apply_message_bounce(a, c, refusal);
+}

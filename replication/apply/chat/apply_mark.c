@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_mark.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+
+/* Rows that are looked at one by one: an h that goes further is met by a scan. */
+enum { MARK_LOOKS_MAX = 16 };
+
+static uint64_t mark_first(uint64_t seq)
+{
+    return seq - seq % KEYSPACE_MARKS_CHUNK;
+}
+
+/* In MarkRow.early. */
+static uint64_t mark_bit(uint32_t number)
+{
+    return UINT64_C(1) << number % KEYSPACE_MARKS_CHUNK;
+}
+
+static struct span mark_session_id(const Store__SessionRow *session)
+{
+    return span_of(session->session_id.data, session->session_id.len);
+}
+
+static size_t mark_count(const Store__MarkRow *row)
+{
+    return row->n_seqs < row->n_messages ? row->n_seqs : row->n_messages;
+}
+
+/* ---- Adding ----------------------------------------------------------------------------- */
+
+/* Room for all marks that a row can hold. */
+static void mark_make_room(struct apply *a, Store__MarkRow *row)
+{
+    uint32_t *seqs = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*seqs));
+    uint64_t *messages = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*messages));
+    size_t count = 0;
+
+    if (row->message > 0) /* a row of one mark, of an earlier build: its own number */
+        messages[count++] = row->message;
+    for (size_t i = 0; i < mark_count(row) && count < KEYSPACE_MARKS_CHUNK; i++) {
+        seqs[count] = row->seqs[i];
+        messages[count++] = row->messages[i];
+    }
+    row->message = 0;
+    row->seqs = seqs;
+    row->messages = messages;
+    row->n_seqs = row->n_messages = count;
+}
+
+static void mark_load(struct apply *a, struct apply_mark_row *current, struct span id,
+                      uint64_t first)
+{
+    keyspace_mark(&a->key, a->group, id, first);
+    const Store__MarkRow *row = apply_get(a, KEYSPACE_MARKS, &store__mark_row__descriptor);
+
+    store__mark_row__init(&current->row);
+    if (row)
+        current->row = *row;
+    current->id = id;
+    current->first = first;
+    current->is_new = !row;
+    mark_make_room(a, &current->row);
+}
+
+void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span id,
+                    struct apply_mark mark)
+{
+    const uint64_t first = mark_first(mark.seq);
+
+    if (span_is_none(current->id) || current->first != first || !span_equal(current->id, id)) {
+        apply_mark_flush(a, current);
+        mark_load(a, current, id, first);
+    }
+    Store__MarkRow *row = &current->row;
+    const uint32_t number = (uint32_t)(mark.seq - first);
+    size_t at = row->n_seqs; /* marks come in order, but for those that come again */
+    while (at > 0 && row->seqs[at - 1] >= number)
+        at--;
+    const bool is_there = at < row->n_seqs && row->seqs[at] == number;
+    if (!is_there && row->n_seqs == KEYSPACE_MARKS_CHUNK)
+        return; /* stored bytes that hold a number twice */
+    if (!is_there) {
+        for (size_t i = row->n_seqs; i > at; i--) {
+            row->seqs[i] = row->seqs[i - 1];
+            row->messages[i] = row->messages[i - 1];
+        }
+        row->n_messages = ++row->n_seqs;
+    }
+    row->seqs[at] = number;
+    row->messages[at] = mark.message;
+    row->early &= ~mark_bit(number);
+    if (mark.is_early)
+        row->early |= mark_bit(number);
+}
+
+void apply_mark_flush(struct apply *a, struct apply_mark_row *current)
+{
+    if (span_is_none(current->id))
+        return;
+    keyspace_mark(&a->key, a->group, current->id, current->first);
+    if (current->is_new)
+        apply_put_new(a, KEYSPACE_MARKS, &current->row.base);
+    else
+        apply_put(a, KEYSPACE_MARKS, &current->row.base);
+    current->id = SPAN_NONE;
+}
+
+/* ---- Taking ----------------------------------------------------------------------------- */
+
+static void mark_delivered(struct apply *a, Store__SessionRow *session, uint64_t message)
+{
+    apply_message_delivered(a, span_text(session->user), message);
+    if (message > session->position)
+        session->position = message;
+}
+
+/* Takes the marks up to h out of the row that begins with the number first. An empty row
+ * stays as long as marks may still come to it: most sessions have a few marks at a time. */
+static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__MarkRow *row,
+                          uint64_t first, uint64_t h)
+{
+    const bool has_one = row->message > 0 && first <= h;
+    size_t count = 0;
+
+    if (has_one)
+        mark_delivered(a, session, row->message);
+    for (; count < mark_count(row) && first + row->seqs[count] <= h; count++) {
+        if (row->early & mark_bit(row->seqs[count]))
+            apply_message_had_early(a, session, row->messages[count]);
+        else
+            mark_delivered(a, session, row->messages[count]);
+    }
+    if (row->message > 0 && !has_one)
+        return; /* h lies before the row */
+
+    keyspace_mark(&a->key, a->group, mark_session_id(session), first);
+    if (has_one || h - first >= KEYSPACE_MARKS_CHUNK - 1) {
+        apply_delete(a, KEYSPACE_MARKS);
+    } else if (count > 0) {
+        row->n_seqs = row->n_messages = mark_count(row) - count;
+        row->seqs += count;
+        row->messages += count;
+        apply_put(a, KEYSPACE_MARKS, &row->base);
+    }
+}
+
+/* The same with every row up to h, those of earlier builds too: they held one mark. */
+static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint64_t h)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_mark(&upper, a->group, mark_session_id(session), h);
+    strbuf_add_byte(&upper, '\0'); /* the key right behind h */
+    keyspace_session(&a->key, a->group, mark_session_id(session));
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_MARKS, strbuf_span(&upper), SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        Store__MarkRow *row = apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return;
+        mark_take_row(a, session, row, keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)),
+                      h);
+    }
+}
+
+void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h)
+{
+    if (h <= session->client_h)
+        return; /* what is marked lies behind it */
+
+    const uint64_t first = mark_first(session->client_h + 1), last = mark_first(h);
+    if (!session->has_mark_rows ||
+        (last - first) / KEYSPACE_MARKS_CHUNK >= (uint64_t)MARK_LOOKS_MAX) {
+        mark_take_scanned(a, session, h);
+        return;
+    }
+    for (uint64_t at = first; at <= last; at += KEYSPACE_MARKS_CHUNK) {
+        keyspace_mark(&a->key, a->group, mark_session_id(session), at);
+        Store__MarkRow *row = apply_get(a, KEYSPACE_MARKS, &store__mark_row__descriptor);
+        if (row)
+            mark_take_row(a, session, row, at, h);
+        if (last - at < KEYSPACE_MARKS_CHUNK)
+            return; /* the numbers may end here */
+    }
+}
+
+size_t apply_mark_count(struct apply *a, struct span id)
+{
+    size_t count = 0;
+
+    keyspace_session(&a->key, a->group, id);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MARKS, SIZE_MAX);
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__MarkRow *row =
+            apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
+        if (row)
+            count += mark_count(row) + (row->message > 0);
+    }
+    return count;
+}
+
+void apply_mark_forget(struct apply *a, struct span id)
+{
+    keyspace_session(&a->key, a->group, id);
+    apply_delete_prefix(a, KEYSPACE_MARKS);
+}

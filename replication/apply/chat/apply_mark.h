@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Send marks map a session's outbound stanza numbers to messages. They are grouped in rows of
+ * KEYSPACE_MARKS_CHUNK stanza numbers, so adding or removing one reads a single key however
+ * many are pending, and rewritten rows stay small. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* The row that marks are being added to; ready when zeroed. */
+struct apply_mark_row {
+    struct span id; /* of the session; SPAN_NONE before the first mark */
+    uint64_t first; /* stanza number that the row begins with */
+    Store__MarkRow row;
+    bool is_new; /* not in the store yet */
+};
+
+struct apply_mark {
+    uint64_t seq;     /* number of the stanza */
+    uint64_t message; /* its log index */
+    bool is_early;    /* sent before it was in the log, so before older messages */
+};
+
+/* Adds a mark, or gives it another message. It is in the store when apply_mark_flush()
+ * returns. id: borrowed until then. */
+void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span id,
+                    struct apply_mark mark);
+void apply_mark_flush(struct apply *a, struct apply_mark_row *current);
+
+/* The client acknowledged its stanzas up to h: removes their messages from the inbox and
+ * advances the session's position. An early copy does not advance it; the message records the
+ * session instead. */
+void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h);
+
+/* Number of unacknowledged marks of a session. */
+size_t apply_mark_count(struct apply *a, struct span id);
+
+/* Removes all marks of a session. */
+void apply_mark_forget(struct apply *a, struct span id);

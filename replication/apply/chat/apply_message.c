@@ -1,0 +1,438 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_message.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_session.h"
+
+enum { MESSAGE_EARLY_MAX = 32 }; /* of one message; more sessions than a user has */
+
+static struct span message_sender(const Store__MessageRow *m)
+{
+    return apply_bare(span_text(m->from));
+}
+
+static struct span message_recipient(const Store__MessageRow *m)
+{
+    return apply_bare(span_text(m->to));
+}
+
+/* Under whose name it waits. What is for any address of a component waits for its domain. */
+static struct span message_holder(struct apply *a, struct span recipient)
+{
+    return apply_realm(a, recipient) == REALM_COMPONENT ? realm_domain(recipient) : recipient;
+}
+
+static Store__MessageRow *message_find(struct apply *a, uint64_t index)
+{
+    keyspace_number(&a->key, a->group, index);
+    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+}
+
+/* ---- Inbox ------------------------------------------------------------------------------ */
+
+static void message_inbox_count(struct apply *a, struct span user, bool is_more)
+{
+    Store__CountersRow *counters = apply_counters(a, user);
+
+    if (is_more)
+        counters->inbox_count++;
+    else if (counters->inbox_count > 0)
+        counters->inbox_count--;
+    apply_counters_put(a, user, counters);
+}
+
+static void message_inbox_put(struct apply *a, struct span user, const Store__InboxRow *row)
+{
+    keyspace_user_number(&a->key, a->group, user, a->index);
+    apply_put_new(a, KEYSPACE_INBOX, &row->base);
+    if (!row->is_uncounted)
+        message_inbox_count(a, user, true);
+}
+
+/* Sets a->key to the row's. */
+static Store__InboxRow *message_inbox_find(struct apply *a, struct span user, uint64_t index)
+{
+    keyspace_user_number(&a->key, a->group, user, index);
+    return apply_get(a, KEYSPACE_INBOX, &store__inbox_row__descriptor);
+}
+
+/* Returns the row that was there, or NULL. */
+static const Store__InboxRow *message_inbox_remove(struct apply *a, struct span user,
+                                                   uint64_t index)
+{
+    const Store__InboxRow *row = message_inbox_find(a, user, index);
+
+    if (!row)
+        return NULL;
+    apply_delete(a, KEYSPACE_INBOX);
+    if (!row->is_uncounted)
+        message_inbox_count(a, user, false);
+    return row;
+}
+
+static bool message_is_referred(struct apply *a, struct span user, uint64_t index)
+{
+    keyspace_user_number(&a->key, a->group, user, index);
+    return apply_has(a, KEYSPACE_ARCHIVE) || apply_has(a, KEYSPACE_INBOX);
+}
+
+bool apply_message_release(struct apply *a, uint64_t index)
+{
+    const Store__MessageRow *m = message_find(a, index);
+
+    if (!m)
+        return true;
+    const struct span holder = message_holder(a, message_recipient(m));
+    if (message_is_referred(a, holder, index) ||
+        message_is_referred(a, message_sender(m), index))
+        return false;
+    keyspace_number(&a->key, a->group, index);
+    apply_delete(a, KEYSPACE_MESSAGES);
+    if (!m->is_bounced) {
+        apply_feed_of_remove(a, message_sender(m), index, true);
+        apply_feed_of_remove(a, message_recipient(m), index, false);
+    }
+    return true;
+}
+
+void apply_message_delivered(struct apply *a, struct span user, uint64_t index)
+{
+    const Store__InboxRow *row = message_inbox_remove(a, user, index);
+
+    if (row && !row->is_archived) /* most are, and stay */
+        (void)apply_message_release(a, index);
+}
+
+void apply_message_taken(struct apply *a, struct span domain, uint64_t last)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    keyspace_user_number(&upper, a->group, domain, last + 1);
+    keyspace_user_number(&a->key, a->group, domain, 0);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_INBOX, strbuf_span(&upper), SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++)
+        apply_message_delivered(a, domain, keyspace_tail_u64(rows.rows[i].key, sizeof(last)));
+}
+
+void apply_message_had_early(struct apply *a, const Store__SessionRow *session, uint64_t index)
+{
+    apply_message_delivered(a, span_text(session->user), index);
+
+    Store__MessageRow *m = message_find(a, index);
+    if (!m || m->n_early >= MESSAGE_EARLY_MAX)
+        return;
+    ProtobufCBinaryData *ids = arena_zeroed(a->arena, (m->n_early + 1) * sizeof(*ids));
+    for (size_t i = 0; i < m->n_early; i++)
+        ids[i] = m->early[i];
+    ids[m->n_early++] = session->session_id;
+    m->early = ids;
+    apply_put(a, KEYSPACE_MESSAGES, &m->base);
+}
+
+void apply_message_unarchived(struct apply *a, struct span user, uint64_t index)
+{
+    Store__InboxRow *row = message_inbox_find(a, user, index);
+
+    if (!row || !row->is_archived)
+        return;
+    row->is_archived = false;
+    apply_put(a, KEYSPACE_INBOX, &row->base);
+}
+
+void apply_message_drop_bounces(struct apply *a, struct span user, struct span session_id)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__InboxRow *row =
+            apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return;
+        if (row->kind == STORE__INBOX_ROW__KIND__BOUNCE &&
+            span_equal(session_id, span_of(row->session_id.data, row->session_id.len)))
+            apply_message_delivered(a, user,
+                                    keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)));
+    }
+}
+
+/* ---- Put -------------------------------------------------------------------------------- */
+
+/* What became of the copies that went out while no node led. */
+struct message_early {
+    ProtobufCBinaryData ids[MESSAGE_EARLY_MAX]; /* sessions whose clients have one */
+    size_t count;
+};
+
+static void message_look_for_early(struct apply *a, const Store__MessagePut *c,
+                                   struct message_early *early)
+{
+    for (size_t i = 0; i < c->n_early && i < MESSAGE_EARLY_MAX; i++) {
+        if (apply_session_sent_early(a, c->early[i]))
+            early->ids[early->count++] = c->early[i]->session_id;
+    }
+}
+
+static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is_bounced,
+                            struct message_early *early, Store__RoomMessage *room)
+{
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    row.from = c->from;
+    row.to = c->to;
+    row.class_ = c->class_;
+    row.kind = c->kind;
+    row.body = c->body;
+    row.origin_id = c->origin_id;
+    row.id = c->id;
+    row.stamp_us = a->stamp_us;
+    if (a->session && span_is(message_sender(&row), a->session->user)) {
+        row.session_id = c->origin->session_id;
+        row.n = c->origin->n;
+    }
+    row.is_private = c->is_private;
+    row.lang = c->lang;
+    row.is_bounced = is_bounced;
+    row.early = early->ids;
+    row.n_early = early->count;
+    row.room = room;
+    row.is_past = c->past_of[0] != '\0';
+    keyspace_number(&a->key, a->group, a->index);
+    apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
+}
+
+/* Only what waits counts: a row that was sent to a session is on its way, or there already
+ * and Progress is yet to say so. */
+static bool message_is_inbox_full(struct apply *a, struct span user, uint32_t max)
+{
+    const size_t count = apply_counters(a, user)->inbox_count;
+
+    if (max == 0)
+        max = APPLIER_INBOX_MAX;
+    return count >= max && count >= max + apply_session_sent(a, user);
+}
+
+/* Blocking comes before all else (M10). */
+const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span from = span_text(c->from), to = span_text(c->to);
+    const struct span sender = apply_bare(from), recipient = apply_bare(to);
+
+    if (!span_equal(sender, recipient) && apply_is_local(a, from) &&
+        apply_is_blocked(a, sender, to))
+        return "blocked-by-sender";
+    const enum realm realm = apply_realm(a, to);
+    if (realm == REALM_COMPONENT && apply_is_local(a, from))
+        return NULL; /* whether there is anybody it knows itself */
+    if (realm != REALM_OURS)
+        return "remote-server-not-found";
+    if (!apply_has_user(a, recipient))
+        return "no-such-user";
+    if (!span_equal(sender, recipient) && apply_is_blocked(a, recipient, from))
+        return "blocked";
+    if (message_is_inbox_full(a, recipient, c->inbox_max))
+        return "over-quota";
+    if (c->is_online_only && !apply_session_is_there(a, recipient))
+        return "offline";
+    return NULL;
+}
+
+void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason)
+{
+    const struct span sender = apply_bare(span_text(c->from));
+
+    apply_refuse(a, reason);
+    if (!a->session) /* nobody waits for the row */
+        return;
+
+    Store__InboxRow row = STORE__INBOX_ROW__INIT;
+    row.kind = STORE__INBOX_ROW__KIND__BOUNCE;
+    row.reason = apply_text(a, span_text(reason));
+    row.session_id = a->session->session_id;
+    row.is_uncounted = true; /* or who is refused much could not be written to any more */
+    message_row_put(a, c, true, &(struct message_early){.count = 0}, NULL);
+    message_inbox_put(a, sender, &row);
+    a->session->bounce_count++;
+    apply_session_put(a, a->session);
+
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    feed.kind = STORE__FEED_ROW__KIND__BOUNCE;
+    feed.user = apply_text(a, sender);
+    feed.contact = apply_text(a, apply_bare(span_text(c->to)));
+    feed.reason = row.reason;
+    feed.session_id = row.session_id;
+    apply_feed(a, &feed);
+}
+
+/* Puts the message where each side finds it: into the archives that want it, and for the
+ * others into feed_of. To oneself it is archived once, as sent. For a component it waits until
+ * that has it. */
+void apply_message_store(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span sender = apply_bare(span_text(c->from));
+    const struct span recipient = apply_bare(span_text(c->to));
+    const bool is_to_self = span_equal(sender, recipient);
+    const bool is_from_here = apply_is_local(a, sender);
+    const bool is_to_here = apply_is_local(a, recipient);
+    const bool is_kept = c->class_ == STORE__MESSAGE_CLASS__KEEP;
+    /* A session is there as long as its user. */
+    const bool has_sender = is_kept && is_from_here &&
+                            (a->session || apply_has_user(a, sender)) &&
+                            apply_archive_wants(a, sender, recipient, c->is_unarchived);
+    const bool has_recipient = is_kept && is_to_here && !is_to_self &&
+                               apply_archive_wants(a, recipient, sender, c->is_unarchived);
+    Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
+    struct message_early early = {.count = 0};
+
+    message_look_for_early(a, c, &early);
+    message_row_put(a, c, false, &early, NULL);
+    inbox.is_archived = is_to_self ? has_sender : has_recipient;
+    inbox.is_uncounted = !is_to_here; /* only a component that is there is written to */
+    message_inbox_put(a, message_holder(a, recipient), &inbox);
+    apply_archive_add(a, sender, recipient, has_sender, has_recipient);
+    if (is_to_here && !has_recipient && !is_to_self)
+        apply_feed_of(a, recipient, a->index, false);
+    if (!has_sender && is_from_here)
+        apply_feed_of(a, sender, a->index, true);
+    if (!has_sender)
+        apply_dedupe_remember(a, c);
+}
+
+/* It has its place in one archive, and was never on its way. */
+static void message_put_past(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span owner = span_text(c->past_of);
+    const struct span sender = apply_bare(span_text(c->from));
+    const struct span recipient = apply_bare(span_text(c->to));
+    const bool is_sent = span_equal(owner, sender);
+
+    if (a->session || (!is_sent && !span_equal(owner, recipient))) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!apply_has_user(a, owner)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
+    apply_archive_add(a, sender, recipient, is_sent, !is_sent);
+}
+
+void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
+                               Store__RoomMessage *said, bool is_archived)
+{
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
+    apply_dedupe_remember(a, c);
+    if (is_archived) {
+        apply_archive_add_room(a, room);
+        return;
+    }
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    row.kind = STORE__FEED_ROW__KIND__ROOM_MESSAGE;
+    row.user = apply_text(a, room);
+    apply_feed(a, &row);
+    keyspace_user_number(&a->key, a->group, room, a->index);
+    apply_put_bytes(a, KEYSPACE_FEED_OF, SPAN(""));
+}
+
+static bool message_is_good(const Store__MessagePut *c)
+{
+    return apply_is_address(span_text(c->from)) && apply_is_address(span_text(c->to)) &&
+           (c->class_ == STORE__MESSAGE_CLASS__KEEP ||
+            c->class_ == STORE__MESSAGE_CLASS__QUEUE);
+}
+
+bool apply_message_is_new(struct apply *a, const Store__MessagePut *c)
+{
+    if (!apply_is_asker(a, apply_bare(span_text(c->from))))
+        return false;
+    if (!message_is_good(c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return false;
+    }
+    if (apply_dedupe_is_copy(a, c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+        return false;
+    }
+    return true;
+}
+
+void apply_message_put(struct apply *a, const Store__MessagePut *c)
+{
+    if (!apply_message_is_new(a, c))
+        return;
+    if (c->past_of[0]) {
+        message_put_past(a, c);
+        return;
+    }
+    const char *refusal = apply_message_refusal(a, c);
+    if (refusal)
+        apply_message_bounce(a, c, refusal);
+    else
+        apply_message_store(a, c);
+}
+
+/* ---- Removal ---------------------------------------------------------------------------- */
+
+void apply_message_erase(struct apply *a, uint64_t index)
+{
+    const Store__MessageRow *m = message_find(a, index);
+    if (!m)
+        return;
+    const struct span sides[2] = {message_sender(m), message_recipient(m)};
+    bool is_held = false;
+
+    if (m->room) { /* nobody else has rows of it */
+        keyspace_user_number(&a->key, a->group, sides[1], index);
+        apply_delete(a, KEYSPACE_ARCHIVE);
+        apply_delete(a, KEYSPACE_FEED_OF);
+    }
+    for (int i = 0; i < 2 && !m->room; i++) {
+        (void)message_inbox_remove(a, message_holder(a, sides[i]), index);
+        if (apply_archive_holds(a, sides[i], index))
+            is_held = true;
+        else
+            apply_archive_remove(a, sides[i], sides[1 - i], index);
+    }
+    if (is_held)
+        return;
+    keyspace_number(&a->key, a->group, index);
+    apply_delete(a, KEYSPACE_MESSAGES);
+}
+
+/* Those up to the index `last`, at most max. Returns whether none of them is left. */
+static bool message_erase_listed(struct apply *a, enum keyspace_cf cf, struct span user,
+                                 uint64_t last, size_t max)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list rows = apply_list_prefix(a, cf, max);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));
+        if (index > last)
+            return true;
+        apply_message_erase(a, index);
+        apply_delete_key(a, cf, rows.rows[i].key);
+    }
+    return rows.count < max;
+}
+
+bool apply_message_sweep(struct apply *a, struct span room, uint64_t last, size_t max)
+{
+    return message_erase_listed(a, KEYSPACE_ARCHIVE, room, last, max) &&
+           message_erase_listed(a, KEYSPACE_FEED_OF, room, last, max);
+}
+
+void apply_message_forget(struct apply *a, struct span user)
+{
+    (void)message_erase_listed(a, KEYSPACE_ARCHIVE, user, UINT64_MAX, SIZE_MAX);
+    (void)message_erase_listed(a, KEYSPACE_INBOX, user, UINT64_MAX, SIZE_MAX);
+    /* What waits in others' inboxes. */
+    (void)message_erase_listed(a, KEYSPACE_FEED_OF, user, UINT64_MAX, SIZE_MAX);
+    apply_dedupe_forget(a, user);
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Message storage. A MessagePut writes archive and feed rows for both parties and an inbox row
+ * for the recipient. An undeliverable message becomes a bounce: a row in the sender's inbox, so
+ * the error survives a failure of the sender's node.
+ *
+ * The inbox is a set. A row is removed when a session acknowledges the message; the message is
+ * removed when no archive or inbox refers to it. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+void apply_message_put(struct apply *a, const Store__MessagePut *c);
+
+/* The steps of apply_message_put(). Returns false and sets the outcome if the command is
+ * invalid or a duplicate. */
+bool apply_message_is_new(struct apply *a, const Store__MessagePut *c);
+/* Why the message may not be delivered, or NULL. */
+const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c);
+void apply_message_store(struct apply *a, const Store__MessagePut *c);
+void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason);
+
+/* Stores a room message: in the room's archive, or until the feed is trimmed. */
+void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
+                               Store__RoomMessage *said, bool is_archived);
+
+/* A session of the user received the message: removes its inbox row, if any. */
+void apply_message_delivered(struct apply *a, struct span user, uint64_t index);
+
+/* A component received the messages queued for its domain, up to index last. */
+void apply_message_taken(struct apply *a, struct span domain, uint64_t last);
+
+/* A session received an early copy and may lack older messages: removes the inbox row and
+ * records the session in the message. */
+void apply_message_had_early(struct apply *a, const Store__SessionRow *session, uint64_t index);
+
+/* Called when a message leaves a user's archive; it may still be in the inbox. */
+void apply_message_unarchived(struct apply *a, struct span user, uint64_t index);
+
+/* Removes the bounces addressed only to this session of the user. */
+void apply_message_drop_bounces(struct apply *a, struct span user, struct span session_id);
+
+/* Removes the message when nothing refers to it. Returns whether it is gone. */
+bool apply_message_release(struct apply *a, uint64_t index);
+
+/* Removes a message and all rows about it; or every message a user sent or received. Messages
+ * in an archive on hold stay there. */
+void apply_message_erase(struct apply *a, uint64_t index);
+void apply_message_forget(struct apply *a, struct span user);
+/* Removes a room's messages up to index `last`: at most `max` of the archived and of the
+ * unarchived ones. Returns whether none are left. */
+bool apply_message_sweep(struct apply *a, struct span room, uint64_t last, size_t max);

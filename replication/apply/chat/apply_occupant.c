@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_occupant.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_room.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/chat/roomright.h"
+
+bool apply_occupant_is_room(struct apply *a, struct span room)
+{
+    return apply_is_bare(room) && realm_domain(room).size + 1 < room.size &&
+           !apply_is_local(a, room);
+}
+
+bool apply_occupant_is_nick(const char *nick)
+{
+    return nick[0] && strlen(nick) <= APPLY_ROOM_NICK_MAX;
+}
+
+void apply_occupant_tell(struct apply *a, const struct apply_roomrow *room,
+                         Store__FeedRow__Kind kind, const Store__RoomEvent *event)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    Store__RoomEvent copy = *event;
+
+    feed.kind = kind;
+    feed.user = apply_text(a, room->name);
+    feed.room = &copy;
+    if (event->occupant) {
+        feed.contact = apply_text(a, apply_bare(span_text(event->occupant->address)));
+        feed.session_id = event->occupant->session_id;
+    }
+    apply_feed(a, &feed);
+}
+
+void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room)
+{
+    if (room->row->occupant_count == 0 && !room->row->config->is_persistent)
+        apply_roomrow_delete(a, room);
+    else
+        apply_roomrow_put(a, room);
+}
+
+void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
+                           Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
+                           Store__RoomRole role, const Store__RoomEvent *why)
+{
+    Store__RoomEvent event = *why;
+
+    event.occupant = row;
+    row->affiliation = affiliation;
+    row->role = role;
+    row->changed = a->index;
+    if (role == ROOMRIGHT_OUTSIDE) {
+        if (why->cause != STORE__ROOM_EVENT__CAUSE__LEFT)
+            row->body = (ProtobufCBinaryData){0}; /* what it showed inside is no last word */
+        apply_roomrow_remove_occupant(a, room, row);
+        event.is_shared = apply_roomrow_by_nick(a, room->name, row->nick).count > 0;
+    } else {
+        apply_roomrow_put_occupant(a, room->name, row);
+    }
+    apply_occupant_tell(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+}
+
+/* ---- Leaving ---------------------------------------------------------------------------- */
+
+static void occupant_out(struct apply *a, struct apply_roomrow *room,
+                         Store__RoomOccupantRow *row, Store__RoomEvent__Cause cause,
+                         ProtobufCBinaryData body)
+{
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = cause;
+    row->body = body;
+    apply_occupant_change(a, room, row, row->affiliation, ROOMRIGHT_OUTSIDE, &event);
+}
+
+static void occupant_out_of_all(struct apply *a, const Store__SessionRow *session,
+                                Store__RoomEvent__Cause cause, ProtobufCBinaryData body)
+{
+    const Store__RoomSessionRow *entered = apply_roomrow_entered(a, session->session_id);
+
+    for (size_t i = 0; i < entered->n_rooms; i++) {
+        struct apply_roomrow room;
+        if (!apply_roomrow_find(a, span_text(entered->rooms[i]), &room))
+            continue;
+        Store__RoomOccupantRow *row = apply_roomrow_occupant(a, room.name, session->session_id);
+        if (!row)
+            continue;
+        occupant_out(a, &room, row, cause, body);
+        apply_occupant_settle(a, &room);
+    }
+}
+
+void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
+{
+    struct apply_roomrow room;
+    Store__RoomOccupantRow *row = NULL;
+
+    if (!a->session) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!c->room[0]) {
+        occupant_out_of_all(a, a->session, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
+        return;
+    }
+    if (apply_roomrow_find(a, span_text(c->room), &room))
+        row = apply_roomrow_occupant(a, room.name, a->session->session_id);
+    if (!row) {
+        apply_refuse(a, "not-occupant");
+        return;
+    }
+    occupant_out(a, &room, row, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
+    apply_occupant_settle(a, &room);
+}
+
+void apply_occupant_end(struct apply *a, const Store__SessionRow *session)
+{
+    occupant_out_of_all(a, session, STORE__ROOM_EVENT__CAUSE__ENDED, (ProtobufCBinaryData){0});
+}
+
+/* ---- Entering --------------------------------------------------------------------------- */
+
+/* A session on its way into a room. */
+struct occupant_entry {
+    struct apply_roomrow room;
+    const Store__RoomEnter *command;
+    struct span user;
+    Store__RoomAffiliation affiliation;
+    Store__RoomOccupantRow *row; /* it is inside; else NULL */
+    Store__RoomRole role;        /* that it gets */
+    bool is_created;
+};
+
+/* A nick is one user's, whose other sessions may have it, too. */
+static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
+{
+    const struct apply_roomrow_list others =
+        apply_roomrow_by_nick(a, e->room.name, e->command->nick);
+
+    if (apply_roomrow_is_reserved(a, e->room.name, e->command->nick, e->user))
+        return false;
+    if (others.count == 0)
+        return true;
+    if (!e->row)
+        e->role = others.rows[0]->role; /* who has no voice gets none by another session */
+    return span_equal(apply_bare(span_text(others.rows[0]->address)), e->user);
+}
+
+static bool occupant_is_full(const struct occupant_entry *e)
+{
+    const uint32_t count = e->room.row->occupant_count;
+    const uint32_t max = e->room.row->config->occupants_max;
+    const bool is_admin = e->affiliation >= ROOMRIGHT_ADMIN;
+
+    /* XEP-0045, 7.2.9: admins find a place, as long as the cluster has one. */
+    return (e->command->occupants_max && count >= e->command->occupants_max) ||
+           (max && count >= max && !is_admin);
+}
+
+static bool occupant_is_in_too_many(struct apply *a, const Store__RoomEnter *c)
+{
+    return c->entered_max &&
+           apply_roomrow_entered(a, a->session->session_id)->n_rooms >= c->entered_max;
+}
+
+/* Why the session may not come in, or NULL: in the order of XEP-0045, 7.2. */
+static const char *occupant_refusal(struct apply *a, const struct occupant_entry *e)
+{
+    const Store__RoomConfig *config = e->room.row->config;
+    const bool is_owner = e->affiliation == ROOMRIGHT_OWNER;
+
+    if (e->room.row->is_locked && !is_owner)
+        return "locked";
+    if (e->affiliation == ROOMRIGHT_OUTCAST)
+        return "banned";
+    if (e->role == ROOMRIGHT_OUTSIDE)
+        return "members-only";
+    if (config->password[0] && !is_owner && strcmp(config->password, e->command->password) != 0)
+        return "password";
+    if (occupant_is_full(e))
+        return "full";
+    if (occupant_is_in_too_many(a, e->command))
+        return "too-many-rooms";
+    return NULL;
+}
+
+static bool occupant_has_made_too_many(struct apply *a, const struct occupant_entry *e)
+{
+    const uint32_t max = e->command->made_max;
+    return max && apply_counters(a, e->user)->room_count >= max;
+}
+
+/* Finds the room, or makes it; false when the command ends here. */
+static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
+{
+    const struct span name = span_text(e->command->room);
+    Store__RoomMemberRow owner = STORE__ROOM_MEMBER_ROW__INIT;
+
+    if (apply_roomrow_find(a, name, &e->room))
+        return true;
+    if (!e->command->may_create) {
+        apply_refuse(a, "not-allowed");
+        return false;
+    }
+    if (occupant_is_in_too_many(a, e->command) || occupant_has_made_too_many(a, e) ||
+        !apply_roomrow_create(a, name, e->command->secret, e->command->rooms_max, &e->room)) {
+        apply_refuse(a, "too-many-rooms");
+        return false;
+    }
+    e->is_created = true;
+    if (e->command->made_max)
+        apply_roomrow_set_maker(a, &e->room, e->user);
+    e->room.row->is_locked = e->command->is_joining; /* XEP-0045, 10.1.1 */
+    owner.affiliation = ROOMRIGHT_OWNER;
+    owner.stamp_us = a->stamp_us;
+    apply_roomrow_put_member(a, &e->room, e->user, &owner);
+    return true;
+}
+
+static void occupant_come_in(struct apply *a, struct occupant_entry *e)
+{
+    Store__RoomOccupantRow row = STORE__ROOM_OCCUPANT_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    row.session_id = a->session->session_id;
+    row.address = apply_session_address(a);
+    row.nick = e->command->nick;
+    row.affiliation = e->affiliation;
+    row.role = e->role;
+    row.body = e->command->body;
+    row.entered = row.changed = a->index;
+    apply_roomrow_add_occupant(a, &e->room, &row);
+    event.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
+    event.occupant = &row;
+    event.is_created = e->is_created;
+    event.history = e->command->history;
+    apply_occupant_tell(a, &e->room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+}
+
+/* Who is inside shows another presence, has another nick, or begins anew. */
+static void occupant_show(struct apply *a, struct occupant_entry *e)
+{
+    Store__RoomOccupantRow *row = e->row;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    event.history = e->command->history;
+    if (e->command->is_joining) {
+        event.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
+        row->entered = a->index;
+    }
+    if (strcmp(row->nick, e->command->nick) != 0) {
+        event.cause = STORE__ROOM_EVENT__CAUSE__RENAMED;
+        event.former_nick = row->nick;
+        apply_roomrow_rename_occupant(a, e->room.name, row, e->command->nick);
+        event.is_shared = apply_roomrow_by_nick(a, e->room.name, event.former_nick).count > 0;
+    }
+    row->body = e->command->body;
+    apply_occupant_change(a, &e->room, row, row->affiliation, row->role, &event);
+}
+
+static bool occupant_is_good(struct apply *a, const Store__RoomEnter *c)
+{
+    return a->session && apply_occupant_is_room(a, span_text(c->room)) &&
+           apply_occupant_is_nick(c->nick) && c->secret.len <= APPLY_ROOM_SECRET_SIZE;
+}
+
+void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
+{
+    struct occupant_entry e = {.command = c};
+
+    if (!occupant_is_good(a, c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    e.user = span_text(a->session->user);
+    if (!occupant_find_room(a, &e))
+        return;
+    e.affiliation = apply_roomrow_affiliation(a, e.room.name, e.user);
+    e.role = roomright_role(e.affiliation, e.room.row->config);
+    e.row = apply_roomrow_occupant(a, e.room.name, a->session->session_id);
+    const char *refusal = e.row ? NULL : occupant_refusal(a, &e);
+    if (!refusal && !occupant_is_nick_free(a, &e))
+        refusal = "nick-conflict";
+    if (refusal) {
+        apply_refuse(a, refusal);
+        return;
+    }
+    if (e.row && c->is_joining && strcmp(e.row->nick, c->nick) != 0) {
+        /* It has forgotten that it is inside. */
+        e.role = e.row->role;
+        occupant_out(a, &e.room, e.row, STORE__ROOM_EVENT__CAUSE__LEFT,
+                     (ProtobufCBinaryData){0});
+        e.row = NULL;
+    }
+    if (e.row)
+        occupant_show(a, &e);
+    else
+        occupant_come_in(a, &e);
+    apply_roomrow_put(a, &e.room);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Room occupants: sessions enter a room, change their presence and leave. Each change is one
+ * feed row. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/chat/apply_roomrow.h"
+
+struct apply;
+
+void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c);
+void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c);
+
+/* The session has ended: it leaves all its rooms. */
+void apply_occupant_end(struct apply *a, const Store__SessionRow *session);
+
+/* Whether the text is a room JID: a bare JID with a local part, in a domain that is not one of
+ * the cluster's. */
+bool apply_occupant_is_room(struct apply *a, struct span room);
+bool apply_occupant_is_nick(const char *nick);
+
+/* Adds a row to the feed. The event's occupant may be NULL. */
+void apply_occupant_tell(struct apply *a, const struct apply_roomrow *room,
+                         Store__FeedRow__Kind kind, const Store__RoomEvent *event);
+
+/* Changes an occupant's affiliation and role; ROLE_NONE removes the occupant. The event gives
+ * the reason and the actor. */
+void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
+                           Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
+                           Store__RoomRole role, const Store__RoomEvent *why);
+
+/* Finishes a room change: writes its row, or deletes a temporary room that is empty. */
+void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room);

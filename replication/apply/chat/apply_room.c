@@ -1,0 +1,403 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_room.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/roomright.h"
+
+/* A command on its way. */
+struct room_change {
+    const Store__RoomChange *command;
+    struct apply_roomrow room;
+    struct span user;                   /* who asks; SPAN_NONE: an administrator */
+    struct roomright by;                /* what the asker may */
+    char *actor;                        /* the asker's nick; empty: is not inside */
+    uint32_t owner_count, member_count; /* as they will be */
+};
+
+static Store__RoomEvent room_event(const struct room_change *ch, Store__RoomEvent__Cause cause,
+                                   char *reason)
+{
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    event.cause = cause;
+    event.actor = ch->actor;
+    event.reason = reason;
+    return event;
+}
+
+/* ---- Checks ----------------------------------------------------------------------------- */
+
+static bool room_is_good_step(const Store__RoomStep *s, size_t count)
+{
+    switch (s->kind) {
+    case STORE__ROOM_STEP__KIND__AFFILIATE:
+        return apply_is_bare(span_text(s->address)) && s->affiliation >= ROOMRIGHT_NONE &&
+               s->affiliation <= ROOMRIGHT_OWNER && strlen(s->nick) <= APPLY_ROOM_NICK_MAX;
+    case STORE__ROOM_STEP__KIND__SET_ROLE:
+        return apply_occupant_is_nick(s->nick) && s->role >= ROOMRIGHT_OUTSIDE &&
+               s->role <= ROOMRIGHT_MODERATOR;
+    case STORE__ROOM_STEP__KIND__REGISTER:
+        return apply_occupant_is_nick(s->nick) && count == 1;
+    case STORE__ROOM_STEP__KIND__UNREGISTER:
+    case STORE__ROOM_STEP__KIND__RETRACT:
+        return count == 1;
+    case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
+        break;
+    }
+    return false;
+}
+
+/* No address comes twice: the steps are checked against what was there before all of them. */
+static bool room_is_named_once(const Store__RoomChange *c, size_t step)
+{
+    for (size_t i = 0; i < step; i++)
+        if (strcmp(c->steps[i]->address, c->steps[step]->address) == 0)
+            return false;
+    return true;
+}
+
+/* The same holds of the nicks that are reserved. */
+static bool room_is_reserved_twice(const Store__RoomChange *c)
+{
+    for (size_t i = 0; i < c->n_steps; i++)
+        for (size_t j = 0; j < i && c->steps[i]->kind == STORE__ROOM_STEP__KIND__AFFILIATE; j++)
+            if (c->steps[j]->kind == STORE__ROOM_STEP__KIND__AFFILIATE &&
+                c->steps[i]->nick[0] && strcmp(c->steps[i]->nick, c->steps[j]->nick) == 0)
+                return true;
+    return false;
+}
+
+static bool room_is_good(struct apply *a, const Store__RoomChange *c)
+{
+    if (!apply_occupant_is_room(a, span_text(c->room)) || c->n_steps > APPLY_ROOM_STEPS_MAX ||
+        c->secret.len > APPLY_ROOM_SECRET_SIZE || (c->is_created && a->session))
+        return false;
+    for (size_t i = 0; i < c->n_steps; i++)
+        if (!room_is_good_step(c->steps[i], c->n_steps) ||
+            (c->steps[i]->address[0] && !room_is_named_once(c, i)))
+            return false;
+    return true;
+}
+
+static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
+                                        const Store__RoomStep *s)
+{
+    const struct span address = span_text(s->address);
+    const Store__RoomAffiliation former = apply_roomrow_affiliation(a, ch->room.name, address);
+
+    if (!roomright_may_affiliate(ch->by, former, s->affiliation))
+        return "not-allowed";
+    if (s->affiliation == ROOMRIGHT_OUTCAST && span_equal(address, ch->user))
+        return "self";
+    if (s->nick[0] && apply_roomrow_is_reserved(a, ch->room.name, s->nick, address))
+        return "nick-conflict";
+    ch->owner_count +=
+        (uint32_t)(s->affiliation == ROOMRIGHT_OWNER) - (uint32_t)(former == ROOMRIGHT_OWNER);
+    ch->member_count +=
+        (uint32_t)(s->affiliation != ROOMRIGHT_NONE) - (uint32_t)(former != ROOMRIGHT_NONE);
+    return NULL;
+}
+
+static const char *room_check_role(struct apply *a, const struct room_change *ch,
+                                   const Store__RoomStep *s)
+{
+    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+
+    if (of.count == 0)
+        return "no-such-occupant";
+    return roomright_may_set_role(ch->by, roomright_of(of.rows[0]), s->role) ? NULL
+                                                                             : "not-allowed";
+}
+
+static const char *room_check_register(struct apply *a, struct room_change *ch,
+                                       const Store__RoomStep *s)
+{
+    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+
+    if (span_is_none(ch->user))
+        return "not-allowed";
+    if (ch->by.affiliation == ROOMRIGHT_OUTCAST)
+        return "banned";
+    if (ch->by.affiliation == ROOMRIGHT_NONE && ch->room.row->config->is_members_only)
+        return "members-only";
+    if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
+        (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
+        return "nick-conflict";
+    ch->member_count += ch->by.affiliation == ROOMRIGHT_NONE;
+    return NULL;
+}
+
+static Store__MessageRow *room_message(struct apply *a, const struct room_change *ch,
+                                       uint64_t index)
+{
+    if (!apply_roomrow_has_message(a, ch->room.name, index))
+        return NULL;
+    keyspace_number(&a->key, a->group, index);
+    Store__MessageRow *m = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+    return m && m->room ? m : NULL;
+}
+
+/* Why the step may not be done, or NULL. */
+static const char *room_check_step(struct apply *a, struct room_change *ch,
+                                   const Store__RoomStep *s)
+{
+    switch (s->kind) {
+    case STORE__ROOM_STEP__KIND__AFFILIATE:
+        return room_check_affiliate(a, ch, s);
+    case STORE__ROOM_STEP__KIND__SET_ROLE:
+        return room_check_role(a, ch, s);
+    case STORE__ROOM_STEP__KIND__REGISTER:
+        return room_check_register(a, ch, s);
+    case STORE__ROOM_STEP__KIND__UNREGISTER:
+        return ch->by.affiliation < ROOMRIGHT_MEMBER || span_is_none(ch->user) ? "not-member"
+                                                                               : NULL;
+    case STORE__ROOM_STEP__KIND__RETRACT:
+        if (ch->by.role != ROOMRIGHT_MODERATOR)
+            return "not-allowed";
+        return room_message(a, ch, s->message) ? NULL : "no-such-message";
+    case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
+        break;
+    }
+    return NULL;
+}
+
+static const char *room_check(struct apply *a, struct room_change *ch)
+{
+    const Store__RoomChange *c = ch->command;
+    const uint32_t members = ch->member_count, owners = ch->owner_count;
+
+    if ((c->config || c->is_destroyed) && ch->by.affiliation != ROOMRIGHT_OWNER)
+        return "not-allowed";
+    if (room_is_reserved_twice(c))
+        return "nick-conflict";
+    for (size_t i = 0; i < c->n_steps; i++) {
+        const char *refusal = room_check_step(a, ch, c->steps[i]);
+        if (refusal)
+            return refusal;
+    }
+    if (ch->member_count > members && ch->member_count > APPLY_ROOM_MEMBERS_MAX)
+        return "too-many-members";
+    return owners > 0 && ch->owner_count == 0 && a->session ? "last-owner" : NULL;
+}
+
+/* ---- Steps ------------------------------------------------------------------------------ */
+
+/* Gives a user an affiliation, and its occupants the role that goes with it. nick: to be
+ * reserved; empty: what is reserved stays. */
+static void room_affiliate(struct apply *a, struct room_change *ch, struct span address,
+                           Store__RoomAffiliation affiliation, char *nick, char *reason)
+{
+    const Store__RoomMemberRow *former = apply_roomrow_member(a, ch->room.name, address);
+    Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
+    Store__RoomEvent event = room_event(ch, STORE__ROOM_EVENT__CAUSE__RIGHTS, reason);
+
+    member.affiliation = affiliation;
+    member.nick = nick[0] || !former || affiliation == ROOMRIGHT_OUTCAST ? nick : former->nick;
+    member.reason = reason;
+    member.stamp_us = a->stamp_us;
+    apply_roomrow_put_member(a, &ch->room, address, &member);
+    if (affiliation == (former ? former->affiliation : ROOMRIGHT_NONE))
+        return;
+
+    const struct apply_roomrow_list inside = apply_roomrow_by_user(a, ch->room.name, address);
+    for (size_t i = 0; i < inside.count; i++) {
+        const Store__RoomRole role = roomright_role_after(roomright_of(inside.rows[i]),
+                                                          affiliation, ch->room.row->config);
+        if (role == ROOMRIGHT_OUTSIDE)
+            event.cause = affiliation == ROOMRIGHT_OUTCAST
+                              ? STORE__ROOM_EVENT__CAUSE__BANNED
+                              : STORE__ROOM_EVENT__CAUSE__UNAFFILIATED;
+        apply_occupant_change(a, &ch->room, inside.rows[i], affiliation, role, &event);
+    }
+    if (inside.count > 0)
+        return;
+    Store__RoomOccupantRow outside = STORE__ROOM_OCCUPANT_ROW__INIT;
+    outside.address = apply_text(a, address);
+    outside.affiliation = affiliation;
+    event.occupant = &outside;
+    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_AFFILIATED, &event);
+}
+
+static void room_set_role(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
+{
+    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+    const Store__RoomEvent event =
+        room_event(ch,
+                   s->role == ROOMRIGHT_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__KICKED
+                                                : STORE__ROOM_EVENT__CAUSE__RIGHTS,
+                   s->reason);
+
+    for (size_t i = 0; i < of.count; i++)
+        apply_occupant_change(a, &ch->room, of.rows[i], of.rows[i]->affiliation, s->role,
+                              &event);
+}
+
+/* XEP-0425: the archive keeps that there was a message, and the room says so to all. */
+static void room_retract(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
+{
+    Store__MessageRow *m = room_message(a, ch, s->message);
+    Store__MessagePut notice = STORE__MESSAGE_PUT__INIT;
+    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+
+    if (!m)
+        return;
+    m->body = s->body;
+    m->room->is_retracted = true;
+    apply_put(a, KEYSPACE_MESSAGES, &m->base);
+    notice.from = notice.to = ch->command->room;
+    notice.class_ = STORE__MESSAGE_CLASS__KEEP;
+    notice.kind = s->notice_kind;
+    notice.body = s->notice;
+    apply_message_put_in_room(a, &notice, ch->room.name, &said,
+                              !ch->room.row->config->is_passing);
+}
+
+static void room_step(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
+{
+    const Store__RoomAffiliation mine = ch->by.affiliation;
+
+    switch (s->kind) {
+    case STORE__ROOM_STEP__KIND__AFFILIATE:
+        room_affiliate(a, ch, span_text(s->address), s->affiliation, s->nick, s->reason);
+        break;
+    case STORE__ROOM_STEP__KIND__SET_ROLE:
+        room_set_role(a, ch, s);
+        break;
+    case STORE__ROOM_STEP__KIND__REGISTER:
+        room_affiliate(a, ch, ch->user, mine == ROOMRIGHT_NONE ? ROOMRIGHT_MEMBER : mine,
+                       s->nick, s->reason);
+        break;
+    case STORE__ROOM_STEP__KIND__UNREGISTER:
+        room_affiliate(a, ch, ch->user, mine == ROOMRIGHT_MEMBER ? ROOMRIGHT_NONE : mine,
+                       s->nick, s->reason);
+        break;
+    case STORE__ROOM_STEP__KIND__RETRACT:
+        room_retract(a, ch, s);
+        break;
+    case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
+        break;
+    }
+}
+
+/* ---- Configuration ---------------------------------------------------------------------- */
+
+/* What a new configuration means to who has no affiliation: out of a room for members, and with
+ * the voice that newcomers have. */
+static void room_configure_occupants(struct apply *a, struct room_change *ch)
+{
+    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
+    const Store__RoomRole role = roomright_role(ROOMRIGHT_NONE, ch->room.row->config);
+    const Store__RoomEvent event =
+        room_event(ch,
+                   role == ROOMRIGHT_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY
+                                             : STORE__ROOM_EVENT__CAUSE__RIGHTS,
+                   (char *)(uintptr_t) "");
+
+    for (size_t i = 0; i < inside.count; i++) {
+        Store__RoomOccupantRow *row = inside.rows[i];
+        const bool is_kept = role != ROOMRIGHT_OUTSIDE && row->role > ROOMRIGHT_PARTICIPANT;
+        if (row->affiliation == ROOMRIGHT_NONE && row->role != role && !is_kept)
+            apply_occupant_change(a, &ch->room, row, ROOMRIGHT_NONE, role, &event);
+    }
+}
+
+static void room_configure(struct apply *a, struct room_change *ch)
+{
+    Store__RoomRow *row = ch->room.row;
+    Store__RoomConfig *former = row->config;
+    Store__RoomEvent event =
+        room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
+
+    row->config = ch->command->config;
+    row->config_index = a->index;
+    row->is_locked = false;
+    event.config = former;
+    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
+    if (former->is_members_only != row->config->is_members_only ||
+        former->is_moderated != row->config->is_moderated)
+        room_configure_occupants(a, ch);
+}
+
+/* Who is inside is told by the one row about the room; those of the occupants are for who comes
+ * back later, and is in no room any more (node/im/room/absence.h). */
+static void room_destroy(struct apply *a, struct room_change *ch)
+{
+    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
+    Store__RoomEvent event =
+        room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
+
+    event.alternate = ch->command->alternate;
+    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_DESTROYED, &event);
+    event = room_event(ch, STORE__ROOM_EVENT__CAUSE__ENDED, ch->command->reason);
+    for (size_t i = 0; i < inside.count; i++)
+        apply_occupant_change(a, &ch->room, inside.rows[i], inside.rows[i]->affiliation,
+                              ROOMRIGHT_OUTSIDE, &event);
+    apply_roomrow_delete(a, &ch->room);
+}
+
+/* ---- Change ----------------------------------------------------------------------------- */
+
+/* Finds out who asks. */
+static void room_find_asker(struct apply *a, struct room_change *ch)
+{
+    ch->actor = apply_text(a, SPAN(""));
+    if (!a->session) {
+        ch->user = SPAN_NONE;
+        ch->by = (struct roomright){ROOMRIGHT_OWNER, ROOMRIGHT_MODERATOR};
+        return;
+    }
+    ch->user = span_text(a->session->user);
+    ch->by.affiliation = apply_roomrow_affiliation(a, ch->room.name, ch->user);
+    const Store__RoomOccupantRow *row =
+        apply_roomrow_occupant(a, ch->room.name, a->session->session_id);
+    if (row) {
+        ch->by.role = row->role;
+        ch->actor = row->nick;
+    }
+}
+
+/* False when the command ends here. */
+static bool room_find(struct apply *a, struct room_change *ch)
+{
+    const Store__RoomChange *c = ch->command;
+    const bool is_there = apply_roomrow_find(a, span_text(c->room), &ch->room);
+
+    if (c->is_created && is_there)
+        apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+    else if (c->is_created)
+        return apply_roomrow_create(a, span_text(c->room), c->secret, 0, &ch->room);
+    else if (!is_there)
+        apply_refuse(a, "no-such-room");
+    return is_there && !c->is_created;
+}
+
+void apply_room_change(struct apply *a, const Store__RoomChange *c)
+{
+    struct room_change ch = {.command = c};
+
+    if (!room_is_good(a, c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!room_find(a, &ch))
+        return;
+    room_find_asker(a, &ch);
+    ch.owner_count = ch.room.row->owner_count;
+    ch.member_count = ch.room.row->member_count;
+    const char *refusal = room_check(a, &ch);
+    if (refusal) {
+        apply_refuse(a, refusal);
+        return;
+    }
+    if (c->is_destroyed) {
+        room_destroy(a, &ch);
+        return;
+    }
+    for (size_t i = 0; i < c->n_steps; i++)
+        room_step(a, &ch, c->steps[i]);
+    if (c->config)
+        room_configure(a, &ch);
+    apply_occupant_settle(a, &ch.room);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Room changes by moderators, admins and owners.
+ *
+ * Occupants are sessions (apply_occupant.h). Only sessions of the same user may share a nick.
+ * Privileges come from a table (roomright.h); an occupant's role follows the user's
+ * affiliation. A change adds one feed row per affected occupant. A message (apply_groupchat.h)
+ * adds one feed row and one archive row, regardless of the number of occupants.
+ *
+ * Refusals besides the general ones (Result.reason; for a message also its bounce):
+ *
+ *   no-such-room      the room does not exist
+ *   not-occupant      the requester is not in the room
+ *   no-such-occupant  no occupant has the nick
+ *   nick-conflict     another user has or has reserved the nick
+ *   banned, members-only, password, full, locked     entry is refused
+ *   no-voice          a visitor sent a message
+ *   not-allowed       insufficient role or affiliation, forbidden by the room's
+ *                     configuration, or the requester may not create rooms
+ *   self              an attempt to ban oneself
+ *   not-member        there is no membership to give up
+ *   no-such-message   the message is not in the room's archive
+ *   last-owner        the room must keep an owner
+ *   too-many-rooms    in the cluster, or for the session
+ *   too-many-members  in the room, including outcasts */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+enum {
+    APPLY_ROOM_NICK_MAX = 1023,     /* bytes: a resource */
+    APPLY_ROOM_MEMBERS_MAX = 10000, /* rows of members and outcasts of a room */
+    APPLY_ROOM_STEPS_MAX = 500,     /* of a command */
+    APPLY_ROOM_SECRET_SIZE = 32,
+};
+
+void apply_room_change(struct apply *a, const Store__RoomChange *c);

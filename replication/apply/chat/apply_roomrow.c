@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_roomrow.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/roomright.h"
+
+enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted at once, before other entries go on */
+
+static struct span roomrow_id(ProtobufCBinaryData session_id)
+{
+    return span_of(session_id.data, session_id.len);
+}
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
+    Store__RoomRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+
+    if (!row)
+        return false;
+    *ret_room = (struct apply_roomrow){name, row};
+    return true;
+}
+
+void apply_roomrow_put(struct apply *a, const struct apply_roomrow *room)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
+    apply_put(a, KEYSPACE_ROOMS, &room->row->base);
+}
+
+static uint64_t roomrow_count(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, 'r');
+    return apply_get_number(a, KEYSPACE_CLUSTER);
+}
+
+/* Deletes what was said in a room that is gone, or a step of it; the rest follows with
+ * apply_roomrow_trim(). */
+static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
+{
+    const bool is_clean = apply_message_sweep(a, name, gone, ROOMROW_SWEEP_MAX);
+
+    keyspace_room_gone(&a->key, a->group, name);
+    if (is_clean)
+        apply_delete(a, KEYSPACE_CLUSTER);
+    else
+        apply_put_number(a, KEYSPACE_CLUSTER, gone);
+}
+
+bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
+                          uint32_t rooms_max, struct apply_roomrow *ret_room)
+{
+    const uint64_t count = roomrow_count(a);
+    Store__RoomRow *row = arena_zeroed(a->arena, sizeof(*row));
+
+    if (rooms_max && count >= rooms_max)
+        return false;
+    apply_put_number(a, KEYSPACE_CLUSTER, count + 1);
+    store__room_row__init(row);
+    row->config = arena_zeroed(a->arena, sizeof(*row->config));
+    store__room_config__init(row->config);
+    row->created_us = a->stamp_us;
+    row->created_index = row->config_index = a->index;
+    row->secret = secret;
+    *ret_room = (struct apply_roomrow){name, row};
+    return true;
+}
+
+void apply_roomrow_set_maker(struct apply *a, const struct apply_roomrow *room,
+                             struct span user)
+{
+    Store__CountersRow *counters = apply_counters(a, user);
+
+    room->row->maker = apply_text(a, user);
+    counters->room_count++;
+    apply_counters_put(a, user, counters);
+}
+
+static void roomrow_forget_maker(struct apply *a, const struct apply_roomrow *room)
+{
+    const struct span maker = span_text(room->row->maker);
+    Store__CountersRow *counters = maker.size ? apply_counters(a, maker) : NULL;
+
+    if (!counters || counters->room_count == 0) /* the user is gone, too */
+        return;
+    counters->room_count--;
+    apply_counters_put(a, maker, counters);
+}
+
+static void roomrow_delete_members(struct apply *a, struct span name)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, name);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        keyspace_mention(&a->key, a->group, keyspace_text_at(rows.rows[i].key, 1),
+                         KEYSPACE_MENTION_ROOM, name);
+        apply_delete(a, KEYSPACE_MENTIONS);
+        apply_delete_key(a, KEYSPACE_ROOMS, rows.rows[i].key);
+    }
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_RESERVED, name);
+    apply_delete_prefix(a, KEYSPACE_ROOMS);
+}
+
+void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
+{
+    roomrow_forget_maker(a, room);
+    if (room->row->member_count > 0)
+        roomrow_delete_members(a, room->name);
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
+    apply_delete(a, KEYSPACE_ROOMS);
+    const uint64_t count = roomrow_count(a);
+    apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
+    roomrow_sweep(a, room->name, a->index);
+}
+
+void apply_roomrow_trim(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, 'd');
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
+
+    if (rows.count > 0)
+        roomrow_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
+                      keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
+}
+
+bool apply_roomrow_has_message(struct apply *a, struct span room, uint64_t index)
+{
+    keyspace_room_gone(&a->key, a->group, room);
+    if (index <= apply_get_number(a, KEYSPACE_CLUSTER))
+        return false;
+    keyspace_user_number(&a->key, a->group, room, index);
+    return apply_has(a, KEYSPACE_ARCHIVE);
+}
+
+/* ---- Members, and outcasts -------------------------------------------------------------- */
+
+Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
+                                           struct span address)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room, address);
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_member_row__descriptor);
+}
+
+Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
+                                                 struct span address)
+{
+    const Store__RoomMemberRow *row = apply_roomrow_member(a, room, address);
+    return row ? row->affiliation : ROOMRIGHT_NONE;
+}
+
+static bool roomrow_is_owner(const Store__RoomMemberRow *row)
+{
+    return row && row->affiliation == ROOMRIGHT_OWNER;
+}
+
+/* Moves the reservation of a nick from what it was to what it is; empty: none. */
+static void roomrow_reserve(struct apply *a, struct span room, struct span address,
+                            const char *former, const char *nick)
+{
+    if (strcmp(former, nick) == 0)
+        return;
+    if (former[0]) {
+        keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(former));
+        apply_delete(a, KEYSPACE_ROOMS);
+    }
+    if (nick[0]) {
+        keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
+        apply_put_bytes(a, KEYSPACE_ROOMS, address);
+    }
+}
+
+void apply_roomrow_put_member(struct apply *a, struct apply_roomrow *room, struct span address,
+                              const Store__RoomMemberRow *member)
+{
+    const Store__RoomMemberRow *former = apply_roomrow_member(a, room->name, address);
+    const bool is_there = member->affiliation != ROOMRIGHT_NONE;
+
+    room->row->member_count += (uint32_t)is_there - (uint32_t)(former != NULL);
+    room->row->owner_count +=
+        (uint32_t)roomrow_is_owner(member) - (uint32_t)roomrow_is_owner(former);
+    if (is_there)
+        apply_put(a, KEYSPACE_ROOMS, &member->base);
+    else if (former)
+        apply_delete(a, KEYSPACE_ROOMS);
+    roomrow_reserve(a, room->name, address, former ? former->nick : "",
+                    is_there ? member->nick : "");
+    if (is_there == (former != NULL))
+        return;
+    keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room->name);
+    if (is_there)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+bool apply_roomrow_is_reserved(struct apply *a, struct span room, const char *nick,
+                               struct span address)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
+    return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);
+}
+
+void apply_roomrow_forget(struct apply *a, struct span user)
+{
+    const Store__RoomMemberRow none = STORE__ROOM_MEMBER_ROW__INIT;
+
+    keyspace_text(&a->key, a->group, user);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROOM);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    for (size_t i = 0; i < rows.count; i++) {
+        struct apply_roomrow room;
+        if (!apply_roomrow_find(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), &room))
+            continue;
+        apply_roomrow_put_member(a, &room, user, &none);
+        apply_roomrow_put(a, &room);
+    }
+}
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+Store__RoomOccupantRow *apply_roomrow_occupant(struct apply *a, struct span room,
+                                               ProtobufCBinaryData session_id)
+{
+    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(session_id));
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_occupant_row__descriptor);
+}
+
+/* Sets a->key to the row's. */
+static Store__RoomSessionRow *roomrow_session(struct apply *a, ProtobufCBinaryData session_id)
+{
+    keyspace_room_session(&a->key, a->group, roomrow_id(session_id));
+    Store__RoomSessionRow *row =
+        apply_get(a, KEYSPACE_ROOMS, &store__room_session_row__descriptor);
+    if (row)
+        return row;
+    row = arena_zeroed(a->arena, sizeof(*row));
+    store__room_session_row__init(row);
+    return row;
+}
+
+const Store__RoomSessionRow *apply_roomrow_entered(struct apply *a,
+                                                   ProtobufCBinaryData session_id)
+{
+    return roomrow_session(a, session_id);
+}
+
+/* Sets a->key to the row's. */
+static Store__RoomNickRow *roomrow_nick(struct apply *a, struct span room, const char *nick)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_NICK, room, span_text(nick));
+    Store__RoomNickRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_nick_row__descriptor);
+    if (row)
+        return row;
+    row = arena_zeroed(a->arena, sizeof(*row));
+    store__room_nick_row__init(row);
+    return row;
+}
+
+struct apply_roomrow_list apply_roomrow_by_nick(struct apply *a, struct span room,
+                                                const char *nick)
+{
+    const Store__RoomNickRow *row = roomrow_nick(a, room, nick);
+    struct apply_roomrow_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_session_ids; i++) {
+        Store__RoomOccupantRow *occupant = apply_roomrow_occupant(a, room, row->session_ids[i]);
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+struct apply_roomrow_list apply_roomrow_by_user(struct apply *a, struct span room,
+                                                struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+    struct apply_roomrow_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < ids.count; i++) {
+        const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
+        Store__RoomOccupantRow *occupant = apply_roomrow_occupant(
+            a, room, (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr});
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+struct apply_roomrow_list apply_roomrow_occupants(struct apply *a, struct span room)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_OCCUPANT, room);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
+    struct apply_roomrow_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < rows.count; i++) {
+        Store__RoomOccupantRow *occupant =
+            apply_unpack(a, &store__room_occupant_row__descriptor, rows.rows[i].value);
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+void apply_roomrow_put_occupant(struct apply *a, struct span room,
+                                const Store__RoomOccupantRow *row)
+{
+    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(row->session_id));
+    apply_put(a, KEYSPACE_ROOMS, &row->base);
+}
+
+static void roomrow_take_nick(struct apply *a, struct span room,
+                              const Store__RoomOccupantRow *occupant)
+{
+    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    ProtobufCBinaryData *ids =
+        arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(ids[0]));
+
+    for (size_t i = 0; i < row->n_session_ids; i++)
+        ids[i] = row->session_ids[i];
+    ids[row->n_session_ids++] = occupant->session_id;
+    row->session_ids = ids;
+    apply_put(a, KEYSPACE_ROOMS, &row->base);
+}
+
+static void roomrow_drop_nick(struct apply *a, struct span room,
+                              const Store__RoomOccupantRow *occupant)
+{
+    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    size_t left = 0;
+
+    for (size_t i = 0; i < row->n_session_ids; i++)
+        if (!span_equal(roomrow_id(row->session_ids[i]), roomrow_id(occupant->session_id)))
+            row->session_ids[left++] = row->session_ids[i];
+    row->n_session_ids = left;
+    if (left > 0)
+        apply_put(a, KEYSPACE_ROOMS, &row->base);
+    else
+        apply_delete(a, KEYSPACE_ROOMS);
+}
+
+void apply_roomrow_add_occupant(struct apply *a, struct apply_roomrow *room,
+                                const Store__RoomOccupantRow *row)
+{
+    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    char **rooms = arena_zeroed(a->arena, (session->n_rooms + 1) * sizeof(rooms[0]));
+
+    for (size_t i = 0; i < session->n_rooms; i++)
+        rooms[i] = session->rooms[i];
+    rooms[session->n_rooms++] = apply_text(a, room->name);
+    session->rooms = rooms;
+    apply_put(a, KEYSPACE_ROOMS, &session->base);
+    apply_roomrow_put_occupant(a, room->name, row);
+    roomrow_take_nick(a, room->name, row);
+    room->row->occupant_count++;
+}
+
+void apply_roomrow_rename_occupant(struct apply *a, struct span room,
+                                   Store__RoomOccupantRow *row, char *nick)
+{
+    roomrow_drop_nick(a, room, row);
+    row->nick = nick;
+    roomrow_take_nick(a, room, row);
+}
+
+void apply_roomrow_remove_occupant(struct apply *a, struct apply_roomrow *room,
+                                   const Store__RoomOccupantRow *row)
+{
+    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    size_t left = 0;
+
+    for (size_t i = 0; i < session->n_rooms; i++)
+        if (!span_is(room->name, session->rooms[i]))
+            session->rooms[left++] = session->rooms[i];
+    session->n_rooms = left;
+    if (left > 0)
+        apply_put(a, KEYSPACE_ROOMS, &session->base);
+    else
+        apply_delete(a, KEYSPACE_ROOMS);
+    keyspace_room_occupant(&a->key, a->group, room->name, roomrow_id(row->session_id));
+    apply_delete(a, KEYSPACE_ROOMS);
+    roomrow_drop_nick(a, room->name, row);
+    room->row->occupant_count--;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Room rows with their indexes and counts. This module keeps them consistent and enforces no
+ * other rule.
+ *
+ * The room's own row is changed in memory; the caller that looked it up writes it at the end of
+ * the command. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* A room being changed by a command. */
+struct apply_roomrow {
+    struct span name;
+    Store__RoomRow *row; /* never NULL */
+};
+
+/* False when there is no such room. */
+bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room);
+/* Creates an empty room. rooms_max: cluster-wide limit, 0 for none; returns false when it is
+ * reached. */
+bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
+                          uint32_t rooms_max, struct apply_roomrow *ret_room);
+/* Counts a new room against its creator until it is deleted. */
+void apply_roomrow_set_maker(struct apply *a, const struct apply_roomrow *room,
+                             struct span user);
+void apply_roomrow_put(struct apply *a, const struct apply_roomrow *room);
+/* Deletes a room without occupants, and its messages. */
+void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
+
+/* ---- Members, and outcasts -------------------------------------------------------------- */
+
+Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
+                                           struct span address);
+Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
+                                                 struct span address);
+/* AFFILIATION_NONE deletes the row. */
+void apply_roomrow_put_member(struct apply *a, struct apply_roomrow *room, struct span address,
+                              const Store__RoomMemberRow *member);
+/* Whether the nick is reserved for another address. */
+bool apply_roomrow_is_reserved(struct apply *a, struct span room, const char *nick,
+                               struct span address);
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+Store__RoomOccupantRow *apply_roomrow_occupant(struct apply *a, struct span room,
+                                               ProtobufCBinaryData session_id);
+/* The rooms of a session; never NULL. */
+const Store__RoomSessionRow *apply_roomrow_entered(struct apply *a,
+                                                   ProtobufCBinaryData session_id);
+
+/* Sessions in a room. */
+struct apply_roomrow_list {
+    Store__RoomOccupantRow **rows;
+    size_t count;
+};
+struct apply_roomrow_list apply_roomrow_occupants(struct apply *a, struct span room);
+struct apply_roomrow_list apply_roomrow_by_nick(struct apply *a, struct span room,
+                                                const char *nick);
+struct apply_roomrow_list apply_roomrow_by_user(struct apply *a, struct span room,
+                                                struct span user);
+
+void apply_roomrow_add_occupant(struct apply *a, struct apply_roomrow *room,
+                                const Store__RoomOccupantRow *row);
+void apply_roomrow_put_occupant(struct apply *a, struct span room,
+                                const Store__RoomOccupantRow *row);
+void apply_roomrow_rename_occupant(struct apply *a, struct span room,
+                                   Store__RoomOccupantRow *row, char *nick);
+void apply_roomrow_remove_occupant(struct apply *a, struct apply_roomrow *room,
+                                   const Store__RoomOccupantRow *row);
+
+/* ---- Removal ---------------------------------------------------------------------------- */
+
+/* Removes a deleted user from all rooms. */
+void apply_roomrow_forget(struct apply *a, struct span user);
+
+/* Deletes a bounded number of messages of deleted rooms. A new room with the same name is not
+ * affected (read_archive.h). */
+void apply_roomrow_trim(struct apply *a);
+
+/* Whether the room's archive has the message, ignoring an earlier room of the same name. */
+bool apply_roomrow_has_message(struct apply *a, struct span room, uint64_t index);

@@ -1,0 +1,486 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_item.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_note.h"
+
+enum { ITEM_NUMBER_SHIFT = 16 }; /* an item's number: index of the entry, then of the step */
+
+/* ---- Rows ------------------------------------------------------------------------------- */
+
+static Store__ItemNodeRow *item_node(struct apply *a, struct span user, const char *node)
+{
+    keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, span_text(node));
+    return apply_get(a, KEYSPACE_ITEMS, &store__item_node_row__descriptor);
+}
+
+static void item_node_put(struct apply *a, struct span user, const char *node,
+                          const Store__ItemNodeRow *row)
+{
+    keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, span_text(node));
+    apply_put(a, KEYSPACE_ITEMS, &row->base);
+}
+
+/* The number of an item, 0 when it is not there. */
+static uint64_t item_number(struct apply *a, struct span user, const char *node, const char *id)
+{
+    keyspace_item_id(&a->key, a->group, user, span_text(node), span_text(id));
+    return apply_get_number(a, KEYSPACE_ITEMS);
+}
+
+static const Store__ItemRow *item_row(struct apply *a, struct span user, const char *node,
+                                      uint64_t number)
+{
+    keyspace_item_number(&a->key, a->group, user, span_text(node), number);
+    return apply_get(a, KEYSPACE_ITEMS, &store__item_row__descriptor);
+}
+
+/* How many items a node keeps. */
+static uint32_t item_room(const Store__ItemsChange *c, const Store__ItemOptions *o)
+{
+    const uint32_t wanted = o->is_volatile || o->items_max == 0 ? 1 : o->items_max;
+    return c->items_max && wanted > c->items_max ? c->items_max : wanted;
+}
+
+/* ---- Options ---------------------------------------------------------------------------- */
+
+static bool item_same_groups(const Store__ItemOptions *one, const Store__ItemOptions *other)
+{
+    if (one->n_groups != other->n_groups)
+        return false;
+    for (size_t i = 0; i < one->n_groups; i++)
+        if (strcmp(one->groups[i], other->groups[i]) != 0)
+            return false;
+    return true;
+}
+
+/* Copies the fields that are meant; the texts are shared. */
+static void item_set_options(Store__ItemOptions *o, const Store__ItemOptions *from)
+{
+    if (from->fields & APPLY_ITEM_ACCESS)
+        o->access = from->access;
+    if (from->fields & APPLY_ITEM_ITEMS_MAX)
+        o->items_max = from->items_max == 1 ? 0 : from->items_max;
+    if (from->fields & APPLY_ITEM_VOLATILE)
+        o->is_volatile = from->is_volatile;
+    if (from->fields & APPLY_ITEM_LAST)
+        o->last = from->last;
+    if (from->fields & APPLY_ITEM_RETRACT_QUIET)
+        o->is_retract_quiet = from->is_retract_quiet;
+    if (from->fields & APPLY_ITEM_DELETE_QUIET)
+        o->is_delete_quiet = from->is_delete_quiet;
+    if (from->fields & APPLY_ITEM_CONFIGURE_TOLD)
+        o->is_configure_told = from->is_configure_told;
+    if (from->fields & APPLY_ITEM_GROUPS) {
+        o->groups = from->groups;
+        o->n_groups = from->n_groups;
+    }
+    if (from->fields & APPLY_ITEM_TITLE)
+        o->title = from->title;
+    if (from->fields & APPLY_ITEM_TYPE)
+        o->type = from->type;
+}
+
+/* Whether the node has the options already: to set them would change nothing. Title and type
+ * describe, and are no condition. */
+static bool item_fits(const Store__ItemOptions *o, const Store__ItemOptions *wanted)
+{
+    Store__ItemOptions after = *o;
+
+    if (!wanted)
+        return true;
+    item_set_options(&after, wanted);
+    return after.access == o->access && after.items_max == o->items_max &&
+           after.is_volatile == o->is_volatile && after.last == o->last &&
+           after.is_retract_quiet == o->is_retract_quiet &&
+           after.is_delete_quiet == o->is_delete_quiet &&
+           after.is_configure_told == o->is_configure_told && item_same_groups(&after, o);
+}
+
+/* ---- Checks ----------------------------------------------------------------------------- */
+
+static bool item_is_name(const char *name)
+{
+    return name[0] && strlen(name) <= APPLY_ITEM_NAME_MAX;
+}
+
+static bool item_is_good(const Store__ItemsChange *c)
+{
+    if (c->n_steps == 0 || c->n_steps > APPLY_ITEM_STEPS_MAX)
+        return false;
+    for (size_t i = 0; i < c->n_steps; i++) {
+        const Store__ItemStep *step = c->steps[i];
+        const bool has_item = step->kind == STORE__ITEM_STEP__KIND__PUBLISH ||
+                              step->kind == STORE__ITEM_STEP__KIND__RETRACT;
+        if (step->kind > STORE__ITEM_STEP__KIND__DELETE || !item_is_name(step->node) ||
+            (has_item && !item_is_name(step->item)))
+            return false;
+    }
+    return !c->person || apply_note_is_person(c->person);
+}
+
+/* A user; or the cluster itself, in whose name no session speaks. */
+static bool item_has_owner(struct apply *a, struct span user)
+{
+    const bool is_cluster = !a->session && realm_domain(user).size == user.size;
+    return is_cluster ? apply_is_local(a, user) : apply_has_user(a, user);
+}
+
+/* What a command adds, as it is checked. */
+struct item_sum {
+    uint32_t nodes;
+    uint64_t size, freed;
+    const char *node; /* of the step before */
+};
+
+/* Bytes that the new item takes the place of. Of a node for one item that is all it has. */
+static uint64_t item_freed(struct apply *a, const Store__ItemsChange *c,
+                           const Store__ItemStep *step, const Store__ItemNodeRow *node)
+{
+    const struct span user = span_text(c->user);
+
+    if (item_room(c, node->options) == 1)
+        return node->size;
+    const uint64_t number = item_number(a, user, step->node, step->item);
+    const Store__ItemRow *row = number ? item_row(a, user, step->node, number) : NULL;
+    return row ? row->payload.len : 0;
+}
+
+static bool item_check_publish(struct apply *a, const Store__ItemsChange *c,
+                               const Store__ItemStep *step, struct item_sum *sum)
+{
+    const bool is_another = !sum->node || strcmp(sum->node, step->node) != 0;
+    const Store__ItemNodeRow *node = item_node(a, span_text(c->user), step->node);
+
+    sum->size += step->payload.len;
+    sum->nodes += !node && is_another;
+    if (!node)
+        return true;
+    if (!item_fits(node->options, step->options)) {
+        apply_refuse(a, "precondition");
+        return false;
+    }
+    if (is_another || item_room(c, node->options) > 1)
+        sum->freed += item_freed(a, c, step, node);
+    return true;
+}
+
+static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
+                            const Store__ItemStep *step, struct item_sum *sum)
+{
+    const struct span user = span_text(c->user);
+    bool is_there = false;
+
+    switch (step->kind) {
+    case STORE__ITEM_STEP__KIND__PUBLISH:
+        return item_check_publish(a, c, step, sum);
+    case STORE__ITEM_STEP__KIND__CREATE:
+        sum->nodes++;
+        if (item_node(a, user, step->node)) {
+            apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
+            return false;
+        }
+        return true;
+    case STORE__ITEM_STEP__KIND__RETRACT:
+        is_there = item_number(a, user, step->node, step->item) != 0;
+        break;
+    case STORE__ITEM_STEP__KIND__PURGE:
+    case STORE__ITEM_STEP__KIND__CONFIGURE:
+    case STORE__ITEM_STEP__KIND__DELETE:
+    case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
+        is_there = item_node(a, user, step->node) != NULL;
+        break;
+    }
+    if (!is_there)
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+    return is_there;
+}
+
+static bool item_check(struct apply *a, const Store__ItemsChange *c)
+{
+    struct item_sum sum = {0};
+
+    for (size_t i = 0; i < c->n_steps; i++) {
+        if (!item_check_step(a, c, c->steps[i], &sum))
+            return false;
+        sum.node = c->steps[i]->node;
+    }
+    const Store__CountersRow *counters = apply_counters(a, span_text(c->user));
+    if (sum.nodes && c->nodes_max && counters->item_node_count + sum.nodes > c->nodes_max) {
+        apply_refuse(a, "too-many-nodes");
+        return false;
+    }
+    if (sum.size > sum.freed && c->size_max &&
+        counters->item_size + sum.size > c->size_max + sum.freed) {
+        apply_refuse(a, "over-quota");
+        return false;
+    }
+    return true;
+}
+
+/* ---- Steps ------------------------------------------------------------------------------ */
+
+/* A step on its way. */
+struct item_change {
+    struct span user;
+    const Store__ItemsChange *command;
+    const Store__ItemStep *step;
+    uint64_t number; /* of the step, and of the item it publishes */
+    Store__ItemNodeRow *node;
+};
+
+static void item_count(struct apply *a, const struct item_change *change, int nodes,
+                       int64_t size)
+{
+    Store__CountersRow *counters = apply_counters(a, change->user);
+
+    counters->item_node_count += (uint32_t)nodes;
+    counters->item_size += (uint64_t)size;
+    apply_counters_put(a, change->user, counters);
+}
+
+/* Tells the nodes, unless the step or the node is silent. */
+static void item_tell(struct apply *a, const struct item_change *change)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    if (change->step->is_silent)
+        return;
+    row.kind = STORE__FEED_ROW__KIND__ITEM;
+    row.user = change->command->user;
+    row.contact = change->step->node;
+    row.step = change->step->kind;
+    row.item = change->step->item;
+    row.item_number = change->number;
+    if (row.step == STORE__ITEM_STEP__KIND__DELETE)
+        row.options = change->node->options;
+    apply_feed(a, &row);
+}
+
+/* Removes the rows of one item. */
+static void item_drop(struct apply *a, const struct item_change *change, uint64_t number,
+                      const Store__ItemRow *row)
+{
+    const struct span node = span_text(change->step->node);
+
+    keyspace_item_id(&a->key, a->group, change->user, node, span_text(row->id));
+    apply_delete(a, KEYSPACE_ITEMS);
+    keyspace_item_number(&a->key, a->group, change->user, node, number);
+    apply_delete(a, KEYSPACE_ITEMS);
+    change->node->count--;
+    change->node->size -= row->payload.len;
+    item_count(a, change, 0, -(int64_t)row->payload.len);
+}
+
+static void item_drop_id(struct apply *a, const struct item_change *change)
+{
+    const uint64_t number =
+        item_number(a, change->user, change->step->node, change->step->item);
+    const Store__ItemRow *row =
+        number ? item_row(a, change->user, change->step->node, number) : NULL;
+    if (row)
+        item_drop(a, change, number, row);
+}
+
+/* Makes room: the oldest go. */
+static void item_make_room(struct apply *a, const struct item_change *change)
+{
+    const uint32_t room = item_room(change->command, change->node->options);
+
+    if (change->node->count <= room)
+        return;
+    keyspace_item_node(&a->key, a->group, change->user, KEYSPACE_ITEM_NUMBER,
+                       span_text(change->step->node));
+    const struct apply_list oldest =
+        apply_list_prefix(a, KEYSPACE_ITEMS, change->node->count - room);
+    for (size_t i = 0; i < oldest.count; i++) {
+        const Store__ItemRow *row =
+            apply_unpack(a, &store__item_row__descriptor, oldest.rows[i].value);
+        if (row)
+            item_drop(a, change, keyspace_tail_u64(oldest.rows[i].key, sizeof(uint64_t)), row);
+    }
+}
+
+static void item_make_node(struct apply *a, struct item_change *change)
+{
+    Store__ItemNodeRow *node = arena_zeroed(a->arena, sizeof(*node));
+
+    store__item_node_row__init(node);
+    node->options = arena_zeroed(a->arena, sizeof(*node->options));
+    store__item_options__init(node->options);
+    if (change->step->options)
+        item_set_options(node->options, change->step->options);
+    change->node = node;
+    item_count(a, change, 1, 0);
+}
+
+static void item_publish(struct apply *a, const struct item_change *change)
+{
+    const struct span node = span_text(change->step->node);
+    Store__ItemRow row = STORE__ITEM_ROW__INIT;
+
+    item_drop_id(a, change);
+    row.id = change->step->item;
+    row.payload = change->step->payload;
+    if (a->session)
+        row.publisher = apply_session_address(a);
+    row.stamp_us = a->stamp_us;
+    keyspace_item_number(&a->key, a->group, change->user, node, change->number);
+    apply_put_new(a, KEYSPACE_ITEMS, &row.base);
+    keyspace_item_id(&a->key, a->group, change->user, node, span_text(row.id));
+    apply_put_number(a, KEYSPACE_ITEMS, change->number);
+    change->node->count++;
+    change->node->size += row.payload.len;
+    item_count(a, change, 0, (int64_t)row.payload.len);
+    item_make_room(a, change);
+    item_tell(a, change);
+}
+
+static void item_purge(struct apply *a, const struct item_change *change)
+{
+    static const enum keyspace_item what[] = {KEYSPACE_ITEM_ID, KEYSPACE_ITEM_NUMBER};
+
+    for (size_t i = 0; i < sizeof(what) / sizeof(what[0]); i++) {
+        keyspace_item_node(&a->key, a->group, change->user, what[i],
+                           span_text(change->step->node));
+        apply_delete_prefix(a, KEYSPACE_ITEMS);
+    }
+    item_count(a, change, 0, -(int64_t)change->node->size);
+    change->node->size = 0;
+    change->node->count = 0;
+}
+
+static void item_delete_node(struct apply *a, const struct item_change *change)
+{
+    const bool is_quiet = change->node->options->is_delete_quiet;
+
+    item_purge(a, change);
+    keyspace_item_node(&a->key, a->group, change->user, KEYSPACE_ITEM_NODE,
+                       span_text(change->step->node));
+    apply_delete(a, KEYSPACE_ITEMS);
+    item_count(a, change, -1, 0);
+    if (!is_quiet)
+        item_tell(a, change);
+}
+
+static void item_step(struct apply *a, struct item_change *change)
+{
+    const Store__ItemStep *s = change->step;
+
+    change->node = item_node(a, change->user, s->node);
+    if (!change->node)
+        item_make_node(a, change);
+    switch (s->kind) {
+    case STORE__ITEM_STEP__KIND__PUBLISH:
+        item_publish(a, change);
+        break;
+    case STORE__ITEM_STEP__KIND__RETRACT:
+        item_drop_id(a, change);
+        if (s->is_told || !change->node->options->is_retract_quiet)
+            item_tell(a, change);
+        break;
+    case STORE__ITEM_STEP__KIND__PURGE:
+        item_purge(a, change);
+        if (!change->node->options->is_retract_quiet)
+            item_tell(a, change);
+        break;
+    case STORE__ITEM_STEP__KIND__CONFIGURE:
+        if (s->options)
+            item_set_options(change->node->options, s->options);
+        item_make_room(a, change);
+        if (change->node->options->is_configure_told)
+            item_tell(a, change);
+        break;
+    case STORE__ITEM_STEP__KIND__DELETE:
+        item_delete_node(a, change);
+        return; /* there is no row to put */
+    case STORE__ITEM_STEP__KIND__CREATE:
+    case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
+        break;
+    }
+    item_node_put(a, change->user, s->node, change->node);
+}
+
+void apply_item_change(struct apply *a, const Store__ItemsChange *c)
+{
+    const struct span user = span_text(c->user);
+
+    if (!apply_is_asker(a, user))
+        return;
+    if (!item_is_good(c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!item_has_owner(a, user)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (!item_check(a, c))
+        return;
+    for (size_t i = 0; i < c->n_steps; i++) {
+        struct item_change change = {.user = user,
+                                     .command = c,
+                                     .step = c->steps[i],
+                                     .number = a->index << ITEM_NUMBER_SHIFT | i};
+        item_step(a, &change);
+    }
+    if (c->person)
+        apply_note_person(a, user, c->person);
+}
+
+/* ---- Subscribers ------------------------------------------------------------------------ */
+
+/* The list without somebody. */
+static void item_unsubscribe(Store__ItemOptions *o, const char *user)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < o->n_subscribers; i++)
+        if (strcmp(o->subscribers[i], user) != 0)
+            o->subscribers[left++] = o->subscribers[i];
+    o->n_subscribers = left;
+}
+
+static void item_add_subscriber(struct apply *a, Store__ItemOptions *o, char *user)
+{
+    char **list = arena_zeroed(a->arena, (o->n_subscribers + 1) * sizeof(char *));
+
+    for (size_t i = 0; i < o->n_subscribers; i++)
+        list[i] = o->subscribers[i];
+    list[o->n_subscribers++] = user;
+    o->subscribers = list;
+}
+
+void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
+{
+    const struct span user = span_text(c->user), owner = span_text(c->owner);
+
+    if (!apply_is_asker(a, user))
+        return;
+    if (!apply_is_bare(owner) || !item_is_name(c->node)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__ItemNodeRow *node = item_node(a, owner, c->node);
+    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the owner's list */
+    const bool is_blocked = apply_is_blocked(a, owner, user);
+    if (!node || node->options->access != STORE__ITEM_ACCESS__ACCESS_OPEN || is_blocked) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    item_unsubscribe(node->options, c->user);
+    if (!c->is_cancelled && node->options->n_subscribers >= APPLY_ITEM_SUBSCRIBERS_MAX) {
+        apply_refuse(a, "over-quota");
+        return;
+    }
+    if (!c->is_cancelled)
+        item_add_subscriber(a, node->options, c->user);
+    item_node_put(a, owner, c->node, node);
+}
+
+void apply_item_forget(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    apply_delete_prefix(a, KEYSPACE_ITEMS);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Published items and their nodes (PEP, vCard, private XML). Payloads are opaque. All steps of
+ * a command are validated against the state before it, then all are applied. */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+enum {
+    APPLY_ITEM_NAME_MAX = 1023,        /* bytes of the name of a node, and of an item's id */
+    APPLY_ITEM_STEPS_MAX = 4096,       /* of a command */
+    APPLY_ITEM_SUBSCRIBERS_MAX = 1000, /* per node, besides presence subscribers */
+};
+
+/* ItemOptions.fields: which of the options are meant. */
+enum apply_item_field {
+    APPLY_ITEM_ACCESS = 1U << 2,
+    APPLY_ITEM_ITEMS_MAX = 1U << 3,
+    APPLY_ITEM_VOLATILE = 1U << 4,
+    APPLY_ITEM_LAST = 1U << 5,
+    APPLY_ITEM_RETRACT_QUIET = 1U << 6,
+    APPLY_ITEM_DELETE_QUIET = 1U << 7,
+    APPLY_ITEM_CONFIGURE_TOLD = 1U << 8,
+    APPLY_ITEM_GROUPS = 1U << 9,
+    APPLY_ITEM_TITLE = 1U << 10,
+    APPLY_ITEM_TYPE = 1U << 11,
+};
+
+void apply_item_change(struct apply *a, const Store__ItemsChange *c);
+
+void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c);
+
+/* Removes all that a user has published. */
+void apply_item_forget(struct apply *a, struct span user);

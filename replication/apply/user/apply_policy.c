@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_policy.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/read/archivepolicy.h"
+
+enum { POLICY_WHOSE_MAX = 1000, POLICY_DAYS_MAX = 36500 };
+
+static bool policy_is_good(const Store__ArchivePolicySet *c)
+{
+    if (!c->policy || c->n_users > POLICY_WHOSE_MAX || c->n_teams > POLICY_WHOSE_MAX ||
+        c->policy->kind > STORE__ARCHIVE_POLICY__KIND__HOLD ||
+        c->policy->days > POLICY_DAYS_MAX ||
+        (c->policy->kind == STORE__ARCHIVE_POLICY__KIND__DAYS) != (c->policy->days > 0))
+        return false;
+    for (size_t i = 0; i < c->n_users; i++)
+        if (!apply_is_bare(span_text(c->users[i])))
+            return false;
+    return true;
+}
+
+/* The first of those named who is not there; or NULL. */
+static char *policy_missing(struct apply *a, const Store__ArchivePolicySet *c)
+{
+    for (size_t i = 0; i < c->n_users; i++)
+        if (!apply_has_user(a, span_text(c->users[i])))
+            return c->users[i];
+    for (size_t i = 0; i < c->n_teams; i++)
+        if (!apply_team(a, c->teams[i]))
+            return c->teams[i];
+    return NULL;
+}
+
+static void policy_key(struct apply *a, struct span user)
+{
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, user);
+}
+
+static void policy_say(struct apply *a, struct span user, Store__ArchivePolicy *policy)
+{
+    Store__CountersRow *counters = apply_counters(a, user);
+    counters->policy = policy;
+    apply_counters_put(a, user, counters);
+    policy_key(a, user);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
+void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
+{
+    if (!policy_is_good(c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    char *missing = policy_missing(a, c);
+    if (missing) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        a->result->reason = missing;
+        return;
+    }
+    /* Also who is as for all again: what others lost meanwhile is still there. */
+    for (size_t i = 0; i < c->n_users; i++)
+        policy_say(a, span_text(c->users[i]), c->policy);
+    for (size_t i = 0; i < c->n_teams; i++) {
+        Store__TeamRow *row = apply_team(a, c->teams[i]);
+        if (!row)
+            return; /* a failed read: the batch is abandoned */
+        row->archive = c->policy;
+        apply_team_put(a, c->teams[i], row);
+    }
+}
+
+void apply_policy_mark(struct apply *a, struct span user)
+{
+    static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
+    if (!apply_counters(a, user)->policy)
+        policy_say(a, user, (Store__ArchivePolicy *)(uintptr_t)&standard);
+}
+
+Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user)
+{
+    const Store__CountersRow *counters = apply_counters(a, user);
+    const Store__ArchivePolicy *policy = counters->policy;
+    uint64_t weight = archivepolicy_weight(policy, true);
+
+    for (size_t i = 0; i < counters->n_teams; i++) {
+        const Store__TeamRow *team = apply_team(a, counters->teams[i]);
+        if (team && archivepolicy_weight(team->archive, false) > weight) {
+            policy = team->archive;
+            weight = archivepolicy_weight(policy, false);
+        }
+    }
+    return policy ? policy->kind : STORE__ARCHIVE_POLICY__KIND__STANDARD;
+}
+
+bool apply_policy_holds(struct apply *a, struct span user)
+{
+    return apply_policy_of(a, user) == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
+void apply_policy_forget(struct apply *a, struct span user)
+{
+    if (!apply_counters(a, user)->policy)
+        return;
+    policy_key(a, user);
+    apply_delete(a, KEYSPACE_MENTIONS);
+}

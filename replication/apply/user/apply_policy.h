@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Archive policies: per-user and per-team exceptions to the default retention
+ * (archivepolicy.h). A user's own policy is in the counters row, which every message reads
+ * anyway. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c);
+
+/* Marks the user as a possible exception, so that retention checks the user's policy. */
+void apply_policy_mark(struct apply *a, struct span user);
+
+/* The user's effective policy; STANDARD if none is set. */
+Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user);
+
+/* Whether the user's archive is on hold. */
+bool apply_policy_holds(struct apply *a, struct span user);
+
+/* Called when the user is removed. */
+void apply_policy_forget(struct apply *a, struct span user);

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rosters and subscriptions. When both users are local, one command changes both sides (RFC
+ * 6121, 3 and Appendix A; the table is in rostertable.h). A component keeps its own side and is
+ * notified by a SUBSCRIPTION feed row, as users are.
+ *
+ * A request from a blocked JID is answered with `unsubscribed`, like one to an unknown account,
+ * so the two cannot be distinguished. */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+void apply_roster_set(struct apply *a, const Store__RosterSet *c);
+void apply_roster_remove(struct apply *a, const Store__RosterRemove *c);
+void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c);
+void apply_roster_put(struct apply *a, const Store__RosterPut *c);
+
+/* Removes the user from every roster, and every row of the user's own. */
+void apply_roster_forget(struct apply *a, struct span user);

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Daily upload quotas per user. The files themselves are not in the store
+ * (cluster/transfer/fileshelf.h). */
+#pragma once
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* Minimum size charged per file, which also limits the number of small files. */
+enum { APPLY_UPLOAD_SIZE_MIN = 16 * 1024 };
+
+void apply_upload_grant(struct apply *a, const Store__UploadGrant *c);

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/log/freespace.h"
+
+#include <errno.h>
+#include <sys/statvfs.h>
+
+#include "base/sys/faults.h"
+#include "base/util/err.h"
+
+#define FLOOR_SIZE UINT64_C(1000000000)
+
+int freespace_read(const char *path, struct freespace *ret_space)
+{
+    struct statvfs s;
+    if (statvfs(path, &s) != 0)
+        return -errno;
+    ret_space->free = (uint64_t)s.f_bavail * s.f_frsize;
+    ret_space->size = (uint64_t)s.f_blocks * s.f_frsize;
+    if (FAULT("freespace.full"))
+        ret_space->free = 0;
+    return 0;
+}
+
+uint64_t freespace_default_min(uint64_t size)
+{
+    const uint64_t share = size / 20;
+    return share > FLOOR_SIZE ? share : FLOOR_SIZE;
+}
+
+int freespace_check(const char *path, uint64_t min, struct cell *free, struct cell *size)
+{
+    struct freespace space = {0};
+    if (freespace_read(path, &space) < 0)
+        return ERR_STORAGE;
+    cell_set(free, space.free);
+    cell_set(size, space.size);
+    return space.free < (min ? min : freespace_default_min(space.size)) ? ERR_NO_SPACE : 0;
+}

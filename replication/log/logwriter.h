@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The thread that writes log entries to disk.
+ *
+ * Group commit without a timer: everything queued during one sync goes into the next, and is
+ * reported once durable. After a failed write nothing more is reported as written.
+ *
+ * Threads: all calls on the home loop's thread, before or while it runs. */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "replication/log/logrecord.h"
+
+struct logwriter;
+struct loop;
+struct raftdb;
+
+/* Called on the home loop with its owner. rc 0: the log is durable up to index, as written by
+ * the request of this generation. Otherwise the write failed (ERR_STORAGE, ERR_CORRUPT). */
+typedef void (*logwriter_written_fn)(int rc, uint64_t generation, uint64_t index, void *owner);
+
+/* Starts the thread. raftdb is borrowed and its batch is the writer's until it is freed. */
+int logwriter_open(struct raftdb *raftdb, struct loop *home, logwriter_written_fn written,
+                   struct logwriter **ret_writer);
+
+/* What to write: entries from index on, after dropping the log from truncate_from on (0:
+ * nothing). Filled by logwriter_add(), then handed over by logwriter_append(). */
+struct logwriter_request;
+struct logwriter_request *logwriter_request_new(uint64_t generation, uint64_t truncate_from,
+                                                uint64_t index);
+/* Copies an entry, the next one. */
+void logwriter_request_add(struct logwriter_request *request, const struct logrecord *record);
+/* Empties the log before the entries are appended, as raftdb_batch_install() does. */
+void logwriter_request_install(struct logwriter_request *request,
+                               const struct logrecord_snapshot *snapshot);
+
+/* Adds the request to the log's open batch and frees it. Returns the generation and index that
+ * the batch reaches. */
+void logwriter_request_put(struct logwriter_request *request, struct raftdb *raftdb,
+                           uint64_t *ret_generation, uint64_t *ret_index);
+void logwriter_request_free(struct logwriter_request *request);
+
+/* Queues the request. Never refuses: the caller bounds what is in flight. */
+void logwriter_append(struct logwriter *w, struct logwriter_request *request);
+
+/* Writes what is queued, then joins the thread. Reports not delivered before the home loop
+ * stopped are discarded. NULL is fine. */
+void logwriter_close(struct logwriter *w);

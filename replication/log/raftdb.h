@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Raft log storage: this node's log, term and vote, synced to disk (logrecord.h).
+ *
+ * Each write starts only after the previous one is synced, so a recovered log must have no gap.
+ * raftdb_load() verifies contiguous indexes, checksums and non-decreasing terms. A lost tail is
+ * detected by complete writes after a damaged one (walcheck.h) and by the state's applied row,
+ * which is never ahead of the synced log (replicaboot.h). A node that fails these checks must
+ * not vote, because it has lost acknowledged data.
+ *
+ * Threads: a batch is filled and committed on one thread (the log writer); the rest on the
+ * replication thread; raftdb_read() on any. Errors: ERR_STORAGE, ERR_CORRUPT. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+#include "replication/log/logrecord.h"
+
+struct raftdb;
+
+struct raftdb_config {
+    const char *path;
+    uint32_t group;
+    uint64_t node_id;
+    const char *node_name;
+    bool may_create;
+};
+
+/* Opens it, and creates an empty one, which is the node's from then on, if allowed. On failure
+ * a sentence is added to why: ERR_FOREIGN when it belongs to another node, ERR_NOT_FOUND,
+ * ERR_CORRUPT, ERR_STORAGE. */
+int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, struct strbuf *why);
+void raftdb_close(struct raftdb *db);
+
+/* Whether this open created the database. */
+bool raftdb_is_new(const struct raftdb *db);
+
+/* Bootstraps a new cluster in an empty log: entry 1 is this membership. Synced. term is the
+ * highest that the node has seen. */
+int raftdb_found(struct raftdb *db, uint64_t term, struct span membership);
+
+/* The same for a cluster restored from a staged state: the empty log starts after this
+ * snapshot. */
+int raftdb_refound(struct raftdb *db, uint64_t term, const struct logrecord_snapshot *snapshot);
+
+struct raftdb_boot {
+    struct logrecord_vote vote;
+    struct logrecord_snapshot snapshot; /* its strings live as long as the database */
+    uint64_t first_index;               /* of the log; last_index + 1 when it is empty */
+    uint64_t last_index;                /* 0: neither entries nor snapshot */
+};
+
+/* Reads and checks everything; each is called for every entry in order, the payload being
+ * borrowed. On ERR_CORRUPT a sentence is added to why. */
+int raftdb_load(struct raftdb *db,
+                void (*each)(uint64_t index, const struct logrecord *r, void *arg), void *arg,
+                struct raftdb_boot *ret_boot, struct strbuf *why);
+
+/* Writes term and vote, synced. */
+int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
+
+/* Writes the snapshot's description and drops the log below its first_index; synced. */
+int raftdb_compact(struct raftdb *db, const struct logrecord_snapshot *snapshot);
+
+/* Location of the state (stateplace.h): 0 for statedb/, else the index of the staged state. */
+int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
+/* Records that the state is in statedb/; synced. */
+int raftdb_clear_aside(struct raftdb *db);
+
+/* Records that the state diverged at this entry; raftdb_load() fails from then on. Synced. */
+int raftdb_condemn(struct raftdb *db, uint64_t index);
+#define RAFTDB_LOST UINT64_MAX /* as index: the cluster was recovered without this node */
+
+/* Reads one entry into buffer, which the payload points to. ERR_CORRUPT when it is not
+ * there, or not as it was written. */
+int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
+                struct logrecord *ret_record);
+
+/* ---- One synced write ----------------------------------------------------------------- */
+
+/* Begins to fill the database's one batch; it is kept for the next. */
+void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
+void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
+/* Empties the log and starts it after this snapshot, whose state is staged. */
+void raftdb_batch_install(struct raftdb *db, const struct logrecord_snapshot *snapshot);
+/* Writes the batch, syncs it and empties it. After a failure all later writes fail, because the
+ * disk's contents are unknown. */
+int raftdb_batch_commit(struct raftdb *db);
+
+/* Releases cache memory. Any thread; blocks. */
+void raftdb_cool(const struct raftdb *db);
+
+/* Bytes on disk, an estimate. Any thread. */
+uint64_t raftdb_size(const struct raftdb *db);

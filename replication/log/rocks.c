@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/log/rocks.h"
+
+#include <string.h>
+
+#include "base/event/standback.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+enum {
+    READ_CACHE_SIZE = 16 << 20,
+    OPEN_FILES_MAX = 256,
+    BACKGROUND_JOBS = 2,
+    WAL_SIZE_MAX = 64 << 20,    /* an idle family is flushed when it holds this much back */
+    BYTES_PER_SYNC = 512 << 10, /* written out as they come: else the next sync of the log,
+                                 * which shares the disk's journal, waits for all of them */
+    INFO_LOG_SIZE_MAX = 1 << 20,
+    INFO_LOGS_KEPT = 2,
+    WARN_LEVEL = 2,
+    BLOOM_BITS = 10,
+    COOL_CACHE_SIZE = 256 << 10,  /* what cooling leaves of the cache */
+    COOL_MEMTABLES_MAX = 1 << 20, /* bytes that are not worth a file for each family */
+};
+
+/* Of RocksDB's threads, those of all databases of the process: they do not hold up what people
+ * wait for. Flushes must not starve when the processors are full, for then nothing can be
+ * applied any more; to put tables together has time. */
+enum { FLUSHES_STANDBACK = 4, COMPACTIONS_STANDBACK = 15 };
+
+static void rocks_start_flushes(void *env)
+{
+    rocksdb_env_set_high_priority_background_threads(env, 1);
+}
+
+static void rocks_start_compactions(void *env)
+{
+    rocksdb_env_set_background_threads(env, 1);
+}
+
+/* As many as BACKGROUND_JOBS would have RocksDB start, later. */
+static void rocks_start_threads(void)
+{
+    static bool has_flushes, has_compactions;
+    rocksdb_env_t *env = rocksdb_create_default_env();
+    standback_start(&has_flushes, FLUSHES_STANDBACK, rocks_start_flushes, env);
+    standback_start(&has_compactions, COMPACTIONS_STANDBACK, rocks_start_compactions, env);
+    rocksdb_env_destroy(env);
+}
+
+int rocks_error(char *error, struct strbuf *why)
+{
+    if (!error)
+        return 0;
+    const int rc =
+        strncmp(error, "Corruption", strlen("Corruption")) == 0 ? ERR_CORRUPT : ERR_STORAGE;
+    if (why)
+        strbuf_add_text(why, error);
+    rocksdb_free(error);
+    return rc;
+}
+
+/* In one part: of many, none would have room for the filter of a large table. */
+static rocksdb_cache_t *rocks_cache(void)
+{
+    rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
+    rocksdb_lru_cache_options_set_capacity(options, READ_CACHE_SIZE);
+    rocksdb_lru_cache_options_set_num_shard_bits(options, 0);
+    rocksdb_cache_t *cache = rocksdb_cache_create_lru_opts(options);
+    rocksdb_lru_cache_options_destroy(options);
+    return cache;
+}
+
+/* Point-in-time recovery keeps what was synced when the tail is torn; the option that has
+ * no setter finds a whole lost file. What both miss, the callers' own checks find
+ * (replication/log/raftdb.h). */
+static int rocks_make_options(const struct rocks_config *config, struct rocks *r,
+                              struct strbuf *why)
+{
+    rocksdb_options_t *plain = rocksdb_options_create();
+    r->options = rocksdb_options_create();
+    char *error = NULL;
+    rocksdb_get_options_from_string(plain,
+                                    "track_and_verify_wals_in_manifest=true;"
+                                    "wal_recovery_mode=kPointInTimeRecovery",
+                                    r->options, &error);
+    rocksdb_options_destroy(plain);
+    if (error)
+        return rocks_error(error, why);
+
+    rocksdb_options_t *o = r->options;
+    rocksdb_options_set_create_if_missing(o, config->may_create);
+    rocksdb_options_set_create_missing_column_families(o, 1);
+    rocksdb_options_set_write_buffer_size(o, config->write_buffer_size);
+    rocksdb_options_set_max_write_buffer_number(o, 2);
+    rocksdb_options_set_db_write_buffer_size(o, config->db_write_buffer_size);
+    rocksdb_options_set_max_open_files(o, OPEN_FILES_MAX);
+    rocksdb_options_set_max_background_jobs(o, BACKGROUND_JOBS);
+    rocksdb_options_set_max_total_wal_size(o, WAL_SIZE_MAX);
+    rocksdb_options_set_max_log_file_size(o, INFO_LOG_SIZE_MAX);
+    rocksdb_options_set_keep_log_file_num(o, INFO_LOGS_KEPT);
+    rocksdb_options_set_info_log_level(o, WARN_LEVEL);
+    rocksdb_options_set_stats_dump_period_sec(o, 0);
+    rocksdb_options_set_compression(o, rocksdb_no_compression);
+    rocksdb_options_set_bytes_per_sync(o, BYTES_PER_SYNC);
+    rocksdb_options_set_wal_bytes_per_sync(o, BYTES_PER_SYNC);
+    rocks_start_threads();
+
+    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
+    /* Table files travel to other nodes and into backups. RocksDB 9 would write format 6, which
+     * 7.8 cannot read. */
+    rocksdb_block_based_options_set_format_version(table, ROCKS_TABLE_FORMAT);
+    if (config->has_read_cache) {
+        r->cache = rocks_cache();
+        rocksdb_block_based_options_set_block_cache(table, r->cache);
+        rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
+        rocksdb_block_based_options_set_filter_policy(
+            table, rocksdb_filterpolicy_create_bloom_full(BLOOM_BITS));
+    } else {
+        rocksdb_block_based_options_set_no_block_cache(table, 1);
+    }
+    rocksdb_options_set_block_based_table_factory(o, table);
+    rocksdb_block_based_options_destroy(table);
+    return 0;
+}
+
+static bool rocks_is_retired(const struct rocks_config *config, const char *name)
+{
+    for (const char *const *retired = config->retired; retired && *retired; retired++)
+        if (strcmp(name, *retired) == 0)
+            return true;
+    return false;
+}
+
+/* Opens what is there, all of it as RocksDB demands, and drops the retired families. */
+static void rocks_drop_retired(const struct rocks_config *config, const struct rocks *r,
+                               char **names, size_t count)
+{
+    rocksdb_column_family_handle_t **families =
+        mem_zeroed(count, sizeof(rocksdb_column_family_handle_t *));
+    const rocksdb_options_t **options = mem_zeroed(count, sizeof(const rocksdb_options_t *));
+    for (size_t i = 0; i < count; i++)
+        options[i] = r->options;
+    char *error = NULL;
+    rocksdb_t *db =
+        rocksdb_open_column_families(r->options, config->path, (int)count,
+                                     (const char *const *)names, options, families, &error);
+    for (size_t i = 0; db && i < count; i++) {
+        if (!error && rocks_is_retired(config, names[i]))
+            rocksdb_drop_column_family(db, families[i], &error);
+        rocksdb_column_family_handle_destroy(families[i]);
+    }
+    if (db)
+        rocksdb_close(db);
+    if (error)
+        rocksdb_free(error); /* the real opening will say it better */
+    free(families);
+    free(options);
+}
+
+/* Families that are not ours come from a later version of the program. */
+static int rocks_check_families(const struct rocks_config *config, const struct rocks *r,
+                                struct strbuf *why)
+{
+    bool has_retired = false;
+    size_t count = 0;
+    char *error = NULL;
+    char **names = rocksdb_list_column_families(r->options, config->path, &count, &error);
+    if (error) {
+        rocksdb_free(error); /* nothing there, or open will say it better */
+        rocksdb_list_column_families_destroy(names, count);
+        return 0;
+    }
+    int rc = 0;
+    for (size_t i = 0; i < count; i++) {
+        bool is_known = rocks_is_retired(config, names[i]);
+        has_retired |= is_known;
+        for (size_t k = 0; k < config->family_count; k++)
+            is_known |= strcmp(names[i], config->families[k]) == 0;
+        if (!is_known) {
+            strbuf_printf(why, "%s: column family %s is from a newer version of presenced",
+                          config->path, names[i]);
+            rc = ERR_FOREIGN;
+            break;
+        }
+    }
+    if (rc == 0 && has_retired)
+        rocks_drop_retired(config, r, names, count);
+    rocksdb_list_column_families_destroy(names, count);
+    return rc;
+}
+
+static int rocks_explain(const struct rocks_config *config, char *error, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const int rc = rocks_error(error, &text);
+    if (strstr(strbuf_span(&text).ptr, "lock")) {
+        strbuf_printf(why, "%s is open in another process", config->path);
+        return ERR_STORAGE;
+    }
+    if (strstr(strbuf_span(&text).ptr, "does not exist (create_if_missing is false)")) {
+        strbuf_printf(why, "%s: there is no database", config->path);
+        return ERR_NOT_FOUND;
+    }
+    strbuf_printf(why, "%s: %s", config->path, text.data);
+    return rc;
+}
+
+int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struct strbuf *why)
+{
+    CLEANUP(rocks_close) struct rocks r = {0};
+    int rc = rocks_make_options(config, &r, why);
+    if (rc == 0)
+        rc = rocks_check_families(config, &r, why);
+    if (rc < 0)
+        return rc;
+
+    r.family_count = config->family_count;
+    r.families = mem_zeroed(r.family_count, sizeof(rocksdb_column_family_handle_t *));
+    const rocksdb_options_t **options =
+        mem_zeroed(r.family_count, sizeof(const rocksdb_options_t *));
+    for (size_t i = 0; i < r.family_count; i++)
+        options[i] = r.options;
+    char *error = NULL;
+    r.db = rocksdb_open_column_families(r.options, config->path, (int)r.family_count,
+                                        config->families, options, r.families, &error);
+    free(options);
+    if (error) {
+        r.family_count = 0; /* no handle was made */
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): rocks_close() frees the array */
+        return rocks_explain(config, error, why);
+    }
+    *ret_rocks = r;
+    r = (struct rocks){0};
+    return 0;
+}
+
+void rocks_close(struct rocks *r)
+{
+    for (size_t i = 0; i < r->family_count; i++)
+        rocksdb_column_family_handle_destroy(r->families[i]);
+    free(r->families);
+    if (r->db)
+        rocksdb_close(r->db);
+    if (r->options)
+        rocksdb_options_destroy(r->options);
+    if (r->cache)
+        rocksdb_cache_destroy(r->cache);
+    *r = (struct rocks){0};
+}
+
+static bool rocks_is_warm(const struct rocks *r)
+{
+    uint64_t all = 0;
+    for (size_t i = 0; i < r->family_count; i++) {
+        uint64_t size = 0;
+        (void)rocksdb_property_int_cf(r->db, r->families[i], "rocksdb.cur-size-all-mem-tables",
+                                      &size);
+        all += size;
+    }
+    return all > COOL_MEMTABLES_MAX;
+}
+
+void rocks_cool(const struct rocks *r)
+{
+    if (r->cache) {
+        rocksdb_cache_set_capacity(r->cache, COOL_CACHE_SIZE);
+        rocksdb_cache_set_capacity(r->cache, READ_CACHE_SIZE);
+    }
+    if (!rocks_is_warm(r))
+        return;
+    rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
+    rocksdb_flushoptions_set_wait(options, 1);
+    for (size_t i = 0; i < r->family_count; i++) {
+        char *error = NULL;
+        rocksdb_flush_cf(r->db, options, r->families[i], &error);
+        (void)rocks_error(error, NULL);
+    }
+    rocksdb_flushoptions_destroy(options);
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/log/walcheck.h"
+
+#include <dirent.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/log/crc32c.h"
+
+enum {
+    WALCHECK_BLOCK_SIZE = 32 << 10,
+    WALCHECK_HEADER_SIZE = 7,
+    WALCHECK_FULL = 1,        /* types: a whole write, */
+    WALCHECK_FIRST = 2,       /* the first part of one, */
+    WALCHECK_LAST = 4,        /* and its last; between them stand its others */
+    WALCHECK_BATCH_SIZE = 12, /* of a write of nothing: u64 sequence, le32 count */
+};
+
+/* Undoes what LevelDB does lest a CRC be taken over bytes that hold one. */
+static uint32_t walcheck_unmask(uint32_t masked)
+{
+    const uint32_t turned = masked - 0xa282ead8U;
+    return turned >> 17 | turned << 15;
+}
+
+/* Bytes of the record that begins here, and its type; 0: none does. At least a header is there.
+ */
+static size_t walcheck_record(struct span bytes, uint8_t *ret_type)
+{
+    uint32_t crc;
+    uint16_t size;
+    memcpy(&crc, bytes.ptr, sizeof(crc));
+    memcpy(&size, bytes.ptr + 4, sizeof(size));
+    const uint8_t type = (uint8_t)bytes.ptr[6];
+    const size_t whole = WALCHECK_HEADER_SIZE + (size_t)le16toh(size);
+    if (type < WALCHECK_FULL || type > WALCHECK_LAST || whole > bytes.size ||
+        crc32c_add(0, span_of(bytes.ptr + 6, whole - 6)) != walcheck_unmask(le32toh(crc)))
+        return 0;
+    *ret_type = type;
+    return whole;
+}
+
+/* Whether a write begins in this block behind damage, which may lie in one before. */
+static bool walcheck_block(struct span block, bool *is_damaged)
+{
+    while (block.size >= WALCHECK_HEADER_SIZE) {
+        uint8_t type = 0;
+        const size_t size = walcheck_record(block, &type);
+        if (size > 0 && *is_damaged && type <= WALCHECK_FIRST)
+            return true;
+        *is_damaged |= size == 0;
+        block = span_from(block, size ? size : 1); /* its size may be what is damaged */
+    }
+    return false;
+}
+
+/* A start that has found a torn log writes nothing into the next one, and syncs that, before
+ * the torn one is removed: both may be there after another power cut. It has checked what it
+ * found, so the damage is older than all that stands behind. */
+static bool walcheck_is_start(struct span block)
+{
+    static const char nothing[4];
+    uint8_t type = 0;
+    return block.size >= WALCHECK_HEADER_SIZE + WALCHECK_BATCH_SIZE &&
+           walcheck_record(block, &type) == WALCHECK_HEADER_SIZE + WALCHECK_BATCH_SIZE &&
+           type == WALCHECK_FULL &&
+           memcmp(block.ptr + WALCHECK_HEADER_SIZE + WALCHECK_BATCH_SIZE - sizeof(nothing),
+                  nothing, sizeof(nothing)) == 0;
+}
+
+static int walcheck_file(const char *path, bool *is_damaged)
+{
+    CLEANUP(strbuf_done) struct strbuf block = {0};
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    char *bytes = strbuf_reserve(&block, WALCHECK_BLOCK_SIZE);
+    ssize_t size = WALCHECK_BLOCK_SIZE;
+    int rc = 0;
+    for (bool is_first = true; rc == 0 && size == WALCHECK_BLOCK_SIZE; is_first = false) {
+        size = read(fd, bytes, WALCHECK_BLOCK_SIZE); /* a shorter one is the last */
+        if (size > 0 && is_first && walcheck_is_start(span_of(bytes, (size_t)size)))
+            *is_damaged = false;
+        if (size < 0)
+            rc = -errno;
+        else if (walcheck_block(span_of(bytes, (size_t)size), is_damaged))
+            rc = ERR_CORRUPT;
+    }
+    (void)close(fd);
+    return rc;
+}
+
+/* The log that follows this number; 0: none. */
+static uint64_t walcheck_next(const char *path, uint64_t number)
+{
+    uint64_t next = 0;
+    DIR *dir = opendir(path);
+    for (const struct dirent *e; dir && (e = readdir(dir)) != NULL;) {
+        char *end = NULL;
+        const uint64_t here = strtoull(e->d_name, &end, 10);
+        if (strcmp(end, ".log") == 0 && here > number && (next == 0 || here < next))
+            next = here;
+    }
+    if (dir)
+        (void)closedir(dir);
+    return next;
+}
+
+int walcheck_directory(const char *path, struct strbuf *why)
+{
+    bool is_damaged = false;
+    for (uint64_t number = 0; (number = walcheck_next(path, number)) != 0;) {
+        CLEANUP(strbuf_done) struct strbuf file = {0};
+        strbuf_printf(&file, "%s/%06" PRIu64 ".log", path, number);
+        const int rc = walcheck_file(file.data, &is_damaged);
+        if (rc == ERR_CORRUPT)
+            strbuf_printf(why, "%s: synced writes are damaged on disk", path);
+        else if (rc < 0)
+            strbuf_printf(why, "%s cannot be read: %s", file.data, err_name(rc));
+        if (rc < 0)
+            return rc;
+    }
+    return 0;
+}

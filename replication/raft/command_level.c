@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/raft/command_level.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+static const struct command_level_rule level_rules[] = {
+    {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__command__descriptor, "object_change", 1},
+};
+
+const struct command_level_table command_level_rules = {
+    .rules = level_rules,
+    .count = sizeof(level_rules) / sizeof(level_rules[0]),
+};
+
+/* Whether the field would be on the wire. */
+static bool level_is_set(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
+{
+    static const char zeroes[sizeof(uint64_t)];
+    const char *base = (const char *)message;
+    const void *value = base + field->offset, *quantifier = base + field->quantifier_offset;
+
+    if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF)
+        return *(const uint32_t *)quantifier == field->id;
+    if (field->label == PROTOBUF_C_LABEL_REPEATED)
+        return *(const size_t *)quantifier > 0;
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_STRING:
+        return *(char *const *)value && **(char *const *)value;
+    case PROTOBUF_C_TYPE_BYTES:
+        return ((const ProtobufCBinaryData *)value)->len > 0;
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return *(void *const *)value != NULL;
+    case PROTOBUF_C_TYPE_INT64:
+    case PROTOBUF_C_TYPE_SINT64:
+    case PROTOBUF_C_TYPE_SFIXED64:
+    case PROTOBUF_C_TYPE_UINT64:
+    case PROTOBUF_C_TYPE_FIXED64:
+    case PROTOBUF_C_TYPE_DOUBLE:
+        return memcmp(value, zeroes, sizeof(uint64_t)) != 0;
+    default:
+        return memcmp(value, zeroes, sizeof(uint32_t)) != 0;
+    }
+}
+
+static bool level_rule_holds(const struct command_level_rule *rule,
+                             const ProtobufCMessage *message)
+{
+    const ProtobufCMessageDescriptor *type = message->descriptor;
+    const char *base = (const char *)message;
+
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+        if (!level_is_set(message, field))
+            continue;
+        if (type == rule->message && strcmp(field->name, rule->field) == 0)
+            return true;
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE)
+            continue;
+        const bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
+        const void *value = base + field->offset, *quantifier = base + field->quantifier_offset;
+        ProtobufCMessage *const *inner = is_list ? *(void *const *)value : value;
+        for (size_t k = 0; k < (is_list ? *(const size_t *)quantifier : 1); k++)
+            if (inner[k] && level_rule_holds(rule, inner[k]))
+                return true;
+    }
+    return false;
+}
+
+uint8_t command_level_by(const struct command_level_table *table, const Store__Command *command)
+{
+    uint8_t level = 0;
+
+    for (size_t i = 0; i < table->count; i++) {
+        const struct command_level_rule *rule = &table->rules[i];
+        if (rule->body == command->body_case && rule->level > level &&
+            level_rule_holds(rule, &command->base))
+            level = rule->level;
+    }
+    return level;
+}

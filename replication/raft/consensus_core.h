@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Internals of consensus.c: libraft's state, and one step whose output is added to the current
+ * update. Only consensus*.c include this header and raft.h. */
+#pragma once
+
+#include <raft.h>
+
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
+#include "replication/raft/logcache.h"
+
+enum { CONSENSUS_CORE_CUTS_MAX = 64, CONSENSUS_CORE_ADDRESS_SIZE = MEMBERSHIP_ADDRESS_MAX + 1 };
+
+/* A truncation from index on, which began a generation of the log. */
+struct consensus_core_cut {
+    uint64_t generation;
+    uint64_t index;
+};
+
+/* Leader only: the commit index sent to a member, capped at the entries it has. */
+struct consensus_core_told {
+    uint64_t id; /* 0: free */
+    uint64_t commit;
+};
+
+struct consensus {
+    struct raft raft;
+    struct consensus_config config;
+    struct logcache cache;
+    struct arena arena; /* what the current update points to */
+    struct consensus_update *update;
+    size_t messages_capacity;
+    struct consensus_message *messages;
+    struct membership members; /* filled by consensus_membership() */
+    uint64_t last;             /* index of the last entry of the log */
+    uint64_t generation;
+    struct consensus_core_cut
+        cuts[CONSENSUS_CORE_CUTS_MAX]; /* a ring, newest at cut_count - 1 */
+    uint64_t cut_count;
+    uint64_t durable; /* on disk, in this generation's log */
+    uint64_t posted;  /* durable index reported to the core */
+    uint64_t commit;
+    uint64_t apply_to;
+    uint64_t own_index; /* as a leader: first entry of the own term */
+    struct consensus_core_told told[MEMBERSHIP_MAX];
+    struct consensus_snapshot snapshot;
+    struct strbuf snapshot_configuration;
+    uint64_t heard_ms; /* time of the last message from the leader */
+    bool is_installing;
+    struct raft_snapshot_metadata installing; /* its configuration is ours till fed back */
+    bool is_broken;
+};
+
+/* Marks the core as broken; returns ERR_CORRUPT. */
+int consensus_core_break(struct consensus *c);
+
+/* An entry from memory, or a copy of what is on disk, for the time of this step. */
+int consensus_core_fetch(struct consensus *c, uint64_t index,
+                         struct consensus_entry *ret_entry);
+
+/* Adds an AppendEntries message of the core to the update, split into parts (libraft
+ * workarounds: fence i, and fence a on the sending side). The parts carry all its entries; a
+ * CHANGE appears only first in a part. */
+int consensus_core_append(struct consensus *c, uint64_t to,
+                          const struct raft_append_entries *in);
+
+/* Fence n (a libraft workaround): a standby never forgets its leader. Here a leader expires
+ * after an election timeout without a message (Raft dissertation, 4.2.3). */
+bool consensus_core_is_led(const struct consensus *c);
+
+/* The commit index sent to a member; NULL if there are too many members. */
+uint64_t *consensus_core_told(struct consensus *c, uint64_t member);
+
+struct raft_event consensus_core_event(const struct consensus *c, enum raft_event_type type);
+
+/* Runs one step of the core and adds its output to the update. Returns 0, an ordinary refusal,
+ * or ERR_CORRUPT. */
+int consensus_core_step(struct consensus *c, struct raft_event *event);
+
+/* Submits entries that share the block of the first, which passes to the core. */
+int consensus_core_submit(struct consensus *c, struct raft_entry *entries, size_t count);
+
+/* Submits a barrier: an entry of this term that does nothing. Returns 0 or ERR_CORRUPT. */
+int consensus_core_barrier(struct consensus *c);
+
+/* Validates a membership, which libraft's decoder does not, and converts it. ERR_PROTOCOL or
+ * ERR_TOO_BIG as membership_parse(). */
+int consensus_core_configuration(struct span bytes, struct raft_configuration *ret_conf);
+
+/* Fence k (a libraft workaround): a new commit index is sent only with the next entry or
+ * heartbeat. This sends it as soon as a member has the entries, unless a message of this step
+ * already does. */
+int consensus_core_spread(struct consensus *c);

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/raft/proposal.h"
+
+#include "base/util/cleanup.h"
+#include "replication/raft/command.h"
+#include "replication/raft/command_level.h"
+
+void proposal_fill(struct proposal *p, const Store__Command *command)
+{
+    proposal_release(p);
+    const struct command_header header = {.level = command_level(command)};
+    p->rc = command_format(&p->command, &header, command);
+}
+
+void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *node_name,
+                           uint64_t epoch, uint64_t boot_id)
+{
+    Store__NodeUp up = STORE__NODE_UP__INIT;
+    up.node_id = node_id;
+    up.node_name = (char *)(uintptr_t)node_name;
+    up.epoch = epoch;
+    up.boot_id = boot_id;
+    up.level = COMMAND_LEVEL;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_NODE_UP;
+    command.node_up = &up;
+    proposal_fill(p, &command);
+}
+
+/* Results seldom hold more than numbers, and need no memory then; the rest is copied by way of
+ * its bytes. */
+void proposal_set_result(struct proposal *p, const Store__Result *result)
+{
+    if (!result->session && result->n_rows == 0 && result->value.len == 0 &&
+        result->reason[0] == '\0') {
+        p->numbers = *result;
+        p->numbers.reason = (char *)(uintptr_t)protobuf_c_empty_string;
+        p->result = &p->numbers;
+        return;
+    }
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const size_t size = store__result__get_packed_size(result);
+    store__result__pack(result, (uint8_t *)strbuf_reserve(&bytes, size));
+    p->result = store__result__unpack(NULL, size, (const uint8_t *)bytes.data);
+}
+
+void proposal_release(struct proposal *p)
+{
+    strbuf_done(&p->command);
+    p->command = (struct strbuf){0};
+    if (p->result && p->result != &p->numbers)
+        store__result__free_unpacked(p->result, NULL);
+    p->result = NULL;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Proposal: a request to commit one command, and its result.
+ *
+ * Embed it, set home and answered, fill it and call replica_propose(). The replica owns it
+ * until it is answered, exactly once, on its home loop. Zeroed is ready.
+ *
+ * If the home loop stops first, there is no answer: the proposal's contents are released, and
+ * the loop's owner must free the embedding object. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct loop;
+
+struct proposal {
+    struct message message; /* must stay first; the replica's while proposed */
+    struct loop *home;      /* where the answer is delivered; not NULL */
+    /* Called on home with its owner. The proposal is the caller's again. */
+    void (*answered)(struct proposal *p, void *owner);
+    /* 0: committed and applied; result is set. Refused without entering the log:
+     * ERR_NOT_LEADER, ERR_FULL, ERR_NO_SPACE, ERR_CLOSED, ERR_TOO_BIG, ERR_DENIED (on a
+     * witness). ERR_UNKNOWN: it may or may not be committed; never report it as done or as
+     * refused. */
+    int rc;
+    Store__Result *result; /* until proposal_release() */
+    struct strbuf command; /* header and packed command: proposal_fill() */
+
+    /* The replica's. */
+    Store__Result numbers; /* what result points to when it holds nothing else */
+    struct proposal *next;
+    uint64_t sequence;
+    uint64_t since_us; /* monoclock_us() of its arrival */
+};
+
+/* Puts a command into a proposal. Any former command or result is released. A command over
+ * COMMAND_SIZE_MAX leaves it empty; replica_propose() says so. */
+void proposal_fill(struct proposal *p, const Store__Command *command);
+
+/* The same with NodeUp of a node, its new epoch and the process's boot id. */
+void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *node_name,
+                           uint64_t epoch, uint64_t boot_id);
+
+/* Gives it a copy of a result. */
+void proposal_set_result(struct proposal *p, const Store__Result *result);
+
+/* Releases command and result; the proposal can be filled again. Not while proposed. */
+void proposal_release(struct proposal *p);

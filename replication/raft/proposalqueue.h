@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* FIFO queue of proposals with their count and size, and delivery of answers. Single-threaded,
+ * plain data; zeroed is empty. A command must not change while its proposal is queued. */
+#pragma once
+
+#include <stdint.h>
+
+#include "replication/raft/command.h"
+#include "replication/raft/proposal.h"
+
+struct proposalqueue {
+    struct proposal *head;
+    struct proposal **tail;
+    uint64_t count;
+    uint64_t size; /* bytes of commands */
+};
+
+void proposalqueue_push(struct proposalqueue *q, struct proposal *p);
+
+/* The first; there must be one. */
+struct proposal *proposalqueue_pop(struct proposalqueue *q);
+
+/* Returns a proposal to its originating loop with its outcome. */
+void proposalqueue_answer(struct proposal *p, int rc);
+
+/* For message.discard of a proposal that met a loop already stopped: answers ERR_CLOSED. */
+void proposalqueue_turned_away(struct message *self);
+
+/* Empties the queue, answering each with rc. */
+void proposalqueue_answer_all(struct proposalqueue *q, int rc);

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ReadIndex: the index this node must have applied for a read to be linearizable (Raft
+ * dissertation, 6.4).
+ *
+ * The reader queries the leader, one round at a time for all pending reads. The leader records
+ * its commit index, confirms its term with the voters and answers once a majority agrees. The
+ * leader's own reads do the same. No clock is trusted.
+ *
+ * Pure, plain data of one thread; zeroed is ready. readindex_again() retries after a leader
+ * change or a timeout. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "replication/raft/membership.h"
+
+struct loop;
+
+enum { READINDEX_READS_MAX = 1 << 16 }; /* pending; more than a node's sessions issue */
+
+/* One read. Embed it, set home and ready; replica_read() it. */
+struct readindex_read {
+    struct message message; /* the replica's until ready() */
+    struct loop *home;
+    /* Called on home with its owner. rc 0: the state now reflects some moment since the call.
+     * Otherwise ERR_NOT_LEADER (no leader), ERR_FULL or ERR_CLOSED. */
+    void (*ready)(struct readindex_read *read, void *owner);
+    int rc;
+
+    struct readindex_read *next;
+    uint64_t round; /* first asked in; 0: not yet */
+    uint64_t index; /* to be applied; 0: not known yet */
+};
+
+struct readindex_asker {
+    uint64_t node, round;
+};
+
+struct readindex {
+    /* The reader's side: reads in the order they came. */
+    struct readindex_read *first, *last; /* last: only while there is a first */
+    size_t read_count;
+    uint64_t round; /* last sent; start each incarnation elsewhere: answers may be late */
+    bool is_asked;  /* and not answered */
+
+    /* The leader's side. */
+    struct readindex_asker asking[MEMBERSHIP_MAX], /* of the round under way */
+        next[MEMBERSHIP_MAX];                      /* come since */
+    size_t asking_count, next_count;
+    uint64_t term_round, term, index;
+    uint64_t agreed[MEMBERSHIP_MAX];
+    size_t agreed_count;
+};
+
+/* ---- The reader's side ------------------------------------------------------------------ */
+
+/* ERR_FULL beyond READINDEX_READS_MAX. */
+int readindex_add(struct readindex *r, struct readindex_read *read);
+
+/* Whether to query the leader now, in round r->round: reads are pending and no request is
+ * outstanding. */
+bool readindex_ask(struct readindex *r);
+
+/* Treats the outstanding request as lost. */
+void readindex_again(struct readindex *r);
+
+/* The leader's answer, which also covers reads from earlier rounds. */
+void readindex_answered(struct readindex *r, uint64_t round, uint64_t index);
+
+/* Takes the next read that is ready at this applied index; NULL: none. */
+struct readindex_read *readindex_pop(struct readindex *r, uint64_t applied);
+
+/* Takes the next read, whatever it waits for; NULL: none. */
+struct readindex_read *readindex_drop(struct readindex *r);
+
+/* ---- The leader's side ------------------------------------------------------------------ */
+
+/* Records a node's request. ERR_FULL beyond the maximum number of members. */
+int readindex_asked(struct readindex *r, uint64_t node, uint64_t round);
+
+/* Starts a round if requests are pending and none is running. If true, ask the voters for their
+ * term in round r->term_round. A new term drops pending requests, which are retried. */
+bool readindex_begin(struct readindex *r, uint64_t term, uint64_t commit);
+
+/* Records a member's term. True when the round has a majority: send r->index to r->asking, then
+ * call readindex_end(). self is counted implicitly. */
+bool readindex_agreed(struct readindex *r, uint64_t node, uint64_t round, uint64_t term,
+                      const struct membership *members, uint64_t self);
+void readindex_end(struct readindex *r);

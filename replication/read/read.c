@@ -1,0 +1,463 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read.h"
+
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/read/read_core.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
+
+/* Rows are made with plain allocation that aborts, so free_unpacked(row, NULL) fits. */
+static void *read_allocate(void *data, size_t size)
+{
+    (void)data;
+    return mem_resized(NULL, size, 1);
+}
+
+static void read_deallocate(void *data, void *pointer)
+{
+    (void)data;
+    free(pointer);
+}
+
+static ProtobufCAllocator read_allocator = {read_allocate, read_deallocate, NULL};
+
+static void read_release(ProtobufCMessage **row)
+{
+    if (*row)
+        protobuf_c_message_free_unpacked(*row, NULL);
+}
+
+static ProtobufCMessage *read_unpack(const ProtobufCMessageDescriptor *type, struct span bytes)
+{
+    return protobuf_c_message_unpack(type, &read_allocator, bytes.size,
+                                     (const uint8_t *)bytes.ptr);
+}
+
+int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *key,
+             const ProtobufCMessageDescriptor *type, void *ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+
+    const int rc = statedb_get(view, cf, strbuf_span(key), &value);
+    if (rc != 1)
+        return rc;
+    ProtobufCMessage *row = read_unpack(type, strbuf_span(&value));
+    if (!row)
+        return ERR_CORRUPT;
+    memcpy(ret_row, &row, sizeof(void *)); /* of the caller's type, whose first field it is */
+    return 1;
+}
+
+int read_rows(struct statedb_scan *scan, const ProtobufCMessageDescriptor *type,
+              read_each_fn each, void *arg)
+{
+    struct span key, value;
+    int going = 1;
+
+    while (going == 1 && statedb_scan_next(scan, &key, &value)) {
+        CLEANUP(read_release) ProtobufCMessage *row = type ? read_unpack(type, value) : NULL;
+        going = type && !row ? ERR_CORRUPT : each(key, row, arg);
+    }
+    const int rc = statedb_scan_close(scan);
+    return going < 0 ? going : rc;
+}
+
+int read_walk(const struct statedb_view *view, enum keyspace_cf cf, const struct strbuf *from,
+              size_t prefix_size, const ProtobufCMessageDescriptor *type, read_each_fn each,
+              void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    struct statedb_scan *scan = NULL;
+
+    strbuf_add(&upper, span_first(strbuf_span(from), prefix_size));
+    keyspace_after_prefix(&upper);
+    const int rc =
+        statedb_scan_open(view, cf, strbuf_span(from),
+                          upper.size ? strbuf_span(&upper) : SPAN_NONE, false, &scan);
+    return rc < 0 ? rc : read_rows(scan, type, each, arg);
+}
+
+int read_table(const struct statedb_view *view, char kind, bool is_backwards,
+               const ProtobufCMessageDescriptor *type, read_each_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+    struct statedb_scan *scan = NULL;
+
+    keyspace_cluster(&lower, KEYSPACE_GROUP, kind);
+    strbuf_add(&upper, strbuf_span(&lower));
+    keyspace_after_prefix(&upper);
+    const int rc = statedb_scan_open(view, KEYSPACE_CLUSTER, strbuf_span(&lower),
+                                     strbuf_span(&upper), is_backwards, &scan);
+    return rc < 0 ? rc : read_rows(scan, type, each, arg);
+}
+
+/* A caller's callback and its argument, under way through read_walk(). */
+struct read_caller {
+    const struct statedb_view *view;
+    union {
+        read_setting_fn setting;
+        read_user_fn user;
+        read_roster_fn roster;
+        read_block_fn block;
+        read_session_fn session;
+        read_mark_fn mark;
+        read_inbox_fn inbox;
+    } each;
+    void *arg;
+    size_t left;
+};
+
+/* ---- Cluster and settings --------------------------------------------------------------- */
+
+int read_cluster(const struct statedb_view *view, Store__ClusterRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'c');
+    return read_row(view, KEYSPACE_CLUSTER, &key, &store__cluster_row__descriptor, ret_row);
+}
+
+int read_node(const struct statedb_view *view, uint64_t node_id, Store__NodeRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_node(&key, KEYSPACE_GROUP, node_id);
+    return read_row(view, KEYSPACE_CLUSTER, &key, &store__node_row__descriptor, ret_row);
+}
+
+int read_group(const struct statedb_view *view, const char *name, Store__GroupRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_redundancy(&key, KEYSPACE_GROUP, span_text(name));
+    return read_row(view, KEYSPACE_CLUSTER, &key, &store__group_row__descriptor, ret_row);
+}
+
+int read_setting(const struct statedb_view *view, const char *name, Store__SettingRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, span_text(name));
+    return read_row(view, KEYSPACE_SETTINGS, &key, &store__setting_row__descriptor, ret_row);
+}
+
+static int read_setting_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_caller *c = arg;
+    return c->each.setting(keyspace_text_at(key, 0), (Store__SettingRow *)row, c->arg);
+}
+
+int read_settings(const struct statedb_view *view, read_setting_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.setting = each, .arg = arg};
+
+    strbuf_add_u32be(&key, KEYSPACE_GROUP);
+    return read_walk(view, KEYSPACE_SETTINGS, &key, key.size, &store__setting_row__descriptor,
+                     read_setting_found, &c);
+}
+
+/* ---- Users ------------------------------------------------------------------------------ */
+
+static int read_counters(const struct statedb_view *view, struct span user, Store__UserRow *row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__CountersRow *counters = NULL;
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    const int rc =
+        read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &counters);
+    if (rc != 1)
+        return rc;
+    row->inbox_count = counters->inbox_count;
+    row->roster_count = counters->roster_count;
+    row->last_seen_us = counters->last_seen_us;
+    store__counters_row__free_unpacked(counters, NULL);
+    return 0;
+}
+
+int read_user(const struct statedb_view *view, struct span user, Store__UserRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__UserRow *row = NULL;
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    int rc = read_row(view, KEYSPACE_USERS, &key, &store__user_row__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    rc = read_counters(view, user, row);
+    if (rc < 0) {
+        store__user_row__free_unpacked(row, NULL);
+        return rc;
+    }
+    *ret_row = row;
+    return 1;
+}
+
+static int read_user_found(struct span key, ProtobufCMessage *message, void *arg)
+{
+    struct read_caller *c = arg;
+    Store__UserRow *row = (Store__UserRow *)message;
+    const struct span user = keyspace_text_at(key, 0);
+
+    if (c->left == 0)
+        return 0;
+    c->left--;
+    const int rc = read_counters(c->view, user, row);
+    if (rc < 0)
+        return rc;
+    return c->each.user(user, row, c->arg) && c->left > 0;
+}
+
+int read_users(const struct statedb_view *view, struct span after, size_t max,
+               read_user_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.view = view, .each.user = each, .arg = arg, .left = max};
+
+    keyspace_text(&key, KEYSPACE_GROUP, after);
+    if (span_is_none(after))
+        key.size--;
+    else
+        strbuf_add_byte(&key, '\0'); /* the key right behind it */
+    return read_walk(view, KEYSPACE_USERS, &key, sizeof(uint32_t), &store__user_row__descriptor,
+                     read_user_found, &c);
+}
+
+/* ---- Roster, blocks, preferences -------------------------------------------------------- */
+
+static int read_roster_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_caller *c = arg;
+    return c->each.roster(keyspace_text_at(key, 1), (Store__RosterRow *)row, c->arg);
+}
+
+int read_roster(const struct statedb_view *view, struct span user, read_roster_fn each,
+                void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.roster = each, .arg = arg};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return read_walk(view, KEYSPACE_ROSTER, &key, key.size, &store__roster_row__descriptor,
+                     read_roster_found, &c);
+}
+
+int read_roster_item(const struct statedb_view *view, struct span user, struct span contact,
+                     Store__RosterRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_pair(&key, KEYSPACE_GROUP, user, contact);
+    return read_row(view, KEYSPACE_ROSTER, &key, &store__roster_row__descriptor, ret_row);
+}
+
+static int read_block_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_caller *c = arg;
+    return c->each.block(keyspace_text_at(key, 1), (Store__BlockRow *)row, c->arg);
+}
+
+int read_blocks(const struct statedb_view *view, struct span user, read_block_fn each,
+                void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.block = each, .arg = arg};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return read_walk(view, KEYSPACE_BLOCKS, &key, key.size, &store__block_row__descriptor,
+                     read_block_found, &c);
+}
+
+int read_is_blocked(const struct statedb_view *view, struct span user, struct span address)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    const struct span bare = span_first(address, span_index(address, '/'));
+    const size_t at = span_index(bare, '@');
+    const size_t domain_at = at < bare.size ? at + 1 : 0;
+    /* user@domain/resource, user@domain, domain/resource, domain (XEP-0191, 2) */
+    const struct span covers[] = {address, bare, span_from(address, domain_at),
+                                  span_from(bare, domain_at)};
+
+    for (size_t i = 0; i < sizeof(covers) / sizeof(covers[0]); i++) {
+        keyspace_pair(&key, KEYSPACE_GROUP, user, covers[i]);
+        const int rc = statedb_get(view, KEYSPACE_BLOCKS, strbuf_span(&key), &value);
+        if (rc != 0)
+            return rc;
+    }
+    return 0;
+}
+
+int read_prefs(const struct statedb_view *view, struct span user, Store__ArchivePrefs **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return read_row(view, KEYSPACE_PREFS, &key, &store__archive_prefs__descriptor, ret_row);
+}
+
+/* ---- Sessions --------------------------------------------------------------------------- */
+
+int read_session(const struct statedb_view *view, struct span session_id,
+                 Store__SessionRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    if (session_id.size != KEYSPACE_SESSION_SIZE)
+        return 0;
+    keyspace_session(&key, KEYSPACE_GROUP, session_id);
+    return read_row(view, KEYSPACE_SESSIONS, &key, &store__session_row__descriptor, ret_row);
+}
+
+static int read_session_found(struct span key, ProtobufCMessage *message, void *arg)
+{
+    const struct read_caller *c = arg;
+    const Store__SessionRow *row = (Store__SessionRow *)message;
+
+    (void)key;
+    return row->ended_us ? 1 : c->each.session(row, c->arg);
+}
+
+static int read_session_named(struct span key, ProtobufCMessage *none, void *arg)
+{
+    const struct read_caller *c = arg;
+    Store__SessionRow *row = NULL;
+
+    (void)none;
+    const int rc = read_session(c->view, keyspace_tail(key, KEYSPACE_SESSION_SIZE), &row);
+    if (rc != 1)
+        return rc < 0 ? rc : 1; /* ended between the two reads */
+    const int going = read_session_found(key, &row->base, arg);
+    store__session_row__free_unpacked(row, NULL);
+    return going;
+}
+
+int read_sessions_of(const struct statedb_view *view, struct span user, read_session_fn each,
+                     void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.view = view, .each.session = each, .arg = arg};
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    return read_walk(view, KEYSPACE_SESSIONS_OF, &key, key.size, NULL, read_session_named, &c);
+}
+
+int read_sessions(const struct statedb_view *view, read_session_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.session = each, .arg = arg};
+
+    strbuf_add_u32be(&key, KEYSPACE_GROUP);
+    return read_walk(view, KEYSPACE_SESSIONS, &key, key.size, &store__session_row__descriptor,
+                     read_session_found, &c);
+}
+
+static int read_mark_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_caller *c = arg;
+    const Store__MarkRow *marks = (Store__MarkRow *)row;
+    const uint64_t first = keyspace_tail_u64(key, sizeof(uint64_t));
+
+    if (marks->n_seqs != marks->n_messages)
+        return ERR_CORRUPT;
+    if (marks->message > 0)
+        return c->each.mark(first, marks->message, c->arg);
+    for (size_t i = 0; i < marks->n_seqs; i++)
+        if (!c->each.mark(first + marks->seqs[i], marks->messages[i], c->arg))
+            return 0;
+    return 1;
+}
+
+int read_marks(const struct statedb_view *view, struct span session_id, read_mark_fn each,
+               void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.mark = each, .arg = arg};
+
+    if (session_id.size != KEYSPACE_SESSION_SIZE)
+        return 0;
+    keyspace_session(&key, KEYSPACE_GROUP, session_id);
+    return read_walk(view, KEYSPACE_MARKS, &key, key.size, &store__mark_row__descriptor,
+                     read_mark_found, &c);
+}
+
+/* ---- Messages and inboxes -------------------------------------------------------------- */
+
+int read_message(const struct statedb_view *view, uint64_t index, Store__MessageRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_number(&key, KEYSPACE_GROUP, index);
+    return read_row(view, KEYSPACE_MESSAGES, &key, &store__message_row__descriptor, ret_row);
+}
+
+static int read_inbox_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_caller *c = arg;
+    return c->each.inbox(keyspace_tail_u64(key, sizeof(uint64_t)), (Store__InboxRow *)row,
+                         c->arg);
+}
+
+int read_inbox(const struct statedb_view *view, struct span user, uint64_t after,
+               read_inbox_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_caller c = {.each.inbox = each, .arg = arg};
+
+    if (after == UINT64_MAX)
+        return 0;
+    keyspace_user_number(&key, KEYSPACE_GROUP, user, after + 1);
+    return read_walk(view, KEYSPACE_INBOX, &key, key.size - sizeof(uint64_t),
+                     &store__inbox_row__descriptor, read_inbox_found, &c);
+}
+
+int read_inbox_has(const struct statedb_view *view, struct span user, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    keyspace_user_number(&key, KEYSPACE_GROUP, user, index);
+    return statedb_get(view, KEYSPACE_INBOX, strbuf_span(&key), &value);
+}
+
+/* ---- Coming back without a password ----------------------------------------------------- */
+
+int read_token(const struct statedb_view *view, struct span user, struct span agent,
+               Store__TokenRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_token(&key, KEYSPACE_GROUP, user, agent);
+    return read_row(view, KEYSPACE_TOKENS, &key, &store__token_row__descriptor, ret_row);
+}
+
+int read_iterations(const struct statedb_view *view, read_iterations_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+    struct statedb_scan *scan = NULL;
+    struct span key, value;
+
+    keyspace_cluster(&lower, KEYSPACE_GROUP, 'i');
+    keyspace_cluster(&upper, KEYSPACE_GROUP, 'i' + 1);
+    const int rc = statedb_scan_open(view, KEYSPACE_CLUSTER, strbuf_span(&lower),
+                                     strbuf_span(&upper), false, &scan);
+    if (rc < 0)
+        return rc;
+    while (statedb_scan_next(scan, &key, &value) &&
+           each(keyspace_tail_u64(key, sizeof(uint64_t)),
+                keyspace_tail_u64(value, sizeof(uint64_t)), arg))
+        ;
+    return statedb_scan_close(scan);
+}
+
+int read_ticket_key(const struct statedb_view *view, Store__TicketKeyRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'k');
+    return read_row(view, KEYSPACE_CLUSTER, &key, &store__ticket_key_row__descriptor, ret_row);
+}

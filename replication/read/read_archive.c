@@ -1,0 +1,387 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_archive.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/read/read.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
+
+/* The rows of a query: those of one archive, or of one conversation in it. All families end
+ * their keys with the index. */
+struct archive_range {
+    const struct statedb_view *view;
+    const struct read_archive_query *query;
+    struct span user, with; /* with: bare, or SPAN_NONE */
+    uint64_t low, high;     /* indexes: low <= index <= high */
+};
+
+/* ---- Rows in the order of their indexes ---------------------------------------------------
+ */
+
+/* A conversation stands in two families: what both sides keep, and what the user alone does. */
+enum { ARCHIVE_SOURCES = 2 };
+
+struct archive_source {
+    struct statedb_scan *scan; /* NULL: nothing is there */
+    struct span value;         /* of the row it stands at */
+    uint64_t index;            /* 0: at the end */
+};
+
+struct archive_scan {
+    struct archive_source sources[ARCHIVE_SOURCES];
+    uint64_t shown; /* index of the row that was returned last; 0: none yet */
+    bool is_backwards;
+};
+
+static void archive_key(const struct archive_range *r, enum keyspace_cf cf, uint64_t index,
+                        struct strbuf *ret_key)
+{
+    if (cf == KEYSPACE_ARCHIVE)
+        keyspace_user_number(ret_key, KEYSPACE_GROUP, r->user, index);
+    else if (cf == KEYSPACE_ARCHIVE_BOTH)
+        keyspace_archive_both(ret_key, KEYSPACE_GROUP, r->user, r->with, index);
+    else
+        keyspace_archive_with(ret_key, KEYSPACE_GROUP, r->user, r->with, index);
+}
+
+static void archive_source_next(struct archive_source *source)
+{
+    struct span key;
+
+    source->index = source->scan && statedb_scan_next(source->scan, &key, &source->value)
+                        ? keyspace_tail_u64(key, sizeof(uint64_t))
+                        : 0;
+}
+
+/* Opens a source over low..high. */
+static int archive_source_open(const struct archive_range *r, enum keyspace_cf cf,
+                               bool is_backwards, struct archive_source *source)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+
+    archive_key(r, cf, r->low, &lower);
+    archive_key(r, cf, r->high, &upper);
+    strbuf_add_byte(&upper, '\0'); /* the key right behind high */
+    const int rc = statedb_scan_open(r->view, cf, strbuf_span(&lower), strbuf_span(&upper),
+                                     is_backwards, &source->scan);
+    if (rc == 0)
+        archive_source_next(source);
+    return rc;
+}
+
+/* Returns rc, or the error that ended the scan. */
+static int archive_scan_close(struct archive_scan *scan, int rc)
+{
+    for (int i = 0; i < ARCHIVE_SOURCES; i++) {
+        const int closed = statedb_scan_close(scan->sources[i].scan);
+        if (rc >= 0 && closed < 0)
+            rc = closed;
+    }
+    return rc;
+}
+
+static int archive_scan_open(const struct archive_range *r, bool is_backwards,
+                             struct archive_scan *ret_scan)
+{
+    const bool is_whole = span_is_none(r->with);
+
+    *ret_scan = (struct archive_scan){.is_backwards = is_backwards};
+    int rc = archive_source_open(r, is_whole ? KEYSPACE_ARCHIVE : KEYSPACE_ARCHIVE_BOTH,
+                                 is_backwards, &ret_scan->sources[0]);
+    if (rc == 0 && !is_whole)
+        rc = archive_source_open(r, KEYSPACE_ARCHIVE_WITH, is_backwards, &ret_scan->sources[1]);
+    return rc < 0 ? archive_scan_close(ret_scan, rc) : 0;
+}
+
+/* The next row's index, 0 at the end; its value is borrowed until the next call. A row that a
+ * trim is just moving may stand in both sources. */
+static uint64_t archive_scan_next(struct archive_scan *scan, struct span *ret_value)
+{
+    const struct archive_source *one = &scan->sources[0], *other = &scan->sources[1];
+
+    for (int i = 0; i < ARCHIVE_SOURCES && scan->shown != 0; i++)
+        if (scan->sources[i].index == scan->shown)
+            archive_source_next(&scan->sources[i]);
+    if (one->index == 0 ||
+        (other->index != 0 && (other->index < one->index) != scan->is_backwards))
+        one = other;
+    *ret_value = one->value;
+    return scan->shown = one->index;
+}
+
+/* The stamp in a value of the range. */
+static int archive_stamp(const struct archive_range *r, struct span value, uint64_t *ret_us)
+{
+    if (!span_is_none(r->with)) {
+        *ret_us = keyspace_tail_u64(value, sizeof(uint64_t));
+        return 0;
+    }
+    Store__ArchiveRow *row =
+        store__archive_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
+    if (!row)
+        return ERR_CORRUPT;
+    *ret_us = row->stamp_us;
+    store__archive_row__free_unpacked(row, NULL);
+    return 0;
+}
+
+/* ---- Bounds -------------------------------------------------------------------------------
+ */
+
+/* The first (or last) row of a range: 1 with index and stamp, 0 when it is empty. */
+static int archive_edge(const struct archive_range *r, bool is_last, uint64_t *ret_index,
+                        uint64_t *ret_us)
+{
+    struct archive_scan scan;
+    struct span value;
+
+    if (r->low > r->high)
+        return 0;
+    int rc = archive_scan_open(r, is_last, &scan);
+    if (rc < 0)
+        return rc;
+    const uint64_t index = archive_scan_next(&scan, &value);
+    if (index != 0) {
+        *ret_index = index;
+        rc = archive_stamp(r, value, ret_us);
+    }
+    rc = archive_scan_close(&scan, rc);
+    return rc < 0 ? rc : index != 0;
+}
+
+/* The lowest index from which on no row of the range is older than `us`. Stamps grow with
+ * the index: each look at one row settles half of what is left. */
+static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *ret_index)
+{
+    struct archive_range part = *r;
+    uint64_t from = r->low, to = r->high + 1;
+
+    while (from < to) {
+        uint64_t index = 0, stamp_us = 0;
+        part.low = from + (to - from) / 2;
+        const int rc = archive_edge(&part, false, &index, &stamp_us);
+        if (rc < 0)
+            return rc;
+        if (rc == 0 || stamp_us >= us)
+            to = part.low;
+        else
+            from = index + 1;
+    }
+    *ret_index = from;
+    return 0;
+}
+
+/* Up to which index the archive is that of a room that is gone, and on its way out; 0: none. */
+static int archive_gone(const struct statedb_view *view, struct span user, uint64_t *ret_index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    keyspace_room_gone(&key, KEYSPACE_GROUP, user);
+    const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    *ret_index = rc == 1 ? keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t)) : 0;
+    return rc < 0 ? rc : 0;
+}
+
+/* Turns the bounds of a query into a range of indexes; 0 when nothing can be in it, else
+ * 1. */
+static int archive_bound(struct archive_range *r)
+{
+    const struct read_archive_query *q = r->query;
+    uint64_t stamp_us = 0, index = 0, gone = 0;
+
+    if (q->after == UINT64_MAX || q->before == 1)
+        return 0;
+    int rc = archive_gone(r->view, r->user, &gone);
+    if (rc < 0)
+        return rc;
+    r->low = (q->after > gone ? q->after : gone) + 1;
+    r->high = q->before ? q->before - 1 : UINT64_MAX - 1;
+    /* The last row there is makes the bisection short. */
+    rc = archive_edge(r, true, &index, &stamp_us);
+    if (rc <= 0)
+        return rc;
+    r->high = index;
+    if (q->start_us > 0) {
+        rc = archive_bisect(r, q->start_us, &r->low);
+        if (rc < 0)
+            return rc;
+    }
+    if (q->end_us > 0 && q->end_us < UINT64_MAX) {
+        rc = archive_bisect(r, q->end_us + 1, &index);
+        if (rc < 0)
+            return rc;
+        r->high = index - 1; /* index >= low >= 1 */
+    }
+    return r->low <= r->high;
+}
+
+static struct archive_range archive_range_of(const struct statedb_view *view, struct span user,
+                                             const struct read_archive_query *query)
+{
+    struct archive_range r = {.view = view, .query = query, .user = user};
+
+    if (!span_is_none(query->with))
+        r.with = span_first(query->with, span_index(query->with, '/'));
+    return r;
+}
+
+/* ---- Pages --------------------------------------------------------------------------------
+ */
+
+static struct span archive_bare(const char *address)
+{
+    const struct span text = span_text(address);
+    return span_first(text, span_index(text, '/'));
+}
+
+/* The row of a message for the user of the range; false when a full address in the query
+ * does not match. */
+static bool archive_describe(const struct archive_range *r, uint64_t index,
+                             const Store__MessageRow *m, struct read_archive_row *ret_row)
+{
+    const bool is_sent = span_equal(archive_bare(m->from), r->user);
+    const struct span with = r->query->with;
+
+    *ret_row = (struct read_archive_row){.index = index,
+                                         .with = archive_bare(is_sent ? m->to : m->from),
+                                         .stamp_us = m->stamp_us,
+                                         .is_sent = is_sent,
+                                         .message = m};
+    if (span_is_none(with) || with.size == r->with.size)
+        return true;
+    return span_is(with, is_sent ? m->to : m->from) || /* to oneself: either side */
+           (span_equal(r->with, r->user) && span_is(with, m->from));
+}
+
+/* Calls each for the rows of a range until it returns 0 (or an error). */
+typedef int (*archive_each_fn)(const struct read_archive_row *row, void *arg);
+
+static int archive_walk(const struct archive_range *r, bool is_backwards, archive_each_fn each,
+                        void *arg)
+{
+    struct archive_scan scan;
+    struct span value;
+    uint64_t index = 0;
+    int going = 1;
+
+    int rc = archive_scan_open(r, is_backwards, &scan);
+    if (rc < 0)
+        return rc;
+    while (going == 1 && (index = archive_scan_next(&scan, &value)) != 0) {
+        Store__MessageRow *m = NULL;
+        struct read_archive_row row;
+        rc = read_message(r->view, index, &m);
+        if (rc < 0)
+            going = rc;
+        if (rc != 1)
+            continue; /* trimmed since the scan began */
+        if (archive_describe(r, index, m, &row))
+            going = each(&row, arg);
+        store__message_row__free_unpacked(m, NULL);
+    }
+    rc = archive_scan_close(&scan, 0);
+    return going < 0 ? going : rc;
+}
+
+struct archive_page {
+    read_archive_fn each;
+    void *arg;
+    uint64_t left;
+    bool has_more;
+};
+
+static int archive_page_found(const struct read_archive_row *row, void *arg)
+{
+    struct archive_page *page = arg;
+
+    if (page->left == 0) {
+        page->has_more = true;
+        return 0;
+    }
+    page->left--;
+    if (page->each(row, page->arg))
+        return 1;
+    page->has_more = true;
+    return 0;
+}
+
+int read_archive(const struct statedb_view *view, struct span user,
+                 const struct read_archive_query *query, read_archive_fn each, void *arg,
+                 bool *ret_is_complete)
+{
+    struct archive_range r = archive_range_of(view, user, query);
+    struct archive_page page = {.each = each, .arg = arg, .left = query->max};
+
+    int rc = archive_bound(&r);
+    if (rc == 1)
+        rc = archive_walk(&r, query->is_backwards, archive_page_found, &page);
+    if (rc < 0)
+        return rc;
+    *ret_is_complete = !page.has_more;
+    return 0;
+}
+
+int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    uint64_t gone = 0;
+
+    const int rc = archive_gone(view, user, &gone);
+    if (rc < 0 || index <= gone)
+        return rc;
+    keyspace_user_number(&key, KEYSPACE_GROUP, user, index);
+    return statedb_get(view, KEYSPACE_ARCHIVE, strbuf_span(&key), &value);
+}
+
+static int archive_count_found(const struct read_archive_row *row, void *arg)
+{
+    struct archive_page *page = arg;
+
+    (void)row;
+    page->left--;
+    return page->left > 0;
+}
+
+/* Rows of a range without a look at their messages. */
+static int archive_count_keys(const struct archive_range *r, uint64_t most, uint64_t *ret_count)
+{
+    struct archive_scan scan;
+    struct span value;
+    uint64_t count = 0;
+
+    int rc = archive_scan_open(r, false, &scan);
+    if (rc < 0)
+        return rc;
+    while (count < most && archive_scan_next(&scan, &value) != 0)
+        count++;
+    rc = archive_scan_close(&scan, 0);
+    if (rc < 0)
+        return rc;
+    *ret_count = count;
+    return 0;
+}
+
+int read_archive_count(const struct statedb_view *view, struct span user,
+                       const struct read_archive_query *query, uint64_t most,
+                       uint64_t *ret_count)
+{
+    struct archive_range r = archive_range_of(view, user, query);
+    struct archive_page page = {.left = most};
+
+    int rc = archive_bound(&r);
+    if (rc < 0)
+        return rc;
+    if (rc == 0 || most == 0) {
+        *ret_count = 0;
+        return 0;
+    }
+    if (span_is_none(query->with) || query->with.size == r.with.size)
+        return archive_count_keys(&r, most, ret_count);
+    rc = archive_walk(&r, false, archive_count_found, &page);
+    if (rc < 0)
+        return rc;
+    *ret_count = most - page.left;
+    return 0;
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_group.h"
+
+#include "replication/read/read_core.h"
+
+struct group_caller {
+    read_group_fn each;
+    read_group_event_fn each_event;
+    void *arg;
+};
+
+static int group_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct group_caller *caller = arg;
+    (void)key;
+    return caller->each((const Store__GroupRow *)row, caller->arg);
+}
+
+static int group_event_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct group_caller *caller = arg;
+    (void)key;
+    return caller->each_event((const Store__NodeEventRow *)row, caller->arg);
+}
+
+int read_group_table(const struct statedb_view *view, read_group_fn each, void *arg)
+{
+    struct group_caller caller = {.each = each, .arg = arg};
+    return read_table(view, 'g', false, &store__group_row__descriptor, group_found, &caller);
+}
+
+int read_group_events(const struct statedb_view *view, read_group_event_fn each, void *arg)
+{
+    struct group_caller caller = {.each_event = each, .arg = arg};
+    return read_table(view, 'v', true, &store__node_event_row__descriptor, group_event_found,
+                      &caller);
+}

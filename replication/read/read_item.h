@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What users have published: nodes and the items in them. Ownership, threads and errors as in
+ * read.h. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+int read_item_node(const struct statedb_view *view, struct span user, struct span node,
+                   Store__ItemNodeRow **ret_row);
+
+/* All nodes of a user, in byte order. */
+typedef bool (*read_item_node_fn)(struct span node, const Store__ItemNodeRow *row, void *arg);
+int read_item_nodes(const struct statedb_view *view, struct span user, read_item_node_fn each,
+                    void *arg);
+
+/* An item by its id, or by its number. */
+int read_item(const struct statedb_view *view, struct span user, struct span node,
+              struct span id, Store__ItemRow **ret_row);
+int read_item_at(const struct statedb_view *view, struct span user, struct span node,
+                 uint64_t number, Store__ItemRow **ret_row);
+/* The number of an item, by which its node is in order; 0: it is not there. */
+int read_item_number(const struct statedb_view *view, struct span user, struct span node,
+                     struct span id, uint64_t *ret_number);
+
+/* The items of a node, the newest first. */
+typedef bool (*read_item_fn)(uint64_t number, const Store__ItemRow *row, void *arg);
+int read_item_each(const struct statedb_view *view, struct span user, struct span node,
+                   read_item_fn each, void *arg);

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_node.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/read/read.h"
+#include "replication/read/read_core.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+
+struct node_caller {
+    read_node_fn each;
+    void *arg;
+};
+
+static int node_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct node_caller *caller = arg;
+    (void)key;
+    return caller->each((const Store__NodeRow *)row, caller->arg);
+}
+
+int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg)
+{
+    struct node_caller caller = {.each = each, .arg = arg};
+    return read_table(view, 'n', false, &store__node_row__descriptor, node_found, &caller);
+}
+
+struct node_search {
+    const char *name;
+    uint64_t found; /* id; 0: none */
+};
+
+static bool node_is_searched(const Store__NodeRow *row, void *arg)
+{
+    struct node_search *search = arg;
+
+    if (!row->is_removed && strcmp(row->name, search->name) == 0)
+        search->found = row->node_id;
+    return search->found == 0;
+}
+
+int read_node_named(const struct statedb_view *view, const char *name, Store__NodeRow **ret_row)
+{
+    struct node_search search = {.name = name};
+
+    const int rc = read_node_table(view, node_is_searched, &search);
+    if (rc < 0 || search.found == 0)
+        return rc;
+    return read_node(view, search.found, ret_row);
+}
+
+static bool node_lowers_level(const Store__NodeRow *row, void *arg)
+{
+    uint32_t *const level = arg;
+
+    if (!row->is_removed && row->epoch > 0 && row->level < *level)
+        *level = row->level;
+    return true;
+}
+
+int read_node_level(const struct statedb_view *view, uint32_t *ret_level)
+{
+    uint32_t level = UINT32_MAX;
+
+    const int rc = read_node_table(view, node_lowers_level, &level);
+    if (rc < 0)
+        return rc;
+    *ret_level = level == UINT32_MAX ? 0 : level;
+    return 0;
+}
+
+int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    CLEANUP(strbuf_wipe) struct strbuf value = {0};
+
+    keyspace_cluster(&key, KEYSPACE_GROUP, 'a');
+    const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    if (rc != 1)
+        return rc;
+    Store__AuthorityRow *row =
+        store__authority_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+    if (!row)
+        return ERR_CORRUPT;
+    *ret_row = row;
+    return 1;
+}
+
+void read_node_authority_done(Store__AuthorityRow **row)
+{
+    if (!*row)
+        return;
+    explicit_bzero((*row)->key, strlen((*row)->key));
+    store__authority_row__free_unpacked(*row, NULL);
+}
+
+int read_node_token(const struct statedb_view *view, struct span hash,
+                    Store__JoinTokenRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    if (hash.size != KEYSPACE_TOKEN_SIZE)
+        return 0;
+    keyspace_join_token(&key, KEYSPACE_GROUP, hash);
+    const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    if (rc != 1)
+        return rc;
+    Store__JoinTokenRow *row =
+        store__join_token_row__unpack(NULL, value.size, (const uint8_t *)value.data);
+    if (!row)
+        return ERR_CORRUPT;
+    *ret_row = row;
+    return 1;
+}

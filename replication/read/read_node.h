@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads cluster membership: nodes, join tokens and the CA. Threads, ownership of rows and
+ * errors as in read.h, which declares read_node(). */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+/* All nodes in the order of their ids, removed ones too: is_removed tells. */
+typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
+int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);
+
+/* The current (not removed) node with this name. */
+int read_node_named(const struct statedb_view *view, const char *name,
+                    Store__NodeRow **ret_row);
+
+/* The CA; read_node_authority_done() wipes its key. */
+int read_node_authority(const struct statedb_view *view, Store__AuthorityRow **ret_row);
+void read_node_authority_done(Store__AuthorityRow **row); /* for CLEANUP() */
+
+/* A join token by its hash; the row shows whether it is expired or used. Check it before
+ * proposing for an unauthenticated client, so that such clients cannot fill the log. */
+int read_node_token(const struct statedb_view *view, struct span hash,
+                    Store__JoinTokenRow **ret_row);
+
+/* The command level (replication/raft/command.h) supported by all current nodes that were ever
+ * up; 0 also if there are none. Returns 0 or an error. */
+int read_node_level(const struct statedb_view *view, uint32_t *ret_level);

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_object.h"
+
+#include "base/util/cleanup.h"
+#include "replication/read/read_core.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+
+struct object_walk {
+    size_t key_offset; /* of the object's key in a row's key */
+    read_object_fn each;
+    read_object_key_fn each_key;
+    void *arg;
+};
+
+void read_object_key_begin(struct strbuf *key, uint32_t group, enum read_object_tag tag)
+{
+    keyspace_text(key, group, SPAN(""));
+    strbuf_add_byte(key, (char)tag);
+}
+
+void read_object_key_add(struct strbuf *key, uint32_t number, struct span text)
+{
+    strbuf_add_u32be(key, number);
+    strbuf_add(key, text);
+    strbuf_add_byte(key, '\0');
+}
+
+int read_object(const struct statedb_view *view, uint32_t kind, struct span key,
+                Store__ObjectRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_add(&at, kind, key);
+    return read_row(view, KEYSPACE_MENTIONS, &at, &store__object_row__descriptor, ret_row);
+}
+
+int read_object_exists(const struct statedb_view *view, uint32_t kind, struct span key)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0}, value = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    read_object_key_add(&at, kind, key);
+    return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), &value);
+}
+
+static int object_walk_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct object_walk *walk = arg;
+    const struct span name = span_from(span_first(key, key.size - 1), walk->key_offset);
+
+    if (walk->each_key)
+        return walk->each_key(name, walk->arg);
+    return walk->each(name, (const Store__ObjectRow *)row, walk->arg);
+}
+
+int read_object_list(const struct statedb_view *view, uint32_t kind, struct span prefix,
+                     struct span after, read_object_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_ROW);
+    strbuf_add_u32be(&at, kind);
+    struct object_walk walk = {.key_offset = at.size, .each = each, .arg = arg};
+    if (after.size > 0 && span_has_prefix(after, prefix)) {
+        strbuf_add(&at, after);
+        strbuf_add(&at, SPAN("\0\0"));
+    } else if (span_compare(after, prefix) > 0) {
+        return 0;
+    } else {
+        strbuf_add(&at, prefix);
+    }
+    return read_walk(view, KEYSPACE_MENTIONS, &at, walk.key_offset + prefix.size,
+                     &store__object_row__descriptor, object_walk_found, &walk);
+}
+
+int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t index,
+                       struct span value, struct strbuf *ret_key)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_UNIQUE);
+    strbuf_add_u32be(&at, kind);
+    read_object_key_add(&at, index, value);
+    return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), ret_key);
+}
+
+int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t index,
+                        struct span value, read_object_key_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_INDEX);
+    strbuf_add_u32be(&at, kind);
+    read_object_key_add(&at, index, value);
+    struct object_walk walk = {.key_offset = at.size, .each_key = each, .arg = arg};
+    return read_walk(view, KEYSPACE_MENTIONS, &at, at.size, NULL, object_walk_found, &walk);
+}
+
+uint64_t read_object_version(const struct statedb_view *view, uint32_t kind)
+{
+    CLEANUP(strbuf_done) struct strbuf at = {0}, value = {0};
+
+    read_object_key_begin(&at, KEYSPACE_GROUP, READ_OBJECT_VERSION);
+    strbuf_add_u32be(&at, kind);
+    if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&at), &value) != 1)
+        return 0;
+    return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads of configuration objects (object_store.proto), undecoded.
+ *
+ * All rows are in the column family `mentions`, which witnesses do not keep, under the empty
+ * name; kinds and indexes are be32:
+ *
+ *   \0 'O' kind key\0                      ObjectRow
+ *   \0 'U' kind index value\0              the key of the object with this unique value
+ *   \0 'K' kind index value\0 key\0        empty: an entry of a non-unique index
+ *   \0 'R' kind key\0 from-kind from-key\0  empty: a reference to the object
+ *   \0 'X' expires_us:u64 kind key\0       empty
+ *   \0 'V' kind                            u64: log index of the kind's last change
+ *
+ * Lookups return 1 found, 0 not there; walks return 0; all ERR_STORAGE or ERR_CORRUPT. Rows
+ * given to a callback are borrowed; it returns false to stop. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+enum {
+    /* The two kinds that appliers know. */
+    READ_OBJECT_DOMAIN = 1, /* key: the prepared domain */
+    READ_OBJECT_USER = 2,   /* key: the bare address */
+    READ_OBJECT_UUID = 2,   /* the unique index that every kind has */
+};
+
+enum read_object_tag {
+    READ_OBJECT_ROW = 'O',
+    READ_OBJECT_UNIQUE = 'U',
+    READ_OBJECT_INDEX = 'K',
+    READ_OBJECT_REFERENCE = 'R',
+    READ_OBJECT_EXPIRY = 'X',
+    READ_OBJECT_VERSION = 'V',
+};
+
+/* Key encoders: the first clears `key` and writes the tag; the second appends number, text,
+ * NUL. */
+void read_object_key_begin(struct strbuf *key, uint32_t group, enum read_object_tag tag);
+void read_object_key_add(struct strbuf *key, uint32_t number, struct span text);
+
+/* The caller frees the row with store__object_row__free_unpacked(). */
+int read_object(const struct statedb_view *view, uint32_t kind, struct span key,
+                Store__ObjectRow **ret_row);
+int read_object_exists(const struct statedb_view *view, uint32_t kind, struct span key);
+
+/* The objects whose keys begin with prefix, in key order, after a key (empty: from the first).
+ */
+typedef bool (*read_object_fn)(struct span key, const Store__ObjectRow *row, void *arg);
+int read_object_list(const struct statedb_view *view, uint32_t kind, struct span prefix,
+                     struct span after, read_object_fn each, void *arg);
+
+/* Sets ret_key to the key of the object that has a value in a unique index. */
+int read_object_unique(const struct statedb_view *view, uint32_t kind, uint32_t index,
+                       struct span value, struct strbuf *ret_key);
+
+/* The keys of the objects that have a value in a non-unique index. */
+typedef bool (*read_object_key_fn)(struct span key, void *arg);
+int read_object_indexed(const struct statedb_view *view, uint32_t kind, uint32_t index,
+                        struct span value, read_object_key_fn each, void *arg);
+
+/* Log index of the last change of any object of the kind; 0 when there was none, or on an
+ * error. One lookup: a cache compares it to learn that it is stale. */
+uint64_t read_object_version(const struct statedb_view *view, uint32_t kind);

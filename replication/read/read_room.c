@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_room.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "replication/read/read_core.h"
+
+struct read_room_caller {
+    read_room_fn room;
+    read_room_member_fn member;
+    read_room_occupant_fn occupant;
+    void *arg;
+    size_t left; /* rooms to be told */
+};
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, room);
+    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_row__descriptor, ret_row);
+}
+
+static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    struct read_room_caller *c = arg;
+
+    if (c->left == 0)
+        return 0;
+    c->left--;
+    /* the name stands behind the byte that says what the row is */
+    return c->room(span_from(keyspace_text_at(key, 0), 1), (Store__RoomRow *)row, c->arg);
+}
+
+int read_room_page(const struct statedb_view *view, struct span after, size_t max,
+                   read_room_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_room_caller c = {.room = each, .arg = arg, .left = max};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, SPAN_NONE);
+    const size_t prefix_size = key.size;
+    if (!span_is_none(after)) {
+        keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, after);
+        strbuf_add_byte(&key, '\0'); /* the key right behind it */
+    }
+    return read_walk(view, KEYSPACE_ROOMS, &key, prefix_size, &store__room_row__descriptor,
+                     read_room_found, &c);
+}
+
+/* ---- Members ---------------------------------------------------------------------------- */
+
+int read_room_member(const struct statedb_view *view, struct span room, struct span address,
+                     Store__RoomMemberRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room, address);
+    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_member_row__descriptor, ret_row);
+}
+
+static int read_room_member_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_room_caller *c = arg;
+    return c->member(keyspace_text_at(key, 1), (Store__RoomMemberRow *)row, c->arg);
+}
+
+int read_room_members(const struct statedb_view *view, struct span room,
+                      read_room_member_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_room_caller c = {.member = each, .arg = arg};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room);
+    return read_walk(view, KEYSPACE_ROOMS, &key, key.size, &store__room_member_row__descriptor,
+                     read_room_member_found, &c);
+}
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+int read_room_occupant(const struct statedb_view *view, struct span room,
+                       struct span session_id, Store__RoomOccupantRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room_occupant(&key, KEYSPACE_GROUP, room, session_id);
+    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_occupant_row__descriptor, ret_row);
+}
+
+int read_room_nick(const struct statedb_view *view, struct span room, struct span nick,
+                   Store__RoomOccupantRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RoomNickRow *row = NULL;
+
+    keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
+    int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_nick_row__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    if (row->n_session_ids > 0) {
+        const ProtobufCBinaryData id = row->session_ids[0];
+        rc = read_room_occupant(view, room, span_of(id.data, id.len), ret_row);
+    }
+    store__room_nick_row__free_unpacked(row, NULL);
+    return rc;
+}
+
+int read_room_nick_each(const struct statedb_view *view, struct span room, struct span nick,
+                        read_room_occupant_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RoomNickRow *row = NULL;
+    bool is_over = false;
+
+    keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_NICK, room, nick);
+    int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_nick_row__descriptor, &row);
+    for (size_t i = 0; rc == 1 && i < row->n_session_ids && !is_over; i++) {
+        const ProtobufCBinaryData id = row->session_ids[i];
+        Store__RoomOccupantRow *occupant = NULL;
+        const int found = read_room_occupant(view, room, span_of(id.data, id.len), &occupant);
+        if (found < 0)
+            rc = found;
+        if (found != 1)
+            continue;
+        is_over = !each(occupant, arg);
+        store__room_occupant_row__free_unpacked(occupant, NULL);
+    }
+    if (row)
+        store__room_nick_row__free_unpacked(row, NULL);
+    return rc < 0 ? rc : 0;
+}
+
+static int read_room_occupant_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    const struct read_room_caller *c = arg;
+    (void)key;
+    return c->occupant((Store__RoomOccupantRow *)row, c->arg);
+}
+
+int read_room_occupants(const struct statedb_view *view, struct span room,
+                        read_room_occupant_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct read_room_caller c = {.occupant = each, .arg = arg};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_OCCUPANT, room);
+    return read_walk(view, KEYSPACE_ROOMS, &key, key.size,
+                     &store__room_occupant_row__descriptor, read_room_occupant_found, &c);
+}
+
+int read_room_entered(const struct statedb_view *view, struct span session_id,
+                      read_room_entered_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RoomSessionRow *row = NULL;
+
+    keyspace_room_session(&key, KEYSPACE_GROUP, session_id);
+    const int rc =
+        read_row(view, KEYSPACE_ROOMS, &key, &store__room_session_row__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    for (size_t i = 0; i < row->n_rooms; i++)
+        if (!each(span_text(row->rooms[i]), arg))
+            break;
+    store__room_session_row__free_unpacked(row, NULL);
+    return 0;
+}

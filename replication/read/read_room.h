@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads rooms, affiliations and occupants. Ownership, threads and errors as in read.h.
+ *
+ * read_archive.h reads a room's archive like a user's; the history for a new occupant is the
+ * last page before its RoomEnter. read_feed_of() returns the messages since a position,
+ * including unarchived ones. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+/* Rooms are NAME@conference.DOMAIN. */
+#define READ_ROOM_SERVICE "conference."
+
+int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row);
+
+/* Rooms after a name (SPAN_NONE: from the first), in byte order, at most max. */
+typedef bool (*read_room_fn)(struct span room, const Store__RoomRow *row, void *arg);
+int read_room_page(const struct statedb_view *view, struct span after, size_t max,
+                   read_room_fn each, void *arg);
+
+/* A user without a row has no affiliation. address: bare. */
+int read_room_member(const struct statedb_view *view, struct span room, struct span address,
+                     Store__RoomMemberRow **ret_row);
+/* Members, admins, owners and outcasts, in the order of their addresses. */
+typedef bool (*read_room_member_fn)(struct span address, const Store__RoomMemberRow *row,
+                                    void *arg);
+int read_room_members(const struct statedb_view *view, struct span room,
+                      read_room_member_fn each, void *arg);
+
+/* One session in a room; one of those that have a nick. */
+int read_room_occupant(const struct statedb_view *view, struct span room,
+                       struct span session_id, Store__RoomOccupantRow **ret_row);
+int read_room_nick(const struct statedb_view *view, struct span room, struct span nick,
+                   Store__RoomOccupantRow **ret_row);
+typedef bool (*read_room_occupant_fn)(const Store__RoomOccupantRow *row, void *arg);
+/* All those that have the nick. */
+int read_room_nick_each(const struct statedb_view *view, struct span room, struct span nick,
+                        read_room_occupant_fn each, void *arg);
+/* All sessions in a room, in unspecified order. */
+int read_room_occupants(const struct statedb_view *view, struct span room,
+                        read_room_occupant_fn each, void *arg);
+
+/* The rooms that a session is in. */
+typedef bool (*read_room_entered_fn)(struct span room, void *arg);
+int read_room_entered(const struct statedb_view *view, struct span session_id,
+                      read_room_entered_fn each, void *arg);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The writer's cache of database rows, including absent keys. It has two generations: a hit
+ * moves a row to the young one, and when that is full the old one is dropped. One thread
+ * only. */
+#pragma once
+
+#include "replication/state/rowtable.h"
+
+struct rowcache {
+    struct rowtable young, old;
+    size_t size_max;                    /* bytes of one generation */
+    bool has_family[KEYSPACE_CF_COUNT]; /* ever cached; most families never are */
+};
+
+void rowcache_init(struct rowcache *c, size_t size_max);
+void rowcache_done(struct rowcache *c);
+
+/* NULL: not known. A row without value: the key is not there. Until the next put. */
+const struct rowtable_row *rowcache_find(struct rowcache *c, enum keyspace_cf family,
+                                         struct span key, uint64_t hash);
+
+/* Invalidates the keys that are in the table. */
+void rowcache_forget_rows(struct rowcache *c, const struct rowtable *t);
+
+/* Takes the caller's reference to value (NULL: not there) over. */
+void rowcache_put(struct rowcache *c, enum keyspace_cf family, struct span key, uint64_t hash,
+                  struct rowtable_value *value);

@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/rowtable.h"
+
+#include <assert.h>
+
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+
+enum {
+    SLOTS_MIN = 64,
+    SLOTS_KEPT = 4096,     /* by an empty table */
+    AHEAD = 6,             /* rows that a loop fetches ahead */
+    INSERTED_MAX = 8,      /* rows put into an order one by one; more are sorted and merged */
+    DROPPED_MIN = 256,     /* in an order before it is swept */
+    ROW_OVERHEAD_SIZE = 64 /* of slot, order and allocator, about */
+};
+
+/* ---- Values and rows ------------------------------------------------------------------ */
+
+struct rowtable_value *rowtable_value_new(struct span bytes)
+{
+    struct rowtable_value *v = mem_resized(NULL, 1, sizeof(*v) + bytes.size);
+    v->ref_count = 1;
+    v->size = (uint32_t)bytes.size;
+    if (bytes.size)
+        memcpy(v->bytes, bytes.ptr, bytes.size);
+    return v;
+}
+
+struct rowtable_value *rowtable_value_ref(struct rowtable_value *v)
+{
+    if (v)
+        v->ref_count++;
+    return v;
+}
+
+void rowtable_value_unref(struct rowtable_value *v)
+{
+    if (v && --v->ref_count == 0)
+        free(v);
+}
+
+static size_t row_size(const struct rowtable_row *row)
+{
+    return sizeof(*row) + row->key_size + ROW_OVERHEAD_SIZE +
+           (row->value ? sizeof(*row->value) + row->value->size : 0);
+}
+
+static void row_free(struct rowtable_row *row)
+{
+    rowtable_value_unref(row->value);
+    free(row);
+}
+
+static int row_compare(const struct rowtable_row *a, const struct rowtable_row *b)
+{
+    return span_compare(rowtable_key(a), rowtable_key(b));
+}
+
+/* ---- By hash -------------------------------------------------------------------------- */
+
+uint64_t rowtable_hash(enum keyspace_cf family, struct span key)
+{
+    return hashmap_hash(key) ^ (uint64_t)family * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+/* Where the key is, or the free slot where it would be. */
+static size_t slots_find(const struct rowtable *t, enum keyspace_cf family, struct span key,
+                         uint64_t hash)
+{
+    size_t at = hash & (t->capacity - 1);
+    for (; t->slots[at].row; at = (at + 1) & (t->capacity - 1)) {
+        if (t->slots[at].hash != hash)
+            continue;
+        const struct rowtable_row *row = t->slots[at].row;
+        if (row->family == family && span_equal(rowtable_key(row), key))
+            break;
+    }
+    return at;
+}
+
+struct rowtable_row *rowtable_find(const struct rowtable *t, enum keyspace_cf family,
+                                   struct span key, uint64_t hash)
+{
+    /* Of many families nothing was written lately: a place among the slots, most likely in no
+     * cache, need not be looked at. */
+    if (t->count == 0 || (!t->is_unordered && t->order[family].count == 0))
+        return NULL;
+    return t->slots[slots_find(t, family, key, hash)].row;
+}
+
+static void slots_grow(struct rowtable *t)
+{
+    if ((t->count + 1) * 2 <= t->capacity)
+        return;
+    struct rowtable_slot *former = t->slots;
+    const size_t former_capacity = t->capacity;
+    t->capacity = t->capacity ? t->capacity * 2 : SLOTS_MIN;
+    t->slots = mem_zeroed(t->capacity, sizeof(*t->slots));
+    for (size_t i = 0; i < former_capacity; i++) {
+        if (!former[i].row)
+            continue;
+        size_t at = former[i].hash & (t->capacity - 1);
+        while (t->slots[at].row)
+            at = (at + 1) & (t->capacity - 1);
+        t->slots[at] = former[i];
+    }
+    free(former);
+}
+
+/* Rows behind a freed slot move up, so that each is found from its own slot on. */
+static void slots_remove(struct rowtable *t, const struct rowtable_row *row)
+{
+    const size_t mask = t->capacity - 1;
+    size_t hole = slots_find(t, (enum keyspace_cf)row->family, rowtable_key(row), row->hash);
+    t->count--;
+    for (size_t at = (hole + 1) & mask; t->slots[at].row; at = (at + 1) & mask) {
+        const size_t home = t->slots[at].hash & mask;
+        if (((at - home) & mask) < ((at - hole) & mask))
+            continue; /* it is reachable without the hole */
+        t->slots[hole] = t->slots[at];
+        hole = at;
+    }
+    t->slots[hole].row = NULL;
+}
+
+/* ---- By order ------------------------------------------------------------------------- */
+
+static void order_add(struct rowtable_order *o, struct rowtable_row *row)
+{
+    if (o->count == o->capacity) {
+        o->capacity = o->capacity ? o->capacity * 2 : SLOTS_MIN;
+        o->rows = mem_resized(o->rows, o->capacity, sizeof(struct rowtable_row *));
+    }
+    if (o->sorted_count == o->count &&
+        (o->count == 0 || row_compare(o->rows[o->count - 1], row) < 0))
+        o->sorted_count++;
+    o->rows[o->count++] = row;
+}
+
+/* Frees the dropped rows and closes the gaps. */
+static void order_sweep(struct rowtable_order *o)
+{
+    size_t kept = 0;
+    size_t sorted = 0;
+    for (size_t i = 0; i < o->count; i++) {
+        struct rowtable_row *row = o->rows[i];
+        if (row->is_dropped) {
+            row_free(row);
+            continue;
+        }
+        o->rows[kept++] = row;
+        if (i < o->sorted_count)
+            sorted = kept;
+    }
+    o->count = kept;
+    o->sorted_count = sorted;
+    o->dropped_count = 0;
+}
+
+static int compare_places(const void *a, const void *b)
+{
+    return row_compare(*(struct rowtable_row *const *)a, *(struct rowtable_row *const *)b);
+}
+
+static size_t order_below(const struct rowtable_order *o, struct span key)
+{
+    size_t low = 0;
+    size_t high = o->sorted_count;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (span_compare(rowtable_key(o->rows[middle]), key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void order_insert(struct rowtable_order *o)
+{
+    struct rowtable_row *row = o->rows[o->sorted_count];
+    const size_t at = order_below(o, rowtable_key(row));
+    memmove(o->rows + at + 1, o->rows + at,
+            (o->sorted_count - at) * sizeof(struct rowtable_row *));
+    o->rows[at] = row;
+    o->sorted_count++;
+}
+
+static void order_merge(struct rowtable_order *o)
+{
+    const size_t late_count = o->count - o->sorted_count;
+    struct rowtable_row **late = mem_resized(NULL, late_count, sizeof(struct rowtable_row *));
+    memcpy(late, o->rows + o->sorted_count, late_count * sizeof(struct rowtable_row *));
+    qsort(late, late_count, sizeof(struct rowtable_row *), compare_places);
+    size_t left = o->sorted_count;
+    size_t to = o->count;
+    for (size_t i = late_count; i > 0;) { /* from the end, in place */
+        if (left > 0 && row_compare(o->rows[left - 1], late[i - 1]) > 0)
+            o->rows[--to] = o->rows[--left];
+        else
+            o->rows[--to] = late[--i];
+    }
+    free(late);
+    o->sorted_count = o->count;
+}
+
+bool rowtable_is_ordered(const struct rowtable *t, enum keyspace_cf family)
+{
+    return t->order[family].sorted_count == t->order[family].count;
+}
+
+void rowtable_put_in_order(struct rowtable *t, enum keyspace_cf family)
+{
+    struct rowtable_order *o = &t->order[family];
+    if (rowtable_is_ordered(t, family))
+        return;
+    if (o->count - o->sorted_count > INSERTED_MAX)
+        order_merge(o);
+    while (o->sorted_count < o->count)
+        order_insert(o);
+}
+
+size_t rowtable_below(const struct rowtable *t, enum keyspace_cf family, struct span key)
+{
+    assert(rowtable_is_ordered(t, family));
+    return order_below(&t->order[family], key);
+}
+
+/* ---- Changes -------------------------------------------------------------------------- */
+
+static void row_add(struct rowtable *t, struct rowtable_row *row, size_t at)
+{
+    t->slots[at] = (struct rowtable_slot){row->hash, row};
+    t->count++;
+    t->size += row_size(row);
+    if (!t->is_unordered)
+        order_add(&t->order[row->family], row);
+}
+
+void rowtable_drop(struct rowtable *t, struct rowtable_row *row)
+{
+    slots_remove(t, row);
+    t->size -= row_size(row);
+    if (t->is_unordered) {
+        row_free(row);
+        return;
+    }
+    struct rowtable_order *o = &t->order[row->family];
+    row->is_dropped = true;
+    if (++o->dropped_count >= DROPPED_MIN && o->dropped_count * 2 > o->count)
+        order_sweep(o);
+}
+
+/* A later word on a key that the table knows. */
+static void row_change(struct rowtable *t, struct rowtable_row *row,
+                       struct rowtable_value *value)
+{
+    if (!value && row->is_fresh) {
+        rowtable_drop(t, row);
+        return;
+    }
+    t->size -= row_size(row);
+    rowtable_value_unref(row->value);
+    row->value = value;
+    t->size += row_size(row);
+}
+
+void rowtable_put(struct rowtable *t, enum keyspace_cf family, struct span key, uint64_t hash,
+                  struct rowtable_value *value, bool is_fresh)
+{
+    slots_grow(t);
+    const size_t at = slots_find(t, family, key, hash);
+    if (t->slots[at].row) {
+        row_change(t, t->slots[at].row, value);
+        return;
+    }
+    struct rowtable_row *row = mem_resized(NULL, 1, sizeof(*row) + key.size);
+    *row = (struct rowtable_row){.hash = hash,
+                                 .value = value,
+                                 .key_size = (uint32_t)key.size,
+                                 .family = (uint8_t)family,
+                                 .is_fresh = is_fresh};
+    if (key.size)
+        memcpy(row->key, key.ptr, key.size);
+    row_add(t, row, at);
+}
+
+static void row_take(struct rowtable *t, struct rowtable_row *row)
+{
+    slots_grow(t);
+    const size_t at =
+        slots_find(t, (enum keyspace_cf)row->family, rowtable_key(row), row->hash);
+    if (!t->slots[at].row) {
+        row_add(t, row, at);
+        return;
+    }
+    row_change(t, t->slots[at].row, row->value);
+    free(row);
+}
+
+static void rowtable_empty(struct rowtable *t)
+{
+    if (t->capacity > SLOTS_KEPT) {
+        free(t->slots);
+        t->slots = NULL;
+        t->capacity = 0;
+    } else if (t->count) {
+        memset(t->slots, 0, t->capacity * sizeof(*t->slots));
+    }
+    t->count = t->size = 0;
+}
+
+void rowtable_take(struct rowtable *t, struct rowtable *above)
+{
+    for (size_t f = 0; f < KEYSPACE_CF_COUNT; f++) {
+        struct rowtable_order *o = &above->order[f];
+        for (size_t i = 0; i < o->count; i++) {
+            if (i + AHEAD < o->count)
+                rowtable_prefetch(t, o->rows[i + AHEAD]->hash);
+            if (o->rows[i]->is_dropped)
+                row_free(o->rows[i]);
+            else
+                row_take(t, o->rows[i]);
+        }
+        o->count = o->sorted_count = o->dropped_count = 0;
+    }
+    rowtable_empty(above);
+}
+
+void rowtable_clear(struct rowtable *t)
+{
+    for (size_t i = 0; t->is_unordered && i < t->capacity; i++)
+        if (t->slots[i].row)
+            row_free(t->slots[i].row);
+    for (size_t f = 0; f < KEYSPACE_CF_COUNT; f++) {
+        struct rowtable_order *o = &t->order[f];
+        for (size_t i = 0; i < o->count; i++)
+            row_free(o->rows[i]);
+        o->count = o->sorted_count = o->dropped_count = 0;
+    }
+    rowtable_empty(t);
+}
+
+void rowtable_done(struct rowtable *t)
+{
+    rowtable_clear(t);
+    for (size_t f = 0; f < KEYSPACE_CF_COUNT; f++)
+        free(t->order[f].rows);
+    free(t->slots);
+    *t = (struct rowtable){0};
+}

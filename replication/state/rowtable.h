@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* In-memory table of state rows, with lookup by key and ordered scans.
+ *
+ * It overlays older rows: a row without a value is a tombstone. A fresh row has no key in a
+ * lower layer, so deleting it needs no tombstone. Each family is sorted on demand; inserting
+ * ascending keys keeps it sorted.
+ *
+ * Plain data: lock it or hand it over to share it between threads. Rows and values are on the
+ * heap; a value is immutable and reference-counted, by one thread at a time. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "replication/state/keyspace.h"
+
+struct rowtable_value {
+    uint32_t ref_count;
+    uint32_t size;
+    char bytes[];
+};
+
+struct rowtable_row {
+    uint64_t hash;
+    struct rowtable_value *value; /* NULL: deleted */
+    uint32_t key_size;
+    uint8_t family;
+    bool is_fresh;
+    bool is_dropped; /* removed, but still referenced by the order */
+    char key[];
+};
+
+/* Rows in the order of their keys up to sorted_count, then as they came. */
+struct rowtable_order {
+    struct rowtable_row **rows;
+    size_t count, sorted_count, dropped_count, capacity;
+};
+
+/* The hash is stored in the slot, so most probes do not touch the row. */
+struct rowtable_slot {
+    uint64_t hash;
+    struct rowtable_row *row; /* NULL: free */
+};
+
+struct rowtable {
+    struct rowtable_slot *slots; /* open addressing */
+    size_t count, capacity;
+    size_t size;       /* bytes, about */
+    bool is_unordered; /* never scanned: dropped rows are freed at once */
+    struct rowtable_order order[KEYSPACE_CF_COUNT];
+};
+
+/* A copy of bytes with one reference, the caller's. */
+struct rowtable_value *rowtable_value_new(struct span bytes);
+struct rowtable_value *rowtable_value_ref(struct rowtable_value *v);
+void rowtable_value_unref(struct rowtable_value *v); /* NULL is fine */
+
+static inline struct span rowtable_value_span(const struct rowtable_value *v)
+{
+    return span_of(v->bytes, v->size);
+}
+
+static inline struct span rowtable_key(const struct rowtable_row *row)
+{
+    return span_of(row->key, row->key_size);
+}
+
+/* A table is ready when zeroed. */
+void rowtable_done(struct rowtable *t);
+
+/* Drops all rows. */
+void rowtable_clear(struct rowtable *t);
+
+/* Hash of a family and a key, keyed per process. */
+uint64_t rowtable_hash(enum keyspace_cf family, struct span key);
+
+/* The row of a key with its hash, deleted ones too; NULL when the table does not know. */
+struct rowtable_row *rowtable_find(const struct rowtable *t, enum keyspace_cf family,
+                                   struct span key, uint64_t hash);
+
+/* Prefetches a hash's slot, for loops over many rows that would stall on each. */
+static inline void rowtable_prefetch(const struct rowtable *t, uint64_t hash)
+{
+    if (t->capacity)
+        __builtin_prefetch(&t->slots[hash & (t->capacity - 1)]);
+}
+
+/* Sets a key's value (takes ownership; NULL: deleted). is_fresh: no lower layer has the key;
+ * only the first put of a key sets it. */
+void rowtable_put(struct rowtable *t, enum keyspace_cf family, struct span key, uint64_t hash,
+                  struct rowtable_value *value, bool is_fresh);
+
+/* Moves all rows of a table that lies above into this one. */
+void rowtable_take(struct rowtable *t, struct rowtable *above);
+
+/* Forgets a row. */
+void rowtable_drop(struct rowtable *t, struct rowtable_row *row);
+
+/* Puts a family in order, where it is not. */
+bool rowtable_is_ordered(const struct rowtable *t, enum keyspace_cf family);
+void rowtable_put_in_order(struct rowtable *t, enum keyspace_cf family);
+
+/* Of an ordered family: how many rows, dropped ones too, have keys below this one. */
+size_t rowtable_below(const struct rowtable *t, enum keyspace_cf family, struct span key);

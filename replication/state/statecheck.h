@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Divergence detection. Equal logs give equal states unless memory, disk or software fails.
+ * Every STATECHECK_EVERY entries each node records its state hash and reports it
+ * (cluster/ha/verdict.h). If a majority agrees on another hash, that is committed to the log
+ * and the divergent node stops: its answers would be wrong, and a restart would not repair it.
+ *
+ * Plain data of one thread; zeroed is ready. */
+#pragma once
+
+#include <stdint.h>
+
+enum { STATECHECK_EVERY = 4096, STATECHECK_KEPT = 16 };
+
+struct statecheck_note {
+    uint64_t index, hash; /* index 0: none */
+};
+
+struct statecheck {
+    struct statecheck_note notes[STATECHECK_KEPT]; /* a ring by index */
+    struct statecheck_note last;
+};
+
+/* The state after the entry at index has this hash. */
+void statecheck_note(struct statecheck *c, uint64_t index, uint64_t hash);
+
+/* Returns 0 if equal or too old to compare; ERR_CORRUPT if this node's state differs. */
+int statecheck_compare(const struct statecheck *c, uint64_t index, uint64_t hash);

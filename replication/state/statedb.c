@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb.h"
+
+#include <assert.h>
+
+#include "base/sys/faults.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/state/statedb_core.h"
+#include "replication/state/statedb_scan.h"
+
+enum { CACHE_SIZE = 4 << 20 };
+
+/* ---- Hash chain ----------------------------------------------------------------------- */
+
+static uint64_t hash_number(uint64_t hash, uint64_t number)
+{
+    hash =
+        (hash ^ number) * UINT64_C(0x9e3779b97f4a7c15); /* 2^64 / golden ratio: spreads bits */
+    return hash ^ hash >> 29;
+}
+
+static uint64_t hash_bytes(uint64_t hash, struct span bytes)
+{
+    hash = hash_number(hash, bytes.size);
+    for (; bytes.size >= sizeof(uint64_t); bytes = span_from(bytes, sizeof(uint64_t))) {
+        uint64_t chunk = 0;
+        memcpy(&chunk, bytes.ptr, sizeof(chunk));
+        hash = hash_number(hash, le64toh(chunk));
+    }
+    uint64_t rest = 0;
+    for (size_t i = 0; i < bytes.size; i++)
+        rest |= (uint64_t)(unsigned char)bytes.ptr[i] << (8 * i);
+    return bytes.size ? hash_number(hash, rest) : hash;
+}
+
+/* ---- Life ----------------------------------------------------------------------------- */
+
+int statedb_open(const char *path, bool may_create, struct statedb **ret_db, struct strbuf *why)
+{
+    struct statebase *base = NULL;
+    const int rc = statebase_open(path, may_create, &base, why);
+    if (rc < 0)
+        return rc;
+    struct statedb *db = mem_zeroed(1, sizeof(*db));
+    rwlock_init(&db->lock);
+    db->base = base;
+    db->view.db = db->batch.db = db->batch.view.db = db;
+    db->batch.view.batch = &db->batch;
+    rowcache_init(&db->cache, CACHE_SIZE);
+    db->flushed = db->applied = base->applied;
+    cell_set(&db->index, db->applied.index);
+    *ret_db = db;
+    return 0;
+}
+
+void statedb_close(struct statedb *db)
+{
+    if (!db)
+        return;
+    assert(!db->flush);
+    statebase_close(db->base);
+    rowtable_done(&db->batch.rows);
+    rowtable_done(&db->rows);
+    rowtable_done(&db->sealed);
+    rowcache_done(&db->cache);
+    rwlock_done(&db->lock);
+    free(db);
+}
+
+struct statebase *statedb_exchange(struct statedb *db, struct statebase *base)
+{
+    assert(!db->batch.is_open && !db->flush && readers_are_gone(&base->readers));
+    struct statebase *former = db->base;
+    struct rowtable rows = db->rows, sealed = db->sealed;
+    rwlock_write(&db->lock);
+    db->base = base;
+    db->rows = db->sealed = (struct rowtable){0};
+    cell_set(&db->index, base->applied.index);
+    rwlock_leave(&db->lock);
+    db->flushed = db->applied = base->applied;
+    rowtable_done(&rows);
+    rowtable_done(&sealed);
+    rowcache_done(&db->cache);
+    rowcache_init(&db->cache, CACHE_SIZE);
+    return former;
+}
+
+const struct statedb_applied *statedb_get_applied(const struct statedb *db)
+{
+    return &db->applied;
+}
+
+uint64_t statedb_index(const struct statedb *db)
+{
+    return cell_get(&db->index);
+}
+
+const struct statedb_applied *statedb_get_flushed(const struct statedb *db)
+{
+    return &db->flushed;
+}
+
+/* ---- Reading -------------------------------------------------------------------------- */
+
+const struct statedb_view *statedb_view(const struct statedb *db)
+{
+    return &db->view;
+}
+
+int statedb_core_error(const struct statedb_view *view, char *error)
+{
+    const int rc = rocks_error(error, NULL);
+    if (view->batch && view->batch->rc == 0)
+        view->batch->rc = rc;
+    return rc;
+}
+
+/* Adds the value to ret_value: 1, 0, or an error. */
+static int get_from_base(const struct statedb_view *view, const struct statebase *base,
+                         enum keyspace_cf cf, struct span key, struct strbuf *ret_value)
+{
+    char *error = NULL;
+    rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
+        base->rocks.db, base->reading, statebase_family(base, cf), key.ptr, key.size, &error);
+    if (error)
+        return statedb_core_error(view, error);
+    if (!found)
+        return 0;
+    size_t size = 0;
+    const char *value = rocksdb_pinnableslice_value(found, &size);
+    strbuf_add(ret_value, span_of(value, size));
+    rocksdb_pinnableslice_destroy(found);
+    return 1;
+}
+
+static int get_from_row(const struct rowtable_row *row, struct strbuf *ret_value)
+{
+    if (!row->value)
+        return 0;
+    strbuf_add(ret_value, rowtable_value_span(row->value));
+    return 1;
+}
+
+/* The owning thread alone changes what is in memory, so it needs no lock. */
+static int get_through_batch(const struct statedb_view *view, enum keyspace_cf cf,
+                             struct span key, struct strbuf *ret_value)
+{
+    struct statedb *db = view->db;
+    const uint64_t hash = rowtable_hash(cf, key);
+    const struct rowtable_row *row = rowtable_find(&view->batch->rows, cf, key, hash);
+    if (!row)
+        row = rowtable_find(&db->rows, cf, key, hash);
+    if (!row)
+        row = rowtable_find(&db->sealed, cf, key, hash);
+    if (!row && statedb_core_is_beyond(db, cf, key))
+        return 0;
+    if (!row)
+        row = rowcache_find(&db->cache, cf, key, hash);
+    if (row)
+        return get_from_row(row, ret_value);
+    const int rc = get_from_base(view, db->base, cf, key, ret_value);
+    if (rc >= 0)
+        rowcache_put(&db->cache, cf, key, hash,
+                     rc ? rowtable_value_new(strbuf_span(ret_value)) : NULL);
+    return rc;
+}
+
+int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct span key,
+                struct strbuf *ret_value)
+{
+    struct statedb *db = view->db;
+    strbuf_clear(ret_value);
+    if (view->batch)
+        return get_through_batch(view, cf, key, ret_value);
+
+    const uint64_t hash = rowtable_hash(cf, key);
+    rwlock_read(&db->lock);
+    const struct rowtable_row *row = rowtable_find(&db->rows, cf, key, hash);
+    if (!row)
+        row = rowtable_find(&db->sealed, cf, key, hash);
+    const bool is_known = row || statedb_core_is_beyond(db, cf, key);
+    int rc = row ? get_from_row(row, ret_value) : 0;
+    struct statebase *base = db->base;
+    if (!is_known)
+        readers_enter(&base->readers);
+    rwlock_leave(&db->lock);
+    if (is_known)
+        return rc;
+    rc = get_from_base(view, base, cf, key, ret_value);
+    readers_leave(&base->readers);
+    return rc;
+}
+
+/* ---- Writing -------------------------------------------------------------------------- */
+
+struct statedb_batch *statedb_batch_begin(struct statedb *db)
+{
+    struct statedb_batch *b = &db->batch;
+    b->hash = db->applied.hash;
+    b->configuration_index = db->applied.configuration_index;
+    b->size = 0;
+    b->rc = 0;
+    b->is_open = true;
+    return b;
+}
+
+const struct statedb_view *statedb_batch_view(const struct statedb_batch *b)
+{
+    return &b->view;
+}
+
+static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
+                      struct span value, bool is_new)
+{
+    rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), rowtable_value_new(value), is_new);
+    b->hash = hash_bytes(hash_bytes(hash_number(b->hash, (uint64_t)cf << 1), key), value);
+    if (FAULT("statedb.put")) /* a bit that memory has turned */
+        b->hash ^= 1;
+    b->size += key.size + value.size;
+}
+
+void statedb_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
+                 struct span value)
+{
+    batch_put(b, cf, key, value, false);
+}
+
+void statedb_put_new(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
+                     struct span value)
+{
+    batch_put(b, cf, key, value, true);
+}
+
+void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span key)
+{
+    rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), NULL, false);
+    b->hash = hash_bytes(hash_number(b->hash, (uint64_t)cf << 1 | 1), key);
+    b->size += key.size;
+}
+
+void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct span lower,
+                          struct span upper)
+{
+    CLEANUP(strbuf_done) struct strbuf keys = {0}; /* be32 size, key: the batch must rest */
+    struct statedb_scan *scan = NULL;
+    struct span key;
+    if (statedb_scan_open(&b->view, cf, lower, upper, false, &scan) < 0)
+        return;
+    while (statedb_scan_next(scan, &key, NULL)) {
+        strbuf_add_u32be(&keys, (uint32_t)key.size);
+        strbuf_add(&keys, key);
+    }
+    if (statedb_scan_close(scan) < 0)
+        return; /* the batch has kept the error */
+    struct cursor c = cursor_of(strbuf_span(&keys).ptr, keys.size);
+    while (cursor_left(&c) > 0) {
+        const size_t size = cursor_u32be(&c);
+        const uint8_t *at = cursor_take(&c, size);
+        if (at)
+            statedb_delete(b, cf, span_of(at, size));
+    }
+}
+
+void statedb_batch_configuration(struct statedb_batch *b, uint64_t index)
+{
+    b->configuration_index = index;
+}
+
+size_t statedb_batch_size(const struct statedb_batch *b)
+{
+    return b->size;
+}
+
+uint64_t statedb_batch_hash(const struct statedb_batch *b)
+{
+    return b->hash;
+}
+
+int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
+{
+    struct statedb *db = b->db;
+    const struct statedb_applied applied = {.index = index,
+                                            .term = term,
+                                            .configuration_index = b->configuration_index,
+                                            .hash = b->hash};
+    const int rc = b->rc == 0 && db->is_failed ? ERR_STORAGE : b->rc;
+    if (rc == 0) {
+        rowcache_forget_rows(&db->cache, &b->rows);
+        rwlock_write(&db->lock);
+        rowtable_take(&db->rows, &b->rows);
+        cell_set(&db->index, index);
+        rwlock_leave(&db->lock);
+        db->applied = applied;
+    } else {
+        db->is_failed = true;
+    }
+    statedb_batch_abandon(b);
+    return rc;
+}
+
+void statedb_batch_abandon(struct statedb_batch *b)
+{
+    if (!b)
+        return;
+    rowtable_clear(&b->rows);
+    b->is_open = false;
+}
+
+/* ---- On disk -------------------------------------------------------------------------- */
+
+struct statebase *statedb_core_enter(const struct statedb *db)
+{
+    struct rwlock *lock = &((struct statedb *)(uintptr_t)db)->lock;
+    rwlock_read(lock);
+    struct statebase *base = db->base;
+    readers_enter(&base->readers);
+    rwlock_leave(lock);
+    return base;
+}
+
+static int make_checkpoint(const struct statebase *base, const char *path)
+{
+    char *error = NULL;
+    rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(base->rocks.db, &error);
+    if (error)
+        return rocks_error(error, NULL);
+    rocksdb_checkpoint_create(checkpoint, path, 0, &error);
+    rocksdb_checkpoint_object_destroy(checkpoint);
+    return rocks_error(error, NULL);
+}
+
+int statedb_checkpoint(const struct statedb *db, const char *path)
+{
+    struct statebase *base = statedb_core_enter(db);
+    const int rc = make_checkpoint(base, path);
+    readers_leave(&base->readers);
+    return rc;
+}
+
+uint64_t statedb_size(const struct statedb *db)
+{
+    struct statebase *base = statedb_core_enter(db);
+    uint64_t total = 0;
+    for (size_t i = 0; i < base->rocks.family_count; i++) {
+        uint64_t size = 0;
+        if (rocksdb_property_int_cf(base->rocks.db, base->rocks.families[i],
+                                    "rocksdb.total-sst-files-size", &size) == 0)
+            total += size;
+    }
+    readers_leave(&base->readers);
+    return total;
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Private to statedb*.c.
+ *
+ * Lookup order, newest first: the open batch (owning thread only), `rows` (committed), `sealed`
+ * (being flushed), then the database. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/cell.h"
+#include "base/event/rwlock.h"
+#include "base/util/strbuf.h"
+#include "replication/state/rowcache.h"
+#include "replication/state/rowtable.h"
+#include "replication/state/statebase.h"
+#include "replication/state/statedb.h"
+
+struct statedb_view {
+    struct statedb *db;
+    struct statedb_batch *batch; /* NULL, or what is read on top */
+};
+
+struct statedb_batch {
+    struct statedb *db;
+    struct statedb_view view;
+    struct rowtable rows;
+    uint64_t hash;
+    uint64_t configuration_index;
+    size_t size;
+    int rc; /* of the first read that failed */
+    bool is_open;
+};
+
+struct statedb {
+    struct statedb_view view;
+    struct statedb_batch batch;
+    struct rowcache cache; /* of the database, for reads through the batch */
+
+    /* Guards the four fields below and the base's last keys. Only the owning thread changes
+     * them, except for the row order. The index is read without the lock. A thread that reads
+     * the base after unlocking must be registered as its reader. */
+    struct rwlock lock;
+    struct cell index; /* of the last entry in rows */
+    struct rowtable rows;
+    struct rowtable sealed; /* being flushed: older than rows, newer than the database */
+    struct statebase *base; /* the database */
+
+    struct statedb_applied applied; /* rows and database together */
+    struct statedb_applied flushed; /* the database alone */
+    struct statedb_flush *flush;    /* under way */
+    bool is_failed;
+};
+
+/* The database holds nothing from this key on. Under the lock, or on the owning thread. */
+static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspace_cf cf,
+                                          struct span key)
+{
+    return span_compare(key, strbuf_span(&db->base->last_keys[cf])) > 0;
+}
+
+/* Converts a read error to a code, also stored in the view's batch. Frees the text. */
+int statedb_core_error(const struct statedb_view *view, char *error);
+
+/* Returns the current database and registers a reader, which must leave it. Any thread. */
+struct statebase *statedb_core_enter(const struct statedb *db);

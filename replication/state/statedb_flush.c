@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb_flush.h"
+
+#include <assert.h>
+#include <endian.h>
+
+#include "base/sys/faults.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/state/statedb_core.h"
+
+enum { KEY_GROUP_SIZE = 4 };
+
+struct flush_row {
+    uint64_t start; /* of the key behind its group: settles most comparisons */
+    const struct rowtable_row *row;
+};
+
+struct statedb_flush {
+    struct statedb *db;
+    struct statedb_applied applied;
+    struct flush_row *rows; /* of the sealed table, which does not change */
+    size_t count;
+    const struct rowtable_row *last[KEYSPACE_CF_COUNT]; /* highest key put; NULL: none */
+    struct rowtable written;                            /* to be freed */
+    int rc;
+};
+
+size_t statedb_flush_size(const struct statedb *db)
+{
+    return db->rows.size;
+}
+
+bool statedb_flush_is_busy(const struct statedb *db)
+{
+    return db->flush != NULL;
+}
+
+struct statedb_flush *statedb_flush_hold(struct statedb *db)
+{
+    assert(!db->batch.is_open);
+    if (db->flush || db->is_failed)
+        return NULL;
+    struct statedb_flush *f = mem_zeroed(1, sizeof(*f));
+    f->db = db;
+    f->applied = db->applied;
+    rwlock_write(&db->lock);
+    db->sealed = db->rows;
+    db->rows = (struct rowtable){0};
+    rwlock_leave(&db->lock);
+    db->flush = f;
+    return f;
+}
+
+struct statedb_flush *statedb_flush_begin(struct statedb *db)
+{
+    return db->applied.index == db->flushed.index ? NULL : statedb_flush_hold(db);
+}
+
+/* Under the lock, because a scan may put the rows in order; what they hold does not change. */
+static void take_rows(struct statedb_flush *f)
+{
+    const struct rowtable *t = &f->db->sealed;
+    size_t capacity = 0;
+    rwlock_read(&f->db->lock);
+    for (size_t cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        capacity += t->order[cf].count;
+    f->rows = mem_resized(NULL, capacity, sizeof(*f->rows));
+    for (size_t cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        for (size_t i = 0; i < t->order[cf].count; i++)
+            f->rows[f->count++].row = t->order[cf].rows[i];
+    rwlock_leave(&f->db->lock);
+
+    size_t kept = 0;
+    for (size_t i = 0; i < f->count; i++)
+        if (!f->rows[i].row->is_dropped)
+            f->rows[kept++] = f->rows[i];
+    f->count = kept;
+}
+
+static uint64_t key_start(const struct rowtable_row *row)
+{
+    uint64_t start = 0;
+    const struct span key = span_from(rowtable_key(row), KEY_GROUP_SIZE);
+    memcpy(&start, key.ptr, key.size < sizeof(start) ? key.size : sizeof(start));
+    return be64toh(start);
+}
+
+static int compare_flush_rows(const void *a, const void *b)
+{
+    const struct flush_row *x = a, *y = b;
+    if (x->start != y->start)
+        return x->start < y->start ? -1 : 1;
+    return span_compare(rowtable_key(x->row), rowtable_key(y->row));
+}
+
+/* By family, as they stand, and, within a group, by key: neighbours in the database are
+ * written one after another. */
+static void sort_rows(struct statedb_flush *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        f->rows[i].start = key_start(f->rows[i].row);
+    for (size_t from = 0, to = 0; from < f->count; from = to) {
+        while (to < f->count && f->rows[to].row->family == f->rows[from].row->family)
+            to++;
+        qsort(f->rows + from, to - from, sizeof(*f->rows), compare_flush_rows);
+    }
+}
+
+static void note_last(const struct rowtable_row **last, const struct rowtable_row *row)
+{
+    if (!*last || span_compare(rowtable_key(row), rowtable_key(*last)) > 0)
+        *last = row;
+}
+
+static void add_applied(rocksdb_writebatch_t *batch, const struct statedb_flush *f)
+{
+    CLEANUP(strbuf_done) struct strbuf row = {0};
+    strbuf_add_u64be(&row, f->applied.index);
+    strbuf_add_u64be(&row, f->applied.term);
+    strbuf_add_u64be(&row, f->applied.configuration_index);
+    strbuf_add_u64be(&row, f->applied.hash);
+    rocksdb_writebatch_put_cf(batch, f->db->base->rocks.families[0], STATEBASE_APPLIED_KEY,
+                              strlen(STATEBASE_APPLIED_KEY), row.data, row.size);
+}
+
+void statedb_flush_write(struct statedb_flush *f)
+{
+    if (FAULT("statedb.write")) {
+        f->rc = ERR_STORAGE;
+        return;
+    }
+    take_rows(f);
+    sort_rows(f);
+    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
+    for (size_t i = 0; i < f->count; i++) {
+        const struct rowtable_row *row = f->rows[i].row;
+        const struct rowtable_value *value = row->value;
+        rocksdb_column_family_handle_t *family =
+            statebase_family(f->db->base, (enum keyspace_cf)row->family);
+        if (value) {
+            rocksdb_writebatch_put_cf(batch, family, row->key, row->key_size, value->bytes,
+                                      value->size);
+            note_last(&f->last[row->family], row);
+        } else {
+            rocksdb_writebatch_delete_cf(batch, family, row->key, row->key_size);
+        }
+    }
+    add_applied(batch, f);
+    char *error = NULL;
+    rocksdb_write(f->db->base->rocks.db, f->db->base->writing, batch, &error);
+    rocksdb_writebatch_destroy(batch);
+    f->rc = rocks_error(error, NULL);
+}
+
+static void note_last_key(struct strbuf *last, const struct rowtable_row *row)
+{
+    if (!row || span_compare(rowtable_key(row), strbuf_span(last)) <= 0)
+        return;
+    strbuf_clear(last);
+    strbuf_add(last, rowtable_key(row));
+}
+
+int statedb_flush_end(struct statedb_flush *f)
+{
+    struct statedb *db = f->db;
+    assert(db->flush == f);
+    db->flush = NULL;
+    if (f->rc < 0) {
+        db->is_failed = true; /* and the rows stay where they are */
+        return f->rc;
+    }
+    rwlock_write(&db->lock);
+    for (size_t cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        note_last_key(&db->base->last_keys[cf], f->last[cf]);
+    f->written = db->sealed;
+    db->sealed = (struct rowtable){0};
+    rwlock_leave(&db->lock);
+    db->flushed = f->applied;
+    return 0;
+}
+
+void statedb_flush_free(struct statedb_flush *f)
+{
+    rowtable_done(&f->written);
+    free(f->rows);
+    free(f);
+}
+
+int statedb_flush_sync(struct statedb *db)
+{
+    if (FAULT("statedb.flush"))
+        return ERR_STORAGE;
+    char *error = NULL;
+    rocksdb_flush_wal(db->base->rocks.db, 1, &error);
+    return rocks_error(error, NULL);
+}
+
+void statedb_flush_forget(struct statedb *db)
+{
+    assert(!db->batch.is_open);
+    const size_t size_max = db->cache.size_max;
+    rowcache_done(&db->cache);
+    rowcache_init(&db->cache, size_max);
+    rowtable_done(&db->batch.rows);
+    if (db->rows.count > 0 || db->flush)
+        return;
+    rwlock_write(&db->lock);
+    rowtable_done(&db->rows);
+    rwlock_leave(&db->lock);
+}
+
+void statedb_flush_cool(const struct statedb *db)
+{
+    struct statebase *base = statedb_core_enter(db);
+    rocks_cool(&base->rocks);
+    readers_leave(&base->readers);
+}
+
+int statedb_flush_all(struct statedb *db)
+{
+    struct statedb_flush *f = statedb_flush_begin(db);
+    if (f) {
+        statedb_flush_write(f);
+        const int rc = statedb_flush_end(f);
+        statedb_flush_free(f);
+        if (rc < 0)
+            return rc;
+    }
+    return db->is_failed ? ERR_STORAGE : statedb_flush_sync(db);
+}

@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb_scan.h"
+
+#include "base/util/mem.h"
+#include "replication/state/statedb_core.h"
+
+enum { PIECE_ROWS_MAX = 64, SCAN_TABLES_MAX = 3 };
+
+/* A row of memory, copied into the piece. */
+struct scan_row {
+    size_t key_at, key_size, value_at, value_size;
+    bool is_deleted;
+};
+
+struct statedb_scan {
+    const struct statedb_view *view;
+    enum keyspace_cf cf;
+    bool is_reverse;
+    bool has_upper;
+    struct strbuf lower, upper; /* of what is still to come */
+
+    /* The piece: rows of memory over those of the database. */
+    struct strbuf bytes;
+    struct scan_row rows[PIECE_ROWS_MAX];
+    size_t row_count, row_next;
+    bool has_more;          /* memory has rows behind the piece */
+    struct statebase *base; /* read by it */
+    rocksdb_readoptions_t *reading;
+    rocksdb_iterator_t *it; /* NULL: the database has nothing there */
+    bool is_it_used;        /* its row was handed out */
+    int rc;
+};
+
+/* ---- Rows of memory ------------------------------------------------------------------- */
+
+/* Where a table's rows of the range begin, and how many there are. */
+struct scan_range {
+    struct rowtable_row **rows;
+    size_t from, to;
+};
+
+static struct scan_range scan_range_of(const struct statedb_scan *s, const struct rowtable *t)
+{
+    const size_t end = t->order[s->cf].count;
+    struct scan_range r = {.rows = t->order[s->cf].rows, .from = 0, .to = end};
+    if (s->lower.size)
+        r.from = rowtable_below(t, s->cf, strbuf_span(&s->lower));
+    if (s->has_upper)
+        r.to = rowtable_below(t, s->cf, strbuf_span(&s->upper));
+    if (r.to < r.from)
+        r.to = r.from;
+    return r;
+}
+
+/* The next row of a range, not dropped; NULL at its end. */
+static const struct rowtable_row *scan_range_first(struct scan_range *r, bool is_reverse)
+{
+    while (r->from < r->to) {
+        const struct rowtable_row *row = r->rows[is_reverse ? r->to - 1 : r->from];
+        if (!row->is_dropped)
+            return row;
+        if (is_reverse)
+            r->to--;
+        else
+            r->from++;
+    }
+    return NULL;
+}
+
+static void scan_add(struct statedb_scan *s, const struct rowtable_row *row)
+{
+    struct scan_row *to = &s->rows[s->row_count++];
+    to->key_at = s->bytes.size;
+    to->key_size = row->key_size;
+    strbuf_add(&s->bytes, rowtable_key(row));
+    to->is_deleted = !row->value;
+    to->value_at = s->bytes.size;
+    to->value_size = row->value ? row->value->size : 0;
+    if (row->value)
+        strbuf_add(&s->bytes, rowtable_value_span(row->value));
+}
+
+/* The tables of memory, from the newest to the oldest. */
+static size_t scan_tables(const struct statedb_scan *s,
+                          struct rowtable *ret_tables[SCAN_TABLES_MAX])
+{
+    struct statedb *db = s->view->db;
+    size_t count = 0;
+    if (s->view->batch)
+        ret_tables[count++] = &s->view->batch->rows;
+    ret_tables[count++] = &db->rows;
+    ret_tables[count++] = &db->sealed;
+    return count;
+}
+
+/* Copies the next row of all, the newest of its key, and passes it in each range. False at
+ * the end, or when the piece is full. */
+static bool scan_copy_row(struct statedb_scan *s, struct scan_range *ranges, size_t count)
+{
+    const struct rowtable_row *next = NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct rowtable_row *row = scan_range_first(&ranges[i], s->is_reverse);
+        const int order =
+            !row || !next ? 0 : span_compare(rowtable_key(row), rowtable_key(next));
+        if (row && (!next || (s->is_reverse ? order > 0 : order < 0)))
+            next = row;
+    }
+    if (!next)
+        return false;
+    if (s->row_count == PIECE_ROWS_MAX) {
+        s->has_more = true;
+        return false;
+    }
+    scan_add(s, next);
+    for (size_t i = 0; i < count; i++) {
+        const struct rowtable_row *row = scan_range_first(&ranges[i], s->is_reverse);
+        if (!row || !span_equal(rowtable_key(row), rowtable_key(next)))
+            continue;
+        if (s->is_reverse)
+            ranges[i].to--;
+        else
+            ranges[i].from++;
+    }
+    return true;
+}
+
+static void scan_copy(struct statedb_scan *s)
+{
+    struct rowtable *tables[SCAN_TABLES_MAX];
+    struct scan_range ranges[SCAN_TABLES_MAX];
+    const size_t count = scan_tables(s, tables);
+    for (size_t i = 0; i < count; i++)
+        ranges[i] = scan_range_of(s, tables[i]);
+    while (scan_copy_row(s, ranges, count))
+        continue;
+}
+
+/* ---- Pieces --------------------------------------------------------------------------- */
+
+static void scan_leave_database(struct statedb_scan *s)
+{
+    if (s->it) {
+        char *error = NULL;
+        rocksdb_iter_get_error(s->it, &error);
+        rocksdb_iter_destroy(s->it);
+        if (error)
+            s->rc = statedb_core_error(s->view, error);
+    }
+    if (s->reading)
+        rocksdb_readoptions_destroy(s->reading);
+    if (s->base)
+        readers_leave(&s->base->readers);
+    s->base = NULL;
+    s->it = NULL;
+    s->reading = NULL;
+    s->is_it_used = false;
+}
+
+/* The bounds are the iterator's as long as it lives. */
+static void scan_enter_database(struct statedb_scan *s)
+{
+    struct statedb *db = s->view->db;
+    const struct span lower = strbuf_span(&s->lower);
+    const struct span upper = strbuf_span(&s->upper);
+    if (statedb_core_is_beyond(db, s->cf, lower))
+        return;
+    s->reading = rocksdb_readoptions_create();
+    if (lower.size)
+        rocksdb_readoptions_set_iterate_lower_bound(s->reading, lower.ptr, lower.size);
+    if (s->has_upper)
+        rocksdb_readoptions_set_iterate_upper_bound(s->reading, upper.ptr, upper.size);
+    s->base = db->base;
+    readers_enter(&s->base->readers);
+    s->it = rocksdb_create_iterator_cf(s->base->rocks.db, s->reading,
+                                       statebase_family(s->base, s->cf));
+    if (!s->is_reverse)
+        rocksdb_iter_seek(s->it, lower.ptr, lower.size);
+    else
+        rocksdb_iter_seek_to_last(s->it);
+}
+
+/* Rows put into memory make their order when somebody asks: changing it needs the lock. */
+static void scan_lock_ordered(struct statedb *db, enum keyspace_cf cf)
+{
+    for (;;) {
+        rwlock_read(&db->lock);
+        if (rowtable_is_ordered(&db->rows, cf) && rowtable_is_ordered(&db->sealed, cf))
+            return;
+        rwlock_leave(&db->lock);
+        rwlock_write(&db->lock);
+        rowtable_put_in_order(&db->rows, cf);
+        rowtable_put_in_order(&db->sealed, cf);
+        rwlock_leave(&db->lock);
+    }
+}
+
+static void scan_take_piece(struct statedb_scan *s)
+{
+    struct statedb *db = s->view->db;
+    strbuf_clear(&s->bytes);
+    s->row_count = s->row_next = 0;
+    s->has_more = false;
+    if (s->view->batch)
+        rowtable_put_in_order(&s->view->batch->rows, s->cf);
+    scan_lock_ordered(db, s->cf);
+    scan_copy(s);
+    scan_enter_database(s);
+    rwlock_leave(&db->lock);
+}
+
+/* Goes on behind the last row of the piece. */
+static void scan_take_next_piece(struct statedb_scan *s)
+{
+    const struct scan_row *last = &s->rows[s->row_count - 1];
+    const struct span key = span_of(s->bytes.data + last->key_at, last->key_size);
+    scan_leave_database(s);
+    if (s->is_reverse) {
+        strbuf_clear(&s->upper);
+        strbuf_add(&s->upper, key);
+        s->has_upper = true;
+    } else {
+        strbuf_clear(&s->lower);
+        strbuf_add(&s->lower, key);
+        strbuf_add_byte(&s->lower, '\0'); /* the key right behind it */
+    }
+    scan_take_piece(s);
+}
+
+/* ---- Rows ----------------------------------------------------------------------------- */
+
+int statedb_scan_open(const struct statedb_view *view, enum keyspace_cf cf, struct span lower,
+                      struct span upper, bool is_reverse, struct statedb_scan **ret_scan)
+{
+    struct statedb_scan *s = mem_resized(NULL, 1, sizeof(*s));
+    s->view = view;
+    s->cf = cf;
+    s->is_reverse = is_reverse;
+    s->has_upper = !span_is_none(upper);
+    s->lower = s->upper = s->bytes = (struct strbuf){0};
+    s->base = NULL;
+    s->reading = NULL;
+    s->it = NULL;
+    s->is_it_used = false;
+    s->rc = 0;
+    strbuf_add(&s->lower, lower);
+    strbuf_add(&s->upper, upper);
+    scan_take_piece(s);
+    *ret_scan = s;
+    return 0;
+}
+
+/* The database's row, or SPAN_NONE. */
+static struct span scan_database_key(struct statedb_scan *s)
+{
+    if (!s->it)
+        return SPAN_NONE;
+    if (s->is_it_used && rocksdb_iter_valid(s->it))
+        (s->is_reverse ? rocksdb_iter_prev : rocksdb_iter_next)(s->it);
+    s->is_it_used = false;
+    if (!rocksdb_iter_valid(s->it))
+        return SPAN_NONE;
+    struct span key;
+    key.ptr = rocksdb_iter_key(s->it, &key.size);
+    return key;
+}
+
+static bool scan_has_row(struct statedb_scan *s)
+{
+    if (s->row_next == s->row_count && s->has_more)
+        scan_take_next_piece(s);
+    return s->row_next < s->row_count;
+}
+
+static void scan_give(struct span key, struct span value, struct span *ret_key,
+                      struct span *ret_value)
+{
+    if (ret_key)
+        *ret_key = key;
+    if (ret_value)
+        *ret_value = value;
+}
+
+/* How the piece's next row stands to the database's: below 0 it comes first, 0 it hides it. */
+static int scan_compare(const struct statedb_scan *s, struct span mine, struct span theirs)
+{
+    if (span_is_none(mine))
+        return 1;
+    if (span_is_none(theirs))
+        return -1;
+    return span_compare(mine, theirs) * (s->is_reverse ? -1 : 1);
+}
+
+bool statedb_scan_next(struct statedb_scan *s, struct span *ret_key, struct span *ret_value)
+{
+    while (s->rc == 0) {
+        const bool has_row = scan_has_row(s);
+        const struct span theirs = scan_database_key(s);
+        if (!has_row && span_is_none(theirs))
+            return false;
+        const struct scan_row *row = &s->rows[s->row_next];
+        const struct span mine =
+            has_row ? span_of(s->bytes.data + row->key_at, row->key_size) : SPAN_NONE;
+        const int order = scan_compare(s, mine, theirs);
+        s->is_it_used = order >= 0; /* passed over when memory knows better */
+        if (order > 0) {
+            struct span value;
+            value.ptr = rocksdb_iter_value(s->it, &value.size);
+            scan_give(theirs, value, ret_key, ret_value);
+            return true;
+        }
+        s->row_next++;
+        if (row->is_deleted)
+            continue;
+        scan_give(mine, span_of(s->bytes.data + row->value_at, row->value_size), ret_key,
+                  ret_value);
+        return true;
+    }
+    return false;
+}
+
+int statedb_scan_close(struct statedb_scan *s)
+{
+    if (!s)
+        return 0;
+    scan_leave_database(s);
+    const int rc = s->rc;
+    strbuf_done(&s->lower);
+    strbuf_done(&s->upper);
+    strbuf_done(&s->bytes);
+    free(s);
+    return rc;
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statewriter.h"
+
+#include "base/event/loop.h"
+#include "base/event/standback.h"
+#include "base/util/allocator.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "replication/log/raftdb.h"
+#include "replication/state/quiet.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
+
+/* Of the writing thread: it must not hold up what people wait for, where all share a core, nor
+ * starve when that core is full. */
+enum { WRITER_STANDBACK = 4 };
+
+struct statewriter {
+    struct loop *loop; /* the writing thread */
+    struct loop *home;
+    struct statedb *statedb;
+    const struct raftdb *raftdb;
+    statewriter_written_fn written;
+    struct wheel_timer look;
+    struct quiet quiet;
+    struct statewriter_job *job; /* under way */
+};
+
+/* Goes to the writing thread, comes back, and goes again to be freed. */
+struct statewriter_job {
+    struct message message;
+    struct statewriter *writer; /* NULL: gone, and it has ended the flush */
+    struct loop *home;
+    struct statedb_flush *flush; /* may be NULL */
+    const char *copy_path;       /* NULL: no checkpoint */
+    statewriter_copied_fn copied;
+    void *copied_arg;
+    int copied_rc;
+    bool is_cooling;
+    const struct statedb *statedb;
+    const struct raftdb *raftdb;
+};
+
+static void flush_job_free(struct statewriter_job *job)
+{
+    if (job->flush)
+        statedb_flush_free(job->flush);
+    free(job);
+}
+
+static void flush_done(struct message *self, void *owner)
+{
+    (void)owner;
+    flush_job_free((struct statewriter_job *)self);
+}
+
+static void flush_done_undelivered(struct message *self)
+{
+    flush_job_free((struct statewriter_job *)self);
+}
+
+static void flush_came_home(struct message *self, void *owner)
+{
+    struct statewriter_job *job = (struct statewriter_job *)self;
+    struct statewriter *w = job->writer;
+    if (!w) {
+        flush_job_free(job);
+        return;
+    }
+    w->job = NULL;
+    const int rc = job->flush ? statedb_flush_end(job->flush) : 0;
+    const struct statewriter_job done = *job;
+    job->message.deliver = flush_done;
+    job->message.discard = flush_done_undelivered;
+    loop_reply(w->loop, &job->message);
+    if (done.copied)
+        done.copied(rc < 0 ? rc : done.copied_rc, done.copied_arg);
+    if (done.flush)
+        w->written(rc, owner);
+}
+
+static void flush_discarded(struct message *self)
+{
+    struct statewriter_job *job = (struct statewriter_job *)self;
+    if (job->writer) {
+        job->writer->job = NULL;
+        if (job->flush)
+            (void)statedb_flush_end(job->flush);
+    }
+    flush_job_free(job);
+}
+
+static void flush_due(struct message *self, void *owner)
+{
+    (void)owner;
+    struct statewriter_job *job = (struct statewriter_job *)self;
+    standback_thread(WRITER_STANDBACK);
+    if (job->flush)
+        statedb_flush_write(job->flush);
+    if (job->copy_path)
+        job->copied_rc = statedb_checkpoint(job->statedb, job->copy_path);
+    if (job->is_cooling) {
+        statedb_flush_cool(job->statedb);
+        raftdb_cool(job->raftdb);
+        allocator_trim();
+    }
+    job->message.deliver = flush_came_home;
+    loop_reply(job->home, &job->message);
+}
+
+/* what: the job, but for what is the same in all. */
+static void statewriter_send(struct statewriter *w, const struct statewriter_job *what)
+{
+    w->job = mem_zeroed(1, sizeof(*w->job));
+    *w->job = *what;
+    w->job->message = (struct message){.deliver = flush_due, .discard = flush_discarded};
+    w->job->writer = w;
+    w->job->home = w->home;
+    w->job->statedb = w->statedb;
+    w->job->raftdb = w->raftdb;
+    loop_reply(w->loop, &w->job->message);
+}
+
+bool statewriter_copy(struct statewriter *w, const char *path, statewriter_copied_fn copied,
+                      void *arg)
+{
+    struct statedb_flush *flush = w->job ? NULL : statedb_flush_hold(w->statedb);
+    if (!flush)
+        return false;
+    statewriter_send(
+        w, &(struct statewriter_job){
+               .flush = flush, .copy_path = path, .copied = copied, .copied_arg = arg});
+    return true;
+}
+
+void statewriter_flush(struct statewriter *w)
+{
+    struct statedb_flush *flush = w->job ? NULL : statedb_flush_begin(w->statedb);
+    if (flush)
+        statewriter_send(w, &(struct statewriter_job){.flush = flush});
+}
+
+static void quiet_looked(struct wheel_timer *timer, void *arg)
+{
+    struct statewriter *w = arg;
+    const enum quiet_action action =
+        quiet_step(&w->quiet, statedb_get_applied(w->statedb)->index);
+    wheel_set(loop_wheel(w->home), timer, loop_now_ms(w->home) + QUIET_LOOK_MS);
+    if (action == QUIET_FLUSH)
+        statewriter_flush(w);
+    if (action != QUIET_COOL || w->job)
+        return;
+    statedb_flush_forget(w->statedb);
+    statewriter_send(w, &(struct statewriter_job){.is_cooling = true});
+}
+
+bool statewriter_is_busy(const struct statewriter *w)
+{
+    return w->job != NULL;
+}
+
+int statewriter_open(struct statedb *statedb, const struct raftdb *raftdb, struct loop *home,
+                     statewriter_written_fn written, struct statewriter **ret_writer)
+{
+    CLEANUP(mem_release) struct statewriter *w = mem_zeroed(1, sizeof(*w));
+    w->statedb = statedb;
+    w->raftdb = raftdb;
+    w->home = home;
+    w->written = written;
+    w->look = (struct wheel_timer){.expired = quiet_looked, .arg = w};
+    int rc = loop_new("state-writer", 1, &w->loop);
+    if (rc < 0)
+        return rc;
+    loop_set_owner(w->loop, w);
+    rc = loop_start(w->loop);
+    if (rc < 0) {
+        loop_free(w->loop);
+        return rc;
+    }
+    wheel_set(loop_wheel(home), &w->look, loop_now_ms(home) + QUIET_LOOK_MS);
+    *ret_writer = STEAL(w);
+    return 0;
+}
+
+void statewriter_close(struct statewriter *w)
+{
+    if (!w)
+        return;
+    wheel_cancel(loop_wheel(w->home), &w->look);
+    loop_stop(w->loop);
+    loop_join(w->loop);
+    loop_free(w->loop);
+    if (w->job) { /* it is on its way home */
+        w->job->writer = NULL;
+        if (w->job->flush)
+            (void)statedb_flush_end(w->job->flush);
+    }
+    free(w);
+}

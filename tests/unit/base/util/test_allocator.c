@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <dlfcn.h>
+#include <stdlib.h>
+
+#include "base/util/allocator.h"
+
+/* With jemalloc it is tuned, with any other allocator nothing happens; memory is to be had
+ * afterwards either way. */
+static void tunes_what_is_there(void **state)
+{
+    (void)state;
+    assert_int_equal(allocator_tune(), dlsym(RTLD_DEFAULT, "mallctl") != NULL);
+    void *memory = malloc(100);
+    assert_non_null(memory);
+    free(memory);
+    allocator_trim();
+    memory = malloc(100);
+    assert_non_null(memory);
+    free(memory);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(tunes_what_is_there)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <presenced/link/v1/link.pb-c.h>
+
+#include "base/util/err.h"
+#include "cluster/cluster.h"
+#include "cluster/ha/nodereport.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/replica.h"
+
+static void what_was_told_is_heard(void **state)
+{
+    (void)state;
+    struct strbuf bytes = {0};
+    uint64_t now_us = 0;
+    const struct cluster_report told = {.applied_index = 7,
+                                        .epoch = 3,
+                                        .is_ready = true,
+                                        .disk_free = 1ULL << 40,
+                                        .check_hash = UINT64_MAX,
+                                        .reached = {UINT64_MAX, 5},
+                                        .reached_count = 2,
+                                        .still_ms = 2000,
+                                        .gone = {5, 6},
+                                        .gone_count = 2,
+                                        .version = "1.2",
+                                        .trouble = "the disk is full"};
+    struct cluster_report heard;
+    nodereport_pack(&told, 99, &bytes);
+    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &heard, &now_us), 0);
+    assert_true(heard.applied_index == 7 && heard.epoch == 3 && heard.is_ready);
+    assert_true(heard.disk_free == 1ULL << 40 && heard.check_hash == UINT64_MAX);
+    assert_true(heard.still_ms == 2000 && heard.gone_count == 2 && heard.gone[1] == 6);
+    assert_string_equal(heard.version, "1.2");
+    assert_string_equal(heard.trouble, "the disk is full");
+    assert_true(heard.reached_count == 2 && heard.reached[0] == UINT64_MAX);
+    assert_int_equal(heard.reached[1], 5);
+    assert_int_equal(now_us, 99);
+    strbuf_done(&bytes);
+}
+
+static void a_report_begins_with_the_replica(void **state)
+{
+    (void)state;
+    struct cluster_report report;
+    const struct replica_status status = {.epoch = 3, .applied_index = 7, .disk_free = 9};
+    memset(&report, 1, sizeof(report));
+    nodereport_fill(&status, "1.2", &report);
+    assert_true(report.epoch == 3 && report.applied_index == 7 && report.disk_free == 9);
+    assert_string_equal(report.version, "1.2");
+    assert_true(report.reached_count == 0 && report.trouble[0] == '\0');
+}
+
+static void other_messages_are_none(void **state)
+{
+    static const struct span others[] = {{"", 0}, {"\x12\1x", 3}, {"\x0a\5x", 3}};
+    (void)state;
+    struct cluster_report heard;
+    uint64_t now_us = 0;
+    for (size_t i = 0; i < COUNT_OF(others); i++)
+        assert_int_equal(nodereport_unpack(others[i], &heard, &now_us), ERR_PROTOCOL);
+}
+
+static void more_nodes_than_we_know_of(void **state)
+{
+    (void)state;
+    struct strbuf bytes = {0};
+    uint64_t now_us = 0, reached[CLUSTER_NODES_MAX + 1] = {0};
+    struct cluster_report heard;
+    Link__Live live = LINK__LIVE__INIT;
+    Link__NodeReport report = LINK__NODE_REPORT__INIT;
+    report.reached = reached;
+    report.n_reached = COUNT_OF(reached);
+    live.body_case = LINK__LIVE__BODY_REPORT;
+    live.report = &report;
+    rpc_message_pack(&live.base, &bytes);
+    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &heard, &now_us), 0);
+    assert_int_equal(heard.reached_count, CLUSTER_NODES_MAX);
+    strbuf_done(&bytes);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_was_told_is_heard),
+        cmocka_unit_test(a_report_begins_with_the_replica),
+        cmocka_unit_test(other_messages_are_none),
+        cmocka_unit_test(more_nodes_than_we_know_of),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "cluster/ha/nodeview.h"
+#include "replication/replica.h"
+#include "tests/support/store.h"
+
+enum { NOW_MS = 5000 };
+
+/* Nodes 1 (this one) and 2, and 3, which was removed. */
+static void view_make(struct nodeview *v)
+{
+    *v = (struct nodeview){.self = 1, .row_count = 3};
+    for (uint64_t i = 0; i < 3; i++) {
+        char name[8];
+        (void)snprintf(name, sizeof(name), "n%d", (int)i + 1);
+        char address[] = "192.0.2.1";
+        char *addresses[] = {address};
+        Store__NodeRow row = STORE__NODE_ROW__INIT;
+        uint8_t bytes[256];
+        row.node_id = i + 1;
+        row.name = name;
+        row.is_removed = i == 2;
+        row.addresses = addresses;
+        row.n_addresses = 1;
+        row.port = 7500;
+        v->rows[i] = store__node_row__unpack(NULL, store__node_row__pack(&row, bytes), bytes);
+    }
+}
+
+/* More nodes than a view holds have come and gone over the years. */
+static void removed_nodes_leave_the_view(void **state)
+{
+    enum { LAST = CLUSTER_NODES_MAX + 10, STILL_COUNTED = 5 };
+    (void)state;
+    struct nodeview v = {.self = 1};
+    struct replica_group group = {.member_count = 1, .members = {{.id = STILL_COUNTED}}};
+    struct links_peer peers[CLUSTER_NODES_MAX];
+    struct store s;
+    store_open(&s);
+    (void)store_init(&s);
+    for (uint64_t id = 2; id <= LAST; id++) {
+        (void)store_token(&s, (char)id, 60);
+        assert_string_equal(store_join(&s, (char)id, id, "n2", 0).reason, "");
+        if (id < LAST)
+            (void)store_node_remove(&s, id, "");
+    }
+    nodeview_read(&v, store_view(&s), &group);
+    assert_int_equal(v.row_count, 3);
+    assert_non_null(nodeview_find(&v, 1));
+    assert_int_equal(nodeview_peers(&v, peers), 2); /* the vote of one may be needed */
+    assert_true(peers[0].id == STILL_COUNTED && peers[0].port == 7500);
+    assert_int_equal(peers[1].id, LAST);
+    assert_false(nodeview_has_left(&v, store_view(&s), STILL_COUNTED));
+    group.member_count = 0;
+    nodeview_read(&v, store_view(&s), &group);
+    assert_int_equal(nodeview_peers(&v, peers), 1);
+    assert_true(nodeview_has_left(&v, store_view(&s), STILL_COUNTED));
+    assert_false(nodeview_has_left(&v, store_view(&s), LAST + 1));
+    nodeview_done(&v);
+    store_close(&s);
+}
+
+static void the_picture_has_what_was_seen(void **state)
+{
+    (void)state;
+    struct nodeview v;
+    const struct replica_group group = {.member_count = 2,
+                                        .members = {{.id = 1, .role = MEMBERSHIP_VOTER},
+                                                    {.id = 2, .role = MEMBERSHIP_STANDBY}}};
+    const struct cluster_report report = {.applied_index = 7, .version = "1.2"};
+    view_make(&v);
+    assert_true(nodeview_link(&v, 2, false, "connection refused"));
+    assert_false(nodeview_link(&v, 2, false, "connection refused"));
+    struct cluster_nodes *nodes = nodeview_picture(&v, &group, NOW_MS);
+    assert_int_equal(nodes->count, 2);
+    assert_true(nodes->nodes[0].is_self && nodes->nodes[0].is_up && nodes->nodes[0].is_voter);
+    const struct cluster_node *other = &nodes->nodes[1];
+    assert_true(!other->is_up && other->is_member && !other->is_voter);
+    assert_string_equal(other->why, "connection refused");
+    assert_string_equal(other->address, "192.0.2.1");
+    assert_true(other->silent_ms == UINT64_MAX);
+    published_unref(&nodes->value);
+
+    assert_true(nodeview_link(&v, 2, true, ""));
+    nodeview_report(&v, 2, &report, -20, NOW_MS - 300);
+    nodes = nodeview_picture(&v, &group, NOW_MS);
+    other = &nodes->nodes[1];
+    assert_true(other->is_up && other->silent_ms == 300 && other->clock_ahead_ms == -20);
+    assert_int_equal(other->report.applied_index, 7);
+    assert_string_equal(other->why, "");
+    published_unref(&nodes->value);
+    nodeview_done(&v);
+}
+
+static void who_takes_part_in_live_messages(void **state)
+{
+    (void)state;
+    struct nodeview v;
+    struct livemesh_node nodes[CLUSTER_NODES_MAX];
+    uint64_t reached[CLUSTER_NODES_MAX];
+    view_make(&v);
+    v.rows[1]->role = STORE__NODE_ROLE__NODE_WITNESS;
+    (void)nodeview_link(&v, 2, true, "");
+    (void)nodeview_link(&v, 3, false, "it was removed");
+    assert_int_equal(nodeview_live(&v, nodes), 2);
+    assert_true(nodes[0].id == 1 && !nodes[0].is_witness && !nodes[0].is_up);
+    assert_true(nodes[1].id == 2 && nodes[1].is_witness && nodes[1].is_up);
+    assert_int_equal(nodeview_reached(&v, reached), 1);
+    assert_int_equal(reached[0], 2);
+    nodeview_done(&v);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(removed_nodes_leave_the_view),
+        cmocka_unit_test(the_picture_has_what_was_seen),
+        cmocka_unit_test(who_takes_part_in_live_messages),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,394 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who votes. A cluster is written as a line, one word a node, the leader first:
+ *
+ *   id, then V voter, S standby, P spare or - no member; then any of
+ *   d dead for long   j died just now   n dead, since when is not known
+ *   r came back just now   b its log is behind
+ *   w witness   x removed from the table   @G of group G */
+#include "tests/support/unit.h"
+
+#include <stdio.h>
+
+#include "base/sys/prng.h"
+#include "base/util/strbuf.h"
+#include "cluster/ha/voterplan.h"
+
+enum { NOW = 1000000, GRACE = 300000, SETTLE = 60000, STEPS_MAX = 64, LIVES = 20000 };
+
+struct world {
+    struct voterplan_node nodes[VOTERPLAN_NODES_MAX];
+    char groups[VOTERPLAN_NODES_MAX][2];
+    struct membership members;
+    struct voterplan plan;
+};
+
+static void world_plan(struct world *w, size_t count, uint64_t leader)
+{
+    w->plan = (struct voterplan){.nodes = w->nodes,
+                                 .node_count = count,
+                                 .members = &w->members,
+                                 .leader = leader,
+                                 .now_ms = NOW,
+                                 .grace_ms = GRACE,
+                                 .settle_ms = SETTLE};
+}
+
+static void world_flag(struct voterplan_node *node, char flag)
+{
+    node->is_witness = node->is_witness || flag == 'w';
+    node->is_removed = node->is_removed || flag == 'x';
+    node->is_caught_up = node->is_caught_up && flag != 'b';
+    if (flag == 'd' || flag == 'j' || flag == 'n')
+        node->is_alive = false;
+    if (flag == 'd')
+        node->since_ms = NOW - GRACE;
+    if (flag == 'j')
+        node->since_ms = NOW - GRACE + 1;
+    if (flag == 'r')
+        node->since_ms = NOW - SETTLE + 1;
+}
+
+static void world_parse(struct world *w, const char *text)
+{
+    static const char roles[] = "SVP"; /* in the order of the enum */
+    size_t count = 0;
+
+    *w = (struct world){.members = {.count = 0}};
+    while (*text) {
+        struct voterplan_node *node = &w->nodes[count];
+        char *group = w->groups[count++];
+        *node = (struct voterplan_node){.id = (uint64_t)(text[0] - '0'),
+                                        .group = group,
+                                        .is_alive = true,
+                                        .is_caught_up = true};
+        const char *role = strchr(roles, text[1]);
+        if (role)
+            assert_int_equal(
+                membership_set(&w->members, node->id, (enum membership_role)(role - roles)), 0);
+        for (text += 2; *text && *text != ' '; text++) {
+            if (*text == '@')
+                group[0] = *++text;
+            else
+                world_flag(node, *text);
+        }
+        text += *text == ' ';
+    }
+    world_plan(w, count, w->nodes[0].id);
+}
+
+static const char *step_text(struct voterplan_step step)
+{
+    static char text[32];
+    static const char *const words[] = {"nothing", "add",    "catch up", "promote",
+                                        "demote",  "remove", "transfer"};
+    (void)snprintf(text, sizeof(text), step.node ? "%s %d" : "%s", words[step.action],
+                   (int)step.node);
+    return text;
+}
+
+/* ---- One step --------------------------------------------------------------------------- */
+
+static const struct step_case {
+    const char *name, *cluster, *step;
+} steps[] = {
+    {"one node", "1V", "nothing"},
+    {"a second joins", "1V 2-", "add 2"},
+    {"gets the log", "1V 2Sb", "catch up 2"},
+    {"and a vote", "1V 2S", "promote 2"},
+    {"a spare is a standby first", "1V 2P", "add 2"},
+    {"three vote", "1V 2V 3V", "nothing"},
+    {"the fourth stands by", "1V 2V 3V 4S", "nothing"},
+    {"even votes are too many", "1V 2V 3V 4V", "demote 4"},
+    {"who has caught up comes first", "1V 2V 3V 4Sb 5S", "promote 5"},
+    {"a dead node is not promoted", "1V 2V 3V 4Sd 5S", "nothing"},
+
+    {"a voter has just died", "1V 2V 3Vj 4S", "nothing"},
+    {"nobody has seen it yet", "1V 2V 3Vn 4S", "nothing"},
+    {"is dead: a standby catches up", "1V 2V 3Vd 4Sb", "catch up 4"},
+    {"is dead: its vote is taken", "1V 2V 3Vd 4S", "demote 3"},
+    {"and given", "1V 2V 3Sd 4S", "promote 4"},
+    {"is dead, nobody to take over", "1V 2V 3Vd", "nothing"},
+    {"is dead, so are the standbys", "1V 2V 3Vd 4Sd", "nothing"},
+    {"the standby has just come back", "1V 2V 3Vd 4Sr", "nothing"},
+    {"a voter has just come back", "1V 2V 3Vr 4S", "nothing"},
+    {"came back, no vote is free", "1V 2V 3S 4V", "nothing"},
+
+    {"a removed standby goes", "1V 2Sx", "remove 2"},
+    {"a removed voter goes", "1V 2V 3Vx", "remove 3"},
+    {"removed, never a member", "1V 2-x", "nothing"},
+    {"after others have got votes", "1V 2V 3Vx 4S 5S 6S", "promote 4"},
+    {"a removed voter is needed", "1V 2Vx 3Vj", "nothing"},
+    {"the dead one goes first", "1V 2Vx 3Vd", "demote 3"},
+    {"the removed leader hands over", "1Vx 2V 3V", "transfer 2"},
+    {"to nobody yet", "1Vx 2S", "promote 2"},
+
+    {"a witness votes for want of others", "1V 2V 3Sw", "promote 3"},
+    {"a full node before a witness", "1V 2V 3Vw 4S", "demote 3"},
+    {"a witness before a dead node", "1V 2V 3Vd 4Sw", "demote 3"},
+    {"a leading witness hands over", "1Vw 2V 3V", "transfer 2"},
+    {"to who has everything", "1Vw 2Vb 3V", "transfer 3"},
+    {"not to a witness", "1Vw 2Vw 3V", "transfer 3"},
+    {"and waits for it", "1Vw 2Vb 3Vj", "nothing"},
+    {"the last full voter stays till another has come", "1Vw 2Vw 3Vx 4S", "promote 4"},
+
+    {"five nodes: a pair with two of three votes", "1V@a 2V@a 3V@b 4Sd@b 5S", "demote 2"},
+    {"a group with three of five votes", "1V@a 2V@a 3V@a 4V@b 5V@b 6S@c", "demote 3"},
+    {"but not for a dead voter", "1V@a 2V@a 3V@b 4Vd 5Sd@b", "demote 4"},
+    {"no other way", "1V@a 2V@a 3V@a 4V@a 5V@b", "nothing"},
+    {"four nodes: groups do not matter", "1V@a 2V@a 3V@b 4S@b", "nothing"},
+
+    {"no majority lives", "1V 2Vd 3Vd 4S 5S", "nothing"},
+};
+
+static void step_follows_the_rules(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
+        struct world w;
+        world_parse(&w, steps[i].cluster);
+        const char *step = step_text(voterplan_next(&w.plan));
+        if (strcmp(step, steps[i].step) != 0)
+            fail_msg("%s: %s: %s, not %s", steps[i].name, steps[i].cluster, step,
+                     steps[i].step);
+        w.plan.is_changing = true;
+        assert_string_equal(step_text(voterplan_next(&w.plan)), "nothing");
+    }
+}
+
+/* ---- Many steps ------------------------------------------------------------------------- */
+
+static struct voterplan_node *world_node(struct world *w, uint64_t id)
+{
+    for (size_t i = 0; i < w->plan.node_count; i++)
+        if (w->nodes[i].id == id)
+            return &w->nodes[i];
+    return NULL;
+}
+
+/* What the core of the leader would do, with its preconditions. */
+static void world_step(struct world *w, struct voterplan_step step)
+{
+    const struct membership before = w->members;
+    const struct membership_member *m = membership_find(&before, step.node);
+    struct voterplan_node *node = world_node(w, step.node);
+
+    switch (step.action) {
+    case VOTERPLAN_CATCH_UP:
+        assert_true(m && m->role == MEMBERSHIP_STANDBY && node->is_alive);
+        node->is_caught_up = true;
+        return;
+    case VOTERPLAN_TRANSFER:
+        assert_true(m && m->role == MEMBERSHIP_VOTER && node->is_alive && !node->is_witness);
+        w->plan.leader = step.node;
+        return;
+    case VOTERPLAN_PROMOTE:
+        assert_true(m && m->role == MEMBERSHIP_STANDBY && node->is_caught_up && node->is_alive);
+        (void)membership_set(&w->members, step.node, MEMBERSHIP_VOTER);
+        break;
+    case VOTERPLAN_ADD:
+    case VOTERPLAN_DEMOTE:
+        assert_int_equal(membership_set(&w->members, step.node, MEMBERSHIP_STANDBY), 0);
+        break;
+    case VOTERPLAN_REMOVE:
+        assert_int_equal(membership_remove(&w->members, step.node), 0);
+        break;
+    case VOTERPLAN_NOTHING:
+        fail();
+    }
+    assert_true(step.node != w->plan.leader);
+    assert_true(membership_is_one_step(&before, &w->members));
+}
+
+struct tally {
+    size_t voters, living, copies; /* copies: living full voters */
+};
+
+static struct tally world_tally(struct world *w)
+{
+    struct tally t = {0};
+    for (size_t i = 0; i < w->members.count; i++) {
+        const struct voterplan_node *node = world_node(w, w->members.members[i].id);
+        if (w->members.members[i].role != MEMBERSHIP_VOTER)
+            continue;
+        t.voters++;
+        t.living += node && node->is_alive;
+        t.copies += node && node->is_alive && !node->is_witness;
+    }
+    return t;
+}
+
+/* Follows the plan to its end; NULL, or what went wrong. */
+static const char *world_run(struct world *w)
+{
+    struct tally before = world_tally(w);
+    for (int i = 0; i < STEPS_MAX; i++) {
+        const struct voterplan_step step = voterplan_next(&w->plan);
+        if (step.action == VOTERPLAN_NOTHING)
+            return NULL;
+        world_step(w, step);
+        const struct tally now = world_tally(w);
+        if (now.living <= now.voters / 2)
+            return "the living voters have lost their majority";
+        if (before.copies > 0 && now.copies == 0)
+            return "no copy of the state votes any more";
+        before = now;
+    }
+    return "the plan does not end";
+}
+
+static const struct end_case {
+    const char *start;
+    const char *voters; /* ids, in order */
+} ends[] = {
+    {"1V", "1"},
+    {"1V 2-", "12"},
+    {"1V 2- 3-", "123"},
+    {"1V 2- 3- 4-", "123"},
+    {"1V 2- 3- 4- 5-", "12345"},
+    {"1V 2- 3- 4- 5- 6-", "12345"},
+    {"1V 2- 3- 4- 5- 6- 7-", "12345"},
+    {"1V@a 2-@a 3-@b 4-@b 5-@c 6-@c 7-", "12357"}, /* one of each group, and one more */
+    {"1V 2V 3V 4V 5V 6Sx 7Vx", "12345"},
+    {"1V 2V 3Vx 4-", "124"}, /* replaced */
+    {"1V 2V 3V 4Vd 5Vd 6S 7S", "12367"},
+    {"1V 2V 3V 4V 5Vx", "123"},
+    {"1V 2V 3Vw 4- 5-", "12345"},
+};
+
+static void plan_ends_where_it_should(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(ends); i++) {
+        struct world w;
+        char voters[16] = "";
+        size_t size = 0;
+        world_parse(&w, ends[i].start);
+        assert_null(world_run(&w));
+        for (uint64_t id = 1; id <= 9; id++) {
+            const struct membership_member *m = membership_find(&w.members, id);
+            if (m && m->role == MEMBERSHIP_VOTER)
+                voters[size++] = (char)('0' + (char)id);
+        }
+        if (strcmp(voters, ends[i].voters) != 0)
+            fail_msg("%s: voters %s", ends[i].start, voters);
+    }
+}
+
+/* ---- Any state -------------------------------------------------------------------------- */
+
+/* Groups are pairs, as they should be, or anything. */
+static void add_random(struct prng *r, struct strbuf *out, int id, int death, bool has_pairs)
+{
+    static const char roles[] = "VVVSP-";
+    strbuf_printf(out, "%s%d%c", id > 1 ? " " : "", id,
+                  id == 1 ? 'V' : roles[prng_below(r, sizeof(roles) - 1)]);
+    if (id > 1 && (int)prng_below(r, 8) < death)
+        strbuf_add_byte(out, "djnr"[prng_below(r, 4)]);
+    if (prng_below(r, 6) == 0)
+        strbuf_add_byte(out, 'w');
+    if (prng_below(r, 6) == 0)
+        strbuf_add_byte(out, 'x');
+    if (prng_below(r, 3) == 0 && id > 1)
+        strbuf_add_byte(out, 'b');
+    strbuf_printf(out, "@%c", 'a' + (has_pairs ? (id - 1) / 2 : (int)prng_below(r, 4)));
+}
+
+struct groups {
+    size_t nodes[8], voters[8]; /* by the letter of the group */
+    size_t count;               /* with a node */
+    size_t spread;              /* nodes, at most two of each group */
+    size_t voters_max;
+};
+
+static struct groups world_groups(const struct world *w)
+{
+    struct groups g = {.count = 0};
+    for (size_t i = 0; i < w->plan.node_count; i++) {
+        const struct membership_member *m = membership_find(&w->members, w->nodes[i].id);
+        const size_t group = (size_t)(w->nodes[i].group[0] - 'a');
+        g.nodes[group] += !w->nodes[i].is_removed;
+        g.voters[group] += m && m->role == MEMBERSHIP_VOTER;
+    }
+    for (size_t i = 0; i < COUNT_OF(g.nodes); i++) {
+        g.count += g.nodes[i] > 0;
+        g.spread += g.nodes[i] < 2 ? g.nodes[i] : 2;
+        g.voters_max = g.voters[i] > g.voters_max ? g.voters[i] : g.voters_max;
+    }
+    return g;
+}
+
+static const char *check_voters(const struct world *w, size_t nodes, size_t voters)
+{
+    const struct groups g = world_groups(w);
+    if (nodes < 5)
+        return voters == (nodes == 4 ? 3 : nodes) ? NULL : "a wrong number of voters";
+    if (g.count >= 3 && g.voters_max > voters / 2)
+        return "one group has a majority";
+    return voters == (g.spread >= 5 || g.count < 3 ? 5 : 3) ? NULL : "a wrong number of voters";
+}
+
+/* With everybody alive for long, the end is known. */
+static const char *check_end(struct world *w, bool has_pairs)
+{
+    size_t nodes = 0, full = 0, full_voters = 0;
+    const struct tally t = world_tally(w);
+    for (size_t i = 0; i < w->plan.node_count; i++) {
+        const struct voterplan_node *node = &w->nodes[i];
+        const struct membership_member *m = membership_find(&w->members, node->id);
+        if (!node->is_alive || node->since_ms != 0)
+            return NULL;
+        nodes += !node->is_removed;
+        full += !node->is_removed && !node->is_witness;
+        full_voters += m && m->role == MEMBERSHIP_VOTER && !node->is_witness;
+    }
+    if (full == 0)
+        return NULL; /* the table refuses that */
+    if (w->members.count != nodes)
+        return "members are not the nodes of the table";
+    if (has_pairs && full_voters != (full < t.voters ? full : t.voters))
+        return "a witness votes in the place of a full node";
+    if (world_node(w, w->plan.leader)->is_witness)
+        return "a witness leads";
+    return check_voters(w, nodes, t.voters);
+}
+
+static void any_state_finds_its_end(void **state)
+{
+    (void)state;
+    struct prng r;
+    prng_seed(&r, 4);
+    for (int life = 0; life < LIVES; life++) {
+        struct strbuf text = {0};
+        struct world w;
+        const int count = 1 + (int)prng_below(&r, 9), death = (int)prng_below(&r, 5);
+        const bool has_pairs = life % 2;
+        for (int id = 1; id <= count; id++)
+            add_random(&r, &text, id, death, has_pairs);
+        world_parse(&w, strbuf_span(&text).ptr);
+        for (size_t i = 0; i < w.plan.node_count; i++) /* a voter that lags will catch up */
+            if (membership_find(&w.members, w.nodes[i].id) &&
+                membership_find(&w.members, w.nodes[i].id)->role == MEMBERSHIP_VOTER)
+                w.nodes[i].is_caught_up = true;
+        const struct tally start = world_tally(&w);
+        if (start.living > start.voters / 2) {
+            const char *fault = world_run(&w);
+            if (!fault)
+                fault = check_end(&w, has_pairs);
+            if (fault)
+                fail_msg("%s: %s", text.data, fault);
+        } else {
+            assert_int_equal(voterplan_next(&w.plan).action, VOTERPLAN_NOTHING);
+        }
+        strbuf_done(&text);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(step_follows_the_rules),
+        cmocka_unit_test(plan_ends_where_it_should),
+        cmocka_unit_test(any_state_finds_its_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "cluster/ha/voters.h"
+#include "replication/replica.h"
+
+enum { SELF = 1, START_MS = 1000 };
+
+/* A group of three voters whose third node goes and comes; the fourth waits. */
+static struct voterplan_step look(struct voters *v, bool is_third_alive, uint64_t now_ms)
+{
+    const struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
+                                        {.id = 2, .group = "", .is_alive = true},
+                                        {.id = 3, .group = "", .is_alive = is_third_alive},
+                                        {.id = 4, .group = "", .is_alive = true}};
+    const struct replica_group group = {.is_leader = true,
+                                        .member_count = 4,
+                                        .members = {{1, MEMBERSHIP_VOTER, true},
+                                                    {2, MEMBERSHIP_VOTER, true},
+                                                    {3, MEMBERSHIP_VOTER, true},
+                                                    {4, MEMBERSHIP_STANDBY, true}}};
+    return voters_next(v, nodes, COUNT_OF(nodes), &group, SELF, now_ms);
+}
+
+static void a_dead_voter_has_its_time(void **state)
+{
+    (void)state;
+    struct voters v = {.count = 0};
+    assert_int_equal(look(&v, true, START_MS).action, VOTERPLAN_NOTHING);
+    assert_int_equal(look(&v, false, 2ULL * START_MS).action, VOTERPLAN_NOTHING);
+    assert_int_equal(look(&v, false, 2ULL * START_MS + VOTERS_GRACE_MS - 1).action,
+                     VOTERPLAN_NOTHING);
+    assert_int_equal(look(&v, true, 3ULL * START_MS + VOTERS_GRACE_MS).action,
+                     VOTERPLAN_NOTHING);
+    assert_int_equal(look(&v, false, 4ULL * START_MS + VOTERS_GRACE_MS).action,
+                     VOTERPLAN_NOTHING);
+    const struct voterplan_step step =
+        look(&v, false, 4ULL * START_MS + 2ULL * VOTERS_GRACE_MS);
+    assert_int_not_equal(step.action, VOTERPLAN_NOTHING);
+}
+
+/* It need not show that it stays, as one would that has come back. */
+static void a_new_node_votes_at_once(void **state)
+{
+    (void)state;
+    struct voters v = {.count = 0};
+    struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
+                                  {.id = 2, .group = ""}};
+    const struct replica_group group = {
+        .is_leader = true,
+        .member_count = 2,
+        .members = {{1, MEMBERSHIP_VOTER, true}, {2, MEMBERSHIP_STANDBY, true}}};
+    assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
+                     VOTERPLAN_NOTHING);
+    nodes[1].is_alive = true;
+    const struct voterplan_step step = voters_next(&v, nodes, 2, &group, SELF, START_MS + 1);
+    assert_int_equal(step.action, VOTERPLAN_PROMOTE);
+    assert_int_equal(step.node, 2);
+}
+
+static void only_a_leader_plans(void **state)
+{
+    (void)state;
+    struct voters v = {.count = 0};
+    const struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
+                                        {.id = 2, .group = "", .is_alive = true}};
+    const struct replica_group group = {.member_count = 1,
+                                        .members = {{2, MEMBERSHIP_VOTER, true}}};
+    assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
+                     VOTERPLAN_NOTHING);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_dead_voter_has_its_time),
+        cmocka_unit_test(a_new_node_votes_at_once),
+        cmocka_unit_test(only_a_leader_plans),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

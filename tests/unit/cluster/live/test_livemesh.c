@@ -1,0 +1,598 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/live/livemesh.h"
+
+#include "base/sys/prng.h"
+#include "tests/support/liveworld.h"
+
+static struct liveworld *world_make(size_t count)
+{
+    struct liveworld *w = mem_zeroed(1, sizeof(*w));
+    liveworld_open(w, count);
+    liveworld_settle(w);
+    return w;
+}
+
+static void world_free(struct liveworld *w)
+{
+    liveworld_close(w);
+    free(w);
+}
+
+static void forget(struct liveworld *w)
+{
+    for (size_t i = 0; i < w->count; i++)
+        w->nodes[i].told[0] = '\0';
+}
+
+static void streams_open_and_carry_in_order(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    liveworld_expect(w, 0, "began 2/1;began 3/1;open 2/1;open 3/1;");
+    forget(w);
+    liveworld_post(&w->nodes[0], 0, false, SPAN("a"));
+    liveworld_post(&w->nodes[0], 2, false, SPAN("b"));
+    liveworld_post(&w->nodes[0], 0, true, SPAN("c"));
+    liveworld_settle(w);
+    liveworld_expect(w, 1, "1:a;1:b;1:c;");
+    liveworld_expect(w, 2, "1:a;1:c;");
+    assert_int_equal(w->nodes[0].returned_count, 3);
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    liveworld_wait(w, 60000); /* nothing more happens by itself */
+    liveworld_expect(w, 0, "");
+    liveworld_expect(w, 1, "");
+    world_free(w);
+}
+
+static void a_third_node_passes_on(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    forget(w);
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 2/1;open 2/1;"); /* nobody is lost */
+    liveworld_expect(w, 1, "began 1/1;open 1/1;");
+    liveworld_post(&w->nodes[0], 0, true, SPAN("a"));
+    liveworld_post(&w->nodes[1], 1, true, SPAN("b"));
+    liveworld_settle(w);
+    liveworld_expect(w, 1, "1:a;");
+    liveworld_expect(w, 0, "2:b;");
+    liveworld_expect(w, 2, "1:a;");
+    assert_int_equal(w->nodes[1].taken_count, 1);
+
+    liveworld_mend(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, ""); /* the link has to show that it stays */
+    liveworld_wait(w, LIVEROUTE_STEADY_MS);
+    liveworld_expect(w, 0, "began 2/1;open 2/1;");
+    liveworld_cut(w, 0, 2); /* no matter now */
+    liveworld_post(&w->nodes[0], 2, true, SPAN("c"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].taken_count, 2);
+    world_free(w);
+}
+
+/* It falls silent before our own link has shown that it stays: that is taken all the same. */
+static void a_third_node_that_falls_silent(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_mend(w, 0, 1);
+    w->links[0][2].is_stuck = w->links[2][0].is_stuck = true;
+    forget(w);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_wait(w, (LIVEMESH_GREET_BEATS + 1ULL) * LIVEMESH_BEAT_MS);
+    assert_int_equal(w->nodes[0].returned_count, 1); /* it is said again */
+    liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    world_free(w);
+}
+
+/* Only one direction of a link is cut: what is said the other way goes on. */
+static void half_a_cut(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    forget(w);
+    liveworld_link(w, 0, 1, false, false);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "open 2/1;");
+    liveworld_expect(w, 1, "began 1/1;");
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_post(&w->nodes[1], 1, true, SPAN("b"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    assert_int_equal(w->nodes[1].taken_count, 1);
+    world_free(w);
+}
+
+/* One end knows that the link is cut, the other does not yet: its answers take the way that it
+ * hears from. */
+static void a_cut_that_one_end_has_noticed(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    forget(w);
+    w->links[1][0].is_stuck = true;
+    liveworld_link(w, 0, 1, false, false);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("between two ways"));
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "open 2/1;");
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].returned_count, 2);
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    world_free(w);
+}
+
+/* And only what a node says itself: no frame goes round. */
+static void nothing_is_passed_on_twice(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(4);
+    struct strbuf bytes = {0};
+    const struct liveframe frame = {.origin = 1, .target = 4, .epoch = 1, .run = 1};
+    liveframe_format(&frame, &bytes);
+    livemesh_received(&w->nodes[2].mesh, 2, strbuf_span(&bytes), w->now_ms);
+    assert_null(w->links[2][3].first);
+    livemesh_received(&w->nodes[2].mesh, 1, strbuf_span(&bytes), w->now_ms);
+    assert_non_null(w->links[2][3].first);
+    strbuf_done(&bytes);
+    world_free(w);
+}
+
+/* The link's queue is full of other things for a while. */
+static void what_a_link_refuses_waits(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    forget(w);
+    w->links[0][1].is_full = true;
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_settle(w);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
+    liveworld_wait(w, 2ULL * LIVEMESH_BEAT_MS);
+    w->links[0][1].is_full = false;
+    liveworld_wait(w, LIVEMESH_BEAT_MS);
+    liveworld_expect(w, 1, "1:a;1:b;");
+    assert_int_equal(w->nodes[0].taken_count, 2);
+    world_free(w);
+}
+
+/* The first third node takes frames and delivers none: the next one is tried. */
+static void a_third_node_that_leads_nowhere(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(4);
+    forget(w);
+    w->links[2][1].is_stuck = true;
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_wait(w, (LIVEMESH_GREET_BEATS + 1ULL) * LIVEMESH_BEAT_MS);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    world_free(w);
+}
+
+static void a_killed_node_is_gone_at_once(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    forget(w);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("never taken"));
+    liveworld_kill(w, 1);
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].returned_count, 1);
+    assert_int_equal(w->nodes[0].taken_count, 0);
+    liveworld_expect(w, 0, ""); /* there may be another way */
+    liveworld_link(w, 0, 1, false, true);
+    liveworld_expect(w, 0, "gone 2;");
+    liveworld_wait(w, 10000);
+    liveworld_expect(w, 0, ""); /* once */
+    liveworld_expect(w, 2, "lost 2;");
+
+    liveworld_start(w, 1);
+    liveworld_mend(w, 0, 1);
+    liveworld_mend(w, 2, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 2/2;open 2/2;");
+    world_free(w);
+}
+
+/* So fast that nobody saw it away: its life tells. */
+static void a_node_that_starts_again(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    forget(w);
+    liveworld_kill(w, 1);
+    liveworld_start(w, 1);
+    liveworld_mend(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 2/2;open 2/2;");
+    world_free(w);
+}
+
+/* The same behind a third node, where no link of ours ends. */
+static void a_far_node_that_starts_again(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    forget(w);
+    livemesh_done(&w->nodes[1].mesh);
+    liveworld_start(w, 1);
+    livemesh_heard_reached(&w->nodes[1].mesh, 3, (const uint64_t[]){1, 2}, 2, w->now_ms);
+    livemesh_link_changed(&w->nodes[1].mesh, 1, false, false, w->now_ms);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 2/2;open 2/2;");
+    world_free(w);
+}
+
+static void a_silent_cut_without_another_way(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    forget(w);
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "");
+    liveworld_wait(w, LIVEMESH_SEEK_MS);
+    liveworld_expect(w, 0, "lost 2;");
+    liveworld_expect(w, 1, "lost 1;");
+    liveworld_mend(w, 0, 1);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 2/1;open 2/1;");
+    liveworld_expect(w, 1, "began 1/1;open 1/1;");
+    world_free(w);
+}
+
+/* One end has given the other up, and that one has not noticed anything. */
+static void lost_on_one_side_only(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    forget(w);
+    liveworld_link(w, 0, 1, false, false);
+    liveworld_wait(w, 2ULL * LIVEMESH_SEEK_MS);
+    liveworld_expect(w, 0, "lost 2;");
+    liveworld_post(&w->nodes[1], 1, false, SPAN("to one who has forgotten us"));
+    liveworld_settle(w);
+    liveworld_link(w, 0, 1, true, false);
+    liveworld_settle(w);
+    liveworld_wait(w, LIVEMESH_BEAT_MS);
+    liveworld_expect(w, 0, "began 2/1;open 2/1;");
+    liveworld_post(&w->nodes[1], 1, true, SPAN("a"));
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "2:a;");
+    world_free(w);
+}
+
+static size_t received_count;
+
+static void count_received(struct liveworld_node *n, uint64_t from, struct span message)
+{
+    (void)n, (void)from, (void)message;
+    received_count++;
+}
+
+/* It is there, and answers nothing. */
+static void a_node_that_does_not_keep_up(void **state)
+{
+    enum { SIZE = 512 * 1024 };
+    (void)state;
+    char *large = mem_zeroed(1, SIZE);
+    struct liveworld *w = world_make(3);
+    forget(w);
+    w->links[0][1].is_stuck = true;
+    const size_t fits = LIVESTREAM_QUEUE_MAX / SIZE;
+    for (size_t i = 0; i < fits; i++) {
+        liveworld_post(&w->nodes[0], 0, false, span_of(large, SIZE));
+        livemesh_flush(&w->nodes[0].mesh);
+        w->nodes[2].told[0] = '\0';
+        while (liveworld_deliver(w, 0, 2) || liveworld_deliver(w, 2, 0))
+            continue;
+    }
+    assert_int_equal(w->nodes[0].returned_count, fits); /* the other one keeps up */
+    struct livemesh_peer *slow = &w->nodes[0].mesh.peers[0];
+    assert_true(slow->is_open && slow->out.said <= LIVESTREAM_WINDOW + SIZE + 64);
+    for (size_t i = 0; i < 3; i++)
+        liveworld_post(&w->nodes[0], 0, false, span_of(large, SIZE));
+    assert_false(slow->is_open);
+    assert_int_equal(slow->out.queued, 0);
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "");
+
+    w->links[0][1].is_stuck = false;
+    forget(w);
+    liveworld_settle(w);
+    assert_false(slow->is_open); /* a pause */
+    liveworld_wait(w, LIVEMESH_FULL_PAUSE_MS);
+    liveworld_expect(w, 0, "open 2/1;");
+    free(large);
+    world_free(w);
+}
+
+/* All that a node has to say to a new one, in one post, while others go on: it paces itself. */
+static void a_large_beginning(void **state)
+{
+    enum { ENTRIES = 300000, SIZE = 350 };
+    static const char entry[SIZE] = "entry";
+    (void)state;
+    struct liveworld *w = world_make(2);
+    struct cluster_post *post = mem_zeroed(1, sizeof(*post));
+    forget(w);
+    post->to = 2;
+    for (size_t i = 0; i < ENTRIES; i++)
+        parcel_add(&post->parcel, PARCEL_LIVE, span_of(entry, SIZE));
+    livemesh_post(&w->nodes[0].mesh, post, w->now_ms);
+    w->nodes[1].received = count_received;
+    received_count = 0;
+    size_t most = 0;
+    for (livemesh_flush(&w->nodes[0].mesh); w->links[0][1].first;) {
+        size_t size = 0;
+        for (const struct liveworld_frame *f = w->links[0][1].first; f; f = f->next)
+            size += f->size;
+        most = size > most ? size : most;
+        if (received_count % 1000 == 0)
+            liveworld_post(&w->nodes[0], 0, false, SPAN("news"));
+        (void)liveworld_deliver(w, 0, 1);
+        (void)liveworld_deliver(w, 1, 0);
+    }
+    assert_true(received_count >= ENTRIES);
+    assert_true(most <= LIVESTREAM_WINDOW + 2 * LIVESTREAM_FRAME_SIZE);
+    liveworld_expect(w, 0, ""); /* in one run */
+    world_free(w);
+}
+
+/* The link says it is up, but nothing comes back: not for ever. */
+static void a_way_that_went_dead(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    forget(w);
+    w->links[0][1].is_stuck = true;
+    liveworld_post(&w->nodes[0], 0, true, SPAN("a"));
+    liveworld_wait(w, (LIVEMESH_SILENT_BEATS - 1ULL) * LIVEMESH_BEAT_MS);
+    assert_int_equal(w->nodes[0].returned_count, 0);
+    liveworld_wait(w, 4ULL * LIVEMESH_BEAT_MS + LIVEMESH_SEEK_MS);
+    assert_int_equal(w->nodes[0].returned_count, 1);
+    assert_int_equal(w->nodes[0].taken_count, 0);
+    liveworld_expect(w, 0, "began 2/1;lost 2;"); /* it tried, too */
+    world_free(w);
+}
+
+static void what_a_third_node_drops_is_missed(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(3);
+    liveworld_cut(w, 0, 1);
+    liveworld_settle(w);
+    forget(w);
+    w->links[2][1].is_full = true;
+    liveworld_post(&w->nodes[0], 2, true, SPAN("dropped"));
+    liveworld_settle(w);
+    w->links[2][1].is_full = false;
+    liveworld_wait(w, LIVEMESH_BEAT_MS); /* is it all there? */
+    liveworld_expect(w, 0, "open 2/1;");
+    liveworld_expect(w, 1, "began 1/1;");
+    assert_int_equal(w->nodes[0].returned_count, 1);
+    assert_int_equal(w->nodes[0].taken_count, 0);
+    world_free(w);
+}
+
+/* A late frame of a former run, and one that comes twice, do no harm. */
+static void frames_come_late_and_twice(void **state)
+{
+    (void)state;
+    struct liveworld *w = world_make(2);
+    char late[256];
+    liveworld_post(&w->nodes[0], 2, false, SPAN("a"));
+    livemesh_flush(&w->nodes[0].mesh);
+    const struct liveworld_frame *f = w->links[0][1].first;
+    const size_t size = f->size;
+    assert_true(size <= sizeof(late));
+    memcpy(late, f->bytes, size);
+    forget(w);
+    liveworld_settle(w);
+    livemesh_received(&w->nodes[1].mesh, 1, span_of(late, size), w->now_ms);
+    liveworld_expect(w, 1, "1:a;");
+    liveworld_cut(w, 0, 1);
+    liveworld_mend(w, 0, 1);
+    liveworld_settle(w);
+    forget(w);
+    livemesh_received(&w->nodes[1].mesh, 1, span_of(late, size), w->now_ms);
+    liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
+    liveworld_settle(w);
+    liveworld_expect(w, 1, "1:b;");
+    assert_int_equal(w->nodes[0].taken_count, 1);
+    world_free(w);
+}
+
+static void who_has_no_stream(void **state)
+{
+    (void)state;
+    struct liveworld *w = mem_zeroed(1, sizeof(*w));
+    w->nodes[1].is_witness = true;
+    w->nodes[2].is_old = true;
+    liveworld_open(w, 4);
+    liveworld_wait(w, 5000);
+    liveworld_expect(w, 0, "began 4/1;open 4/1;");
+    liveworld_expect(w, 1, "");
+    liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
+    liveworld_post(&w->nodes[1], 0, true, SPAN("a"));
+    liveworld_settle(w);
+    assert_int_equal(w->nodes[0].returned_count, 1);
+    assert_int_equal(w->nodes[1].returned_count, 1);
+    forget(w);
+    liveworld_cut(w, 0, 3); /* but a witness passes on */
+    liveworld_settle(w);
+    liveworld_expect(w, 0, "began 4/1;open 4/1;");
+    w->count = 3; /* the last one was removed */
+    liveworld_look(w, 0);
+    liveworld_expect(w, 0, "lost 4;");
+    w->count = 4;
+    world_free(w);
+}
+
+/* ---- A long life ------------------------------------------------------------------------ */
+
+/* Each node counts what it says to all. Who hears it anew is told where the count is. */
+enum { LIVES = 8, STEPS = 20000 };
+
+struct life {
+    uint64_t said[LIVEWORLD_NODES];
+    uint64_t heard[LIVEWORLD_NODES][LIVEWORLD_NODES]; /* by whom, of whom; 0: nothing yet */
+    uint64_t count;
+};
+static struct life life;
+
+static void life_say(struct liveworld_node *n, uint64_t to, bool is_first)
+{
+    char text[32];
+    (void)snprintf(text, sizeof(text), "%c%llu", is_first ? '=' : '+',
+                   (unsigned long long)life.said[n->id - 1]);
+    liveworld_post(n, to, false, span_text(text));
+}
+
+static void life_opened(struct liveworld_node *n, uint64_t to)
+{
+    life_say(n, to, true);
+}
+
+static void life_began(struct liveworld_node *n, uint64_t from)
+{
+    life.heard[n->id - 1][from - 1] = 0;
+    n->told[0] = '\0';
+}
+
+static void life_received(struct liveworld_node *n, uint64_t from, struct span message)
+{
+    char text[32];
+    uint64_t *heard = &life.heard[n->id - 1][from - 1];
+    (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARG(message));
+    const uint64_t count = strtoull(text + 1, NULL, 10);
+    assert_true(text[0] == (*heard ? '+' : '='));
+    assert_true(!*heard || count == *heard + 1);
+    *heard = count;
+    life.count++;
+}
+
+static void life_change(struct liveworld *w, struct prng *prng)
+{
+    const size_t a = prng_below(prng, w->count), b = prng_below(prng, w->count);
+    struct liveworld_node *n = &w->nodes[a];
+    switch (prng_below(prng, 40)) {
+    case 0:
+        if (a != b && !n->is_dead && !w->nodes[b].is_dead)
+            liveworld_cut(w, a, b);
+        break;
+    case 1:
+    case 2:
+        if (a != b && !n->is_dead && !w->nodes[b].is_dead)
+            liveworld_mend(w, a, b);
+        break;
+    case 3:
+        w->links[a][b].is_full = !w->links[a][b].is_full;
+        break;
+    case 4:
+        if (n->is_dead)
+            liveworld_start(w, a);
+        else if (prng_below(prng, 4) == 0)
+            liveworld_kill(w, a);
+        break;
+    case 5:
+        liveworld_wait(w, LIVEMESH_BEAT_MS);
+        break;
+    default:
+        if (!n->is_dead) {
+            life.said[a]++;
+            life_say(n, 0, false);
+            livemesh_flush(&n->mesh);
+        }
+        (void)liveworld_deliver(w, a, b);
+    }
+}
+
+static void life_open(struct liveworld *w)
+{
+    *w = (struct liveworld){.now_ms = 0};
+    life = (struct life){.said = {100, 200, 300, 400}};
+    for (size_t i = 0; i < LIVEWORLD_NODES; i++) {
+        w->nodes[i].opened = life_opened;
+        w->nodes[i].began = life_began;
+        w->nodes[i].received = life_received;
+    }
+    liveworld_open(w, LIVEWORLD_NODES);
+}
+
+/* All nodes and links are well again. */
+static void life_heal(struct liveworld *w)
+{
+    for (size_t i = 0; i < w->count; i++)
+        if (w->nodes[i].is_dead)
+            liveworld_start(w, i);
+    for (size_t i = 0; i < (size_t)LIVEWORLD_NODES * LIVEWORLD_NODES; i++) {
+        const size_t from = i / LIVEWORLD_NODES, to = i % LIVEWORLD_NODES;
+        w->links[from][to].is_full = false;
+        if (from != to && !w->links[from][to].is_up)
+            liveworld_link(w, from, to, true, false);
+    }
+    liveworld_wait(w, 2ULL * LIVEMESH_PAUSE_MAX_MS);
+}
+
+static void nothing_is_missing_or_twice(void **state)
+{
+    (void)state;
+    struct liveworld *w = mem_zeroed(1, sizeof(*w));
+    struct prng prng;
+    for (uint64_t seed = 1; seed <= LIVES; seed++) {
+        prng_seed(&prng, seed);
+        life_open(w);
+        for (int i = 0; i < STEPS; i++)
+            life_change(w, &prng);
+        life_heal(w);
+        for (size_t i = 0; i < (size_t)LIVEWORLD_NODES * LIVEWORLD_NODES; i++) {
+            const size_t by = i / LIVEWORLD_NODES, of = i % LIVEWORLD_NODES;
+            if (by != of && life.heard[by][of] != life.said[of])
+                fail_msg("seed %d: node %zu has %d of node %zu, which said %d", (int)seed,
+                         by + 1, (int)life.heard[by][of], of + 1, (int)life.said[of]);
+        }
+        assert_true(life.count > 1000);
+        liveworld_close(w);
+    }
+    free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(streams_open_and_carry_in_order),
+        cmocka_unit_test(a_third_node_passes_on),
+        cmocka_unit_test(a_third_node_that_falls_silent),
+        cmocka_unit_test(half_a_cut),
+        cmocka_unit_test(a_cut_that_one_end_has_noticed),
+        cmocka_unit_test(nothing_is_passed_on_twice),
+        cmocka_unit_test(what_a_link_refuses_waits),
+        cmocka_unit_test(a_third_node_that_leads_nowhere),
+        cmocka_unit_test(a_killed_node_is_gone_at_once),
+        cmocka_unit_test(a_node_that_starts_again),
+        cmocka_unit_test(a_far_node_that_starts_again),
+        cmocka_unit_test(a_silent_cut_without_another_way),
+        cmocka_unit_test(lost_on_one_side_only),
+        cmocka_unit_test(a_node_that_does_not_keep_up),
+        cmocka_unit_test(a_large_beginning),
+        cmocka_unit_test(a_way_that_went_dead),
+        cmocka_unit_test(what_a_third_node_drops_is_missed),
+        cmocka_unit_test(frames_come_late_and_twice),
+        cmocka_unit_test(who_has_no_stream),
+        cmocka_unit_test(nothing_is_missing_or_twice),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/parcel.h"
+#include "cluster/live/livestream.h"
+
+/* ---- The end that speaks ---------------------------------------------------------------- */
+
+static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wants_taken)
+{
+    char *bytes = mem_zeroed(1, size);
+    *p = (struct cluster_post){.wants_taken = wants_taken};
+    for (size_t i = 0; i < count; i++)
+        parcel_add(&p->parcel, PARCEL_LIVE, span_of(bytes, size));
+    free(bytes);
+}
+
+/* Who posts does not hold it. */
+static int stream_post(struct livestream *s, struct cluster_post *p, struct livepost_tray *tray)
+{
+    struct livepost *shared = livepost_new(p, tray);
+    const int rc = livestream_add(s, shared);
+    livepost_offered(shared);
+    return rc;
+}
+
+/* One frame; returns its size. */
+static size_t stream_say(struct livestream *s)
+{
+    struct strbuf out = {0};
+    const bool is_there = livestream_next(s, &out);
+    const size_t size = out.size;
+    assert_int_equal(is_there, size > 0);
+    if (is_there)
+        livestream_went(s, size);
+    strbuf_done(&out);
+    return size;
+}
+
+static int returned(struct livepost_tray *tray, bool is_taken)
+{
+    bool was_taken = false;
+    int count = 0;
+    while (livepost_next_home(tray, &was_taken)) {
+        assert_int_equal(was_taken, is_taken);
+        count++;
+    }
+    return count;
+}
+
+static void a_large_post_goes_in_pieces(void **state)
+{
+    enum { COUNT = 300, SIZE = 1000 };
+    const size_t field = SIZE + 3, all = COUNT * field;
+    (void)state;
+    struct livestream s = {0};
+    struct livepost_tray tray = {0};
+    struct cluster_post large, small;
+    post_fill(&large, COUNT, SIZE, true);
+    post_fill(&small, 1, 1, false);
+    livestream_begin(&s, 1, LIVESTREAM_WINDOW);
+    assert_int_equal(stream_post(&s, &large, &tray), 0);
+    assert_int_equal(stream_post(&s, &small, &tray), 0);
+    const size_t whole = LIVESTREAM_FRAME_SIZE / field * field; /* messages are not cut */
+    size_t said = 0;
+    for (size_t size; (size = stream_say(&s)) > 0; said += size)
+        assert_true(size == whole || !s.first);
+    assert_int_equal(said, all + 3);
+    assert_int_equal(returned(&tray, false), 1); /* the small one is on its way */
+    livestream_was_taken(&s, all - 1);
+    assert_int_equal(returned(&tray, true), 0);
+    livestream_was_taken(&s, said + 1); /* nonsense */
+    assert_int_equal(returned(&tray, true), 0);
+    livestream_was_taken(&s, all);
+    assert_int_equal(returned(&tray, true), 1);
+    strbuf_done(&large.parcel);
+    strbuf_done(&small.parcel);
+    livestream_end(&s);
+}
+
+static void a_window_is_under_way(void **state)
+{
+    enum { SIZE = 100000 };
+    (void)state;
+    struct livestream s = {0};
+    struct livepost_tray tray = {0};
+    struct cluster_post p;
+    post_fill(&p, 30, SIZE, false); /* each message is more than a frame */
+    livestream_begin(&s, 1, LIVESTREAM_WINDOW);
+    assert_int_equal(stream_post(&s, &p, &tray), 0);
+    size_t frames = 0;
+    while (stream_say(&s) > 0)
+        frames++;
+    assert_int_equal(frames, 11); /* the last one begins within the window */
+    livestream_was_taken(&s, s.said - LIVESTREAM_WINDOW);
+    assert_int_equal(stream_say(&s), 0);
+    livestream_was_taken(&s, s.said - LIVESTREAM_WINDOW + 1);
+    assert_int_not_equal(stream_say(&s), 0);
+    assert_int_equal(stream_say(&s), 0);
+    livestream_end(&s);
+    assert_int_equal(returned(&tray, false), 1);
+    assert_int_equal(s.queued, 0);
+    strbuf_done(&p.parcel);
+}
+
+static void so_much_may_wait(void **state)
+{
+    enum { COUNT = 64, SIZE = 1024 * 1024 - 4 };
+    (void)state;
+    struct livestream s = {0};
+    struct livepost_tray tray = {0};
+    struct cluster_post p[COUNT], more;
+    livestream_begin(&s, 1, LIVESTREAM_WINDOW);
+    for (size_t i = 0; i < COUNT; i++) {
+        post_fill(&p[i], 1, SIZE, i % 2);
+        assert_int_equal(stream_post(&s, &p[i], &tray), 0);
+    }
+    assert_int_equal(s.queued, LIVESTREAM_QUEUE_MAX);
+    post_fill(&more, 1, 1, false);
+    assert_int_equal(stream_post(&s, &more, &tray), ERR_FULL);
+    assert_int_equal(returned(&tray, false), 1);
+    more.to = 7; /* to it alone: its sender waits */
+    assert_int_equal(stream_post(&s, &more, &tray), 0);
+    livestream_end(&s);
+    assert_int_equal(returned(&tray, false), COUNT + 1);
+    strbuf_done(&more.parcel);
+    for (size_t i = 0; i < COUNT; i++)
+        strbuf_done(&p[i].parcel);
+}
+
+/* ---- The end that hears ----------------------------------------------------------------- */
+
+struct heard_case {
+    const char *name;
+    struct livestream_heard before;
+    uint64_t epoch, run, position;
+    enum livestream_news want;
+    uint64_t position_after;
+};
+
+/* Each frame has ten bytes of messages. */
+static const struct heard_case cases[] = {
+    {"the first ever", {0}, 1, 1, 0, LIVESTREAM_BEGAN, 10},
+    {"the beginning of the first was missed", {0}, 1, 1, 5, LIVESTREAM_LOST, 0},
+    {"the next", {2, 3, 50, false}, 2, 3, 50, LIVESTREAM_NEXT, 60},
+    {"one that was heard", {2, 3, 50, false}, 2, 3, 40, LIVESTREAM_OLD, 50},
+    {"one too far", {2, 3, 50, false}, 2, 3, 51, LIVESTREAM_LOST, 50},
+    {"the next, after one was missed", {2, 3, 50, true}, 2, 3, 50, LIVESTREAM_LOST, 50},
+    {"a new run", {2, 3, 50, true}, 2, 4, 0, LIVESTREAM_BEGAN, 10},
+    {"a new run without its beginning", {2, 3, 50, false}, 2, 4, 50, LIVESTREAM_LOST, 0},
+    {"a former run", {2, 3, 50, false}, 2, 2, 50, LIVESTREAM_OLD, 50},
+    {"a former run's beginning", {2, 3, 50, false}, 2, 2, 0, LIVESTREAM_OLD, 50},
+    {"a new life", {2, 3, 50, false}, 3, 1, 0, LIVESTREAM_BEGAN, 10},
+    {"a former life", {2, 3, 50, false}, 1, 9, 0, LIVESTREAM_OLD, 50},
+};
+
+static void hearing(void **state)
+{
+    const struct heard_case *c = *state;
+    struct livestream_heard h = c->before;
+    const struct liveframe frame = {.epoch = c->epoch,
+                                    .run = c->run,
+                                    .position = c->position,
+                                    .messages = SPAN("0123456789")};
+    assert_int_equal(livestream_hear(&h, &frame), c->want);
+    assert_int_equal(h.is_lost, c->want == LIVESTREAM_LOST);
+    if (!h.is_lost)
+        assert_int_equal(h.position, c->position_after);
+    assert_true(h.epoch >= c->before.epoch);
+}
+
+int main(void)
+{
+    struct CMUnitTest rows[COUNT_OF(cases) + 3];
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        rows[i] = (struct CMUnitTest){
+            .name = cases[i].name, .test_func = hearing, .initial_state = (void *)&cases[i]};
+    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(a_large_post_goes_in_pieces);
+    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(a_window_is_under_way);
+    rows[COUNT_OF(cases) + 2] = (struct CMUnitTest)cmocka_unit_test(so_much_may_wait);
+    return cmocka_run_group_tests(rows, NULL, NULL);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/pki/nodecert.h"
+#include "tests/support/tempdir.h"
+
+static void what_is_saved_is_there(void **state)
+{
+    (void)state;
+    struct tempdir dir;
+    char path[96];
+    struct stat st;
+    CLEANUP(nodecert_done) struct nodecert saved = {0}, loaded = {0};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    tempdir_make(&dir);
+    assert_int_equal(nodecert_load(dir.path, &loaded, &why), 0);
+    strbuf_add_text(&saved.authority, "ca");
+    strbuf_add_text(&saved.certificate, "node");
+    strbuf_add_text(&saved.key, "secret");
+    assert_int_equal(nodecert_save(dir.path, &saved, &why), 0);
+    assert_int_equal(nodecert_load(dir.path, &loaded, &why), 1);
+    const struct tlspem pem = nodecert_pem(&loaded);
+    assert_true(span_is(pem.cert, "node") && span_is(pem.key, "secret") &&
+                span_is(pem.ca, "ca"));
+    (void)snprintf(path, sizeof(path), "%s/cluster/key.pem", dir.path);
+    assert_int_equal(stat(path, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0600);
+
+    /* Without its key a certificate is worth nothing: the node asks for another. */
+    nodecert_done(&loaded);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(nodecert_load(dir.path, &loaded, &why), 0);
+
+    (void)snprintf(path, sizeof(path), "%s/none", dir.path);
+    assert_true(nodecert_save(path, &saved, &why) < 0);
+    assert_non_null(strstr(why.data, "cannot create"));
+    tempdir_remove(&dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_is_saved_is_there),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A node whose users are sent away hands its clients over. */
+#include "node/im/session/drain.h"
+
+#include "node/im/core/im_worker.h"
+#include "tests/support/imcluster.h"
+
+enum { MOMENT_MS = 2 * DRAIN_TICK_MS };
+
+/* What the leader would find of the second node. */
+static void second_becomes(struct test *t, Store__NodeCondition condition)
+{
+    Store__NodeState state = STORE__NODE_STATE__INIT;
+    Store__NodeState *list[] = {&state};
+    Store__NodeStates states = STORE__NODE_STATES__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    state.node_id = 2;
+    state.condition = condition;
+    state.reason = STORE__NODE_REASON__REASON_ADMIN_REQUEST;
+    state.epoch = 1;
+    states.states = list;
+    states.n_states = 1;
+    command.body_case = STORE__COMMAND__BODY_NODE_STATES;
+    command.node_states = &states;
+    imworld_commit(&t->c.nodes[N1], &command);
+}
+
+static struct drain *drain_of(struct test *t, const char *user)
+{
+    return &im_worker_of(t->c.nodes[N2].im, span_text(user))->drain;
+}
+
+static void clients_go_on_elsewhere(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_bind(&t->carol, &t->c.nodes[N2], "carol", "z"); /* cannot resume */
+    imclient_await(&t->a, "P " BOB "/y available 0");
+
+    second_becomes(t, STORE__NODE_CONDITION__CONDITION_FAILING_OVER);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended && t->carol.is_ended);
+    assert_int_equal(t->b.end, SESSION_END_ELSEWHERE);
+    assert_int_equal(t->carol.end, SESSION_END_SHUTDOWN);
+    imclient_say(&t->a, BOB, "on your way");
+
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)t->b.seqs[t->b.count - 1]);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_await(&t->b2, "M " ALICE "/x on your way [late]");
+    imclient_say(&t->b2, ALICE, "here I am");
+    imclient_await(&t->a, "M " BOB "/y here I am");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+static void who_comes_back_is_served(void **state)
+{
+    struct test *t = *state;
+    imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
+    second_becomes(t, STORE__NODE_CONDITION__CONDITION_IDLE);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
+
+    drain_of(t, BOB)->since_ms -= DRAIN_GRACE_MS;
+    imcluster_sign_in(&t->c, &t->b2, N2, "bob", "y");
+    const uint64_t until_ms = monoclock_ms() + MOMENT_MS;
+    IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);
+    assert_false(t->b2.is_ended);
+
+    second_becomes(t, STORE__NODE_CONDITION__CONDITION_NORMAL);
+    IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms == 0);
+}
+
+static void nobody_goes_where_nobody_serves(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imcluster_link_all(&t->c, N2, false);
+    second_becomes(t, STORE__NODE_CONDITION__CONDITION_FAILING_OVER);
+    IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms != 0);
+    const uint64_t until_ms = monoclock_ms() + MOMENT_MS;
+    IMWORLD_UNTIL(&t->c.nodes[N1], monoclock_ms() > until_ms);
+    assert_false(t->b.is_ended);
+    imcluster_link_all(&t->c, N2, true);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(clients_go_on_elsewhere, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_comes_back_is_served, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(nobody_goes_where_nobody_serves, imcluster_setup,
+                                        imcluster_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A client goes on with its session at another node, when its own one dies or without a reason.
+ */
+#include "base/util/cleanup.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/session/farewell.h"
+#include "node/im/session/session.h"
+#include "node/im/sync/feed.h"
+#include "node/im/sync/im_peer.h"
+#include "replication/replica.h"
+#include "tests/support/imcluster.h"
+
+static size_t inbox_count(struct test *t, const char *user)
+{
+    Store__UserRow *row = NULL;
+    assert_int_equal(read_user(im_view(t->c.nodes[N1].im), span_text(user), &row), 1);
+    const size_t count = row->inbox_count;
+    store__user_row__free_unpacked(row, NULL);
+    return count;
+}
+
+static void a_session_goes_on_when_its_node_dies(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imclient_say(&t->a, BOB, "1");
+    imclient_say(&t->a, BOB, "2");
+    imclient_await(&t->b, "M " ALICE "/x 2");
+    const uint64_t h = t->b.seqs[t->b.count - 1] - 1; /* the client has 1, not 2 */
+    imclient_say(&t->b, ALICE, "from bob");
+    imclient_await(&t->a, "M " BOB "/y from bob");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
+
+    imcluster_kill(&t->c, N2);
+    imclient_say(&t->a, BOB, "3");
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) >= 2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    assert_int_equal(t->b2.resumed_h, 2);
+    imclient_expect(&t->b2, "M " ALICE "/x 2 [late]");
+    imclient_expect(&t->b2, "M " ALICE "/x 3 [late]");
+    assert_int_equal(t->b2.seqs[0], h + 1);
+    imclient_say(&t->a, BOB, "4");
+    imclient_await(&t->b2, "M " ALICE "/x 4");
+    imclient_say(&t->b2, ALICE, "still here");
+    imclient_await(&t->a, "M " BOB "/y still here");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.safe == 3);
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 0"), 1);
+
+    /* The former owner was only cut off. */
+    imcluster_heal(&t->c, N2);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 7");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x 2"), 0);
+}
+
+static void a_client_moves_while_its_node_lives(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    const uint64_t h = t->b.seqs[t->b.count - 1];
+    imclient_resume(&t->b2, &t->c.nodes[N1], &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
+    assert_int_equal(t->b.end, SESSION_END_RESUMED);
+    imclient_resume(&t->b3, &t->c.nodes[N2], &t->b2, (uint32_t)h); /* and back */
+    assert_int_equal(t->b3.resumed, SESSION_RESUMED);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.is_ended);
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b3, "M " ALICE "/x m");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 0"), 1);
+}
+
+/* What changed while the client was nowhere is told when it is back. */
+static void a_resumed_client_learns_what_it_missed(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->a2, N3, "alice", "z");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->b, "P " ALICE "/z available 0");
+    session_want_roster(t->b.session);
+    imworld_turn(&t->c.nodes[N1]);
+    const uint64_t h = t->b.seqs[t->b.count - 1];
+    imcluster_kill(&t->c, N2);
+    imclient_show(&t->a, PRESENCE_AVAILABLE, 9, NULL);
+    session_close(t->a2.session);
+    imworld_befriend(&t->c.nodes[N1], BOB, CAROL);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_await(&t->b2, "R " CAROL " both");
+    IMWORLD_UNTIL(&t->c.nodes[N1], imclient_times(&t->b2, "P " ALICE "/x available 9") &&
+                                       imclient_times(&t->b2, "P " ALICE "/z unavailable"));
+}
+
+/* It has asked for its roster after it was bound; a storm of resumes must not walk through the
+ * changes of everybody for each. */
+static void what_is_older_than_the_bind_is_not_told_again(void **state)
+{
+    struct test *t = *state;
+    imworld_befriend(&t->c.nodes[N1], BOB, CAROL);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->b, "P " ALICE "/x available 0");
+    session_want_roster(t->b.session);
+    imworld_turn(&t->c.nodes[N1]);
+    const uint64_t h = t->b.seqs[t->b.count - 1];
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_say(&t->a, BOB, "fence");
+    imclient_await(&t->b2, "M " ALICE "/x fence");
+    assert_int_equal(imclient_times(&t->b2, "R " CAROL " both"), 0);
+}
+
+/* A presence may name a log entry that this node does not have yet, and does not wait for ever.
+ * What comes with that entry is dealt with all the same. */
+static void nothing_is_skipped_that_is_not_applied(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    struct im *im = t->c.nodes[N2].im;
+    feed_follow(im_worker_of(im, SPAN(BOB)), replica_applied(im_replica(im)) + 100);
+    imclient_say(&t->a, BOB, "1");
+    imclient_await(&t->b, "M " ALICE "/x 1");
+}
+
+/* A node that was cut off hears of the new owner before it has the claim. */
+static void who_moved_does_not_seem_to_go(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N2, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    farewell_moved(t->b.session);
+    imclient_say(&t->a, ALICE, "fence");
+    imclient_await(&t->a, "M " ALICE "/x fence");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+/* The log learns of a presence late, so the client says it again; its contacts had it. */
+static void what_is_said_again_is_not_shown_again(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 1);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 5, NULL);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 7, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 7");
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
+    assert_int_equal(t->b2.resumed_h, 1);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 5, NULL);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 8, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 8");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 5"), 1);
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 7"), 1);
+}
+
+/* The count says that its message was dealt with; that it was refused is told all the same. */
+static void a_refusal_survives_its_node(void **state)
+{
+    struct test *t = *state;
+    const struct span alice = SPAN(ALICE);
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    session_want_blocks(t->b.session);
+    session_block(t->b.session, session_count(t->b.session),
+                  &(struct session_block_change){.add = &alice, .add_count = 1}, SPAN("block"),
+                  imclient_done);
+    imclient_await(&t->b, "B +" ALICE);
+    const uint64_t h = t->b.seqs[t->b.count - 1];
+    imclient_say(&t->b, ALICE, "m");
+    imclient_await(&t->b, "E m blocked");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 3);
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
+    assert_int_equal(t->b2.resumed_h, 3);
+    imclient_await(&t->b2, "E m blocked");
+}
+
+/* ---- Who knows what the client has shown last ------------------------------------------- */
+
+/* A note of Bob's node, in which he shows another priority, or nothing any more (-1). */
+static void make_note(struct test *t, int priority, struct live_after after,
+                      struct strbuf *ret_note)
+{
+    struct live later = t->b.session->live;
+    struct presence shown = *later.shown;
+    shown.priority = priority;
+    later.shown = priority < 0 ? NULL : &shown;
+    later.is_available = priority >= 0;
+    later.version++;
+    later.presence_n += priority < 0 ? 2 : 1;
+    live_pack(&later, NULL, after, ret_note);
+}
+
+static void resume_at_n3(struct test *t)
+{
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)t->b.seqs[t->b.count - 1]);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+}
+
+/* The link between the two nodes is cut, and nobody has noticed. */
+static void a_third_node_tells_how_the_client_was(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    t->c.is_deaf[N3][N2] = true;
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 7, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 7");
+    resume_at_n3(t);
+    assert_int_equal(t->b2.session->live.shown->priority, 7);
+}
+
+/* It has come, and waits for a message that its node took to the grave. */
+static void what_waits_to_be_heard_counts(void **state)
+{
+    struct test *t = *state;
+    CLEANUP(strbuf_done) struct strbuf note = {0};
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    make_note(t, 7, (struct live_after){.n = t->b.session->inbound.last_n + 1}, &note);
+    im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    imcluster_kill(&t->c, N2);
+    resume_at_n3(t);
+    assert_int_equal(t->b2.session->live.shown->priority, 7);
+}
+
+/* What the former node had said comes last of all, to one of the others. */
+static void hear_late_words(struct test *t, int node)
+{
+    CLEANUP(strbuf_done) struct strbuf note = {0};
+    CLEANUP(strbuf_done) struct strbuf end = {0};
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 1);
+    make_note(t, 7, (struct live_after){0}, &note);
+    make_note(t, -1, (struct live_after){0}, &end);
+    imcluster_kill(&t->c, N2);
+    resume_at_n3(t);
+    im_peer_said(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    imclient_await(&t->a, "P " BOB "/y available 7");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.session->live.shown->priority == 7);
+    /* That it has let go of the session is nothing that the client has said. */
+    im_peer_said(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&end));
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL); /* again: nobody has acknowledged it */
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 8, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 8");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+static void late_words_to_the_new_node(void **state)
+{
+    hear_late_words(*state, N3);
+}
+
+static void late_words_to_another_node(void **state)
+{
+    hear_late_words(*state, N1);
+}
+
+static uint64_t stored_epoch(const struct imclient *c)
+{
+    Store__SessionRow *row = NULL;
+    const struct span id = span_of(c->id, sizeof(c->id));
+    assert_int_equal(read_session(im_view(c->w->im), id, &row), 1);
+    const uint64_t epoch = row->epoch;
+    store__session_row__free_unpacked(row, NULL);
+    return epoch;
+}
+
+/* A client that comes and is gone before it is answered: the session is there all the same. */
+static const struct session *resume_in_vain(struct imclient *c, struct imworld *w,
+                                            const struct imclient *former)
+{
+    struct im_worker *worker = im_worker_of(w->im, span_text(former->user));
+    const struct span id = span_of(former->id, sizeof(former->id));
+    const uint64_t epoch = stored_epoch(former);
+    session_resume(worker, span_text(former->user), id, 0, &imclient_front, c, imclient_resumed,
+                   &c->request);
+    IMWORLD_UNTIL(w, stored_epoch(former) > epoch);
+    session_request_cancel(c->request);
+    IMWORLD_UNTIL(w, hashmap_find(&worker->sessions, id));
+    return hashmap_find(&worker->sessions, id);
+}
+
+/* Nobody could tell the new node in time that the client takes messages. */
+static void what_it_gets_again_it_gets_once(void **state)
+{
+    struct test *t = *state;
+    CLEANUP(strbuf_done) struct strbuf note = {0};
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
+    session_enable_acks(t->b.session, true);
+    imclient_say(&t->a, BOB, "waits");
+    imclient_say(&t->a, ALICE, "fence");
+    imclient_await(&t->a, "M " ALICE "/x fence");
+    t->c.is_deaf[N3][N1] = t->c.is_deaf[N3][N2] = true;
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 0, NULL);
+    imclient_say(&t->a, BOB "/y", "m");
+    imclient_await(&t->b, "M " ALICE "/x m");
+    make_note(t, 7, (struct live_after){0}, &note);
+    imcluster_kill(&t->c, N2);
+    const struct session *s = resume_in_vain(&t->b3, &t->c.nodes[N3], &t->b);
+    im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    IMWORLD_UNTIL(&t->c.nodes[N3], s->live.is_available);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    imclient_say(&t->a, BOB, "later");
+    imclient_await(&t->b2, "M " ALICE "/x later");
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x waits [late]"), 1);
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m [late]"), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_session_goes_on_when_its_node_dies, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_client_moves_while_its_node_lives, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_resumed_client_learns_what_it_missed, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(what_is_older_than_the_bind_is_not_told_again,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_skipped_that_is_not_applied, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_moved_does_not_seem_to_go, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(what_is_said_again_is_not_shown_again, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_refusal_survives_its_node, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_third_node_tells_how_the_client_was, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(what_waits_to_be_heard_counts, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(late_words_to_the_new_node, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(late_words_to_another_node, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(what_it_gets_again_it_gets_once, imcluster_setup,
+                                        imcluster_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

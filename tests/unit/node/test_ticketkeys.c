@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ticketkeys.h over a real store: two nodes have the same keys, and both change them. */
+#include "base/net/tlsctx.h"
+#include "node/ticketkeys.h"
+#include "tests/support/imworld.h"
+
+struct keynode {
+    struct ticketkeys *job;
+    struct tlsctx_ticket_key current, previous;
+    unsigned change_count;
+    bool has_previous, is_closed;
+};
+
+static struct imworld world;
+static uint64_t ahead_us;
+
+static uint64_t keys_now_us(void)
+{
+    return monoclock_wall_us() + ahead_us;
+}
+
+static void keys_changed(const struct tlsctx_ticket_key *current,
+                         const struct tlsctx_ticket_key *previous, void *arg)
+{
+    struct keynode *node = arg;
+    node->current = *current;
+    node->has_previous = previous != NULL;
+    if (previous) {
+        node->previous = *previous;
+        ahead_us = 0; /* or the new one would look as old */
+    }
+    node->change_count++;
+}
+
+static void keys_closed(void *arg)
+{
+    ((struct keynode *)arg)->is_closed = true;
+}
+
+static void keynode_open(struct keynode *node, int loop)
+{
+    const struct ticketkeys_config config = {.loop = world.loops[loop],
+                                             .replica = world.replica,
+                                             .now_us = keys_now_us,
+                                             .changed = keys_changed,
+                                             .arg = node};
+    *node = (struct keynode){.job = ticketkeys_open(&config)};
+}
+
+static void all_nodes_change_to_the_same(void **state)
+{
+    struct keynode a, b;
+    (void)state;
+    imworld_make(&world);
+    ahead_us = 0;
+    keynode_open(&a, 0);
+    keynode_open(&b, 1);
+    IMWORLD_UNTIL(&world, a.change_count == 1 && b.change_count == 1);
+    assert_memory_equal(&a.current, &b.current, sizeof(a.current));
+    assert_false(a.has_previous);
+    assert_memory_not_equal(a.current.bytes, a.current.bytes + 32, 32);
+    const struct tlsctx_ticket_key first = a.current;
+
+    ahead_us = (TICKETKEYS_LIFE_S + 1) * UINT64_C(1000000);
+    IMWORLD_UNTIL(&world, a.change_count == 2 && b.change_count == 2);
+    assert_memory_equal(&a.current, &b.current, sizeof(a.current));
+    assert_memory_not_equal(&a.current, &first, sizeof(first));
+    assert_true(a.has_previous && b.has_previous);
+    assert_memory_equal(&a.previous, &first, sizeof(first));
+
+    ticketkeys_close(a.job, keys_closed, &a);
+    ticketkeys_close(b.job, keys_closed, &b);
+    IMWORLD_UNTIL(&world, a.is_closed && b.is_closed);
+    imworld_remove(&world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(all_nodes_change_to_the_same)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Connections of clients over real loopback sockets with TLS: the whole negotiation, and
+ * what ends it early. */
+#include "node/xmpp/c2s/c2s_state.h"
+#include "tests/support/c2sworld.h"
+
+/* ---- Tests ---------------------------------------------------------------------------- */
+
+static void the_whole_way(void **state)
+{
+    struct caller c;
+    (void)state;
+    caller_sign_in(&c);
+    caller_send(&c, "<iq type='get' id='p'>" PING "</iq>");
+    caller_wants(&c, "id='p'");
+    caller_send(&c, "<presence/><message to='alice@" IMWORLD_DOMAIN
+                    "'><body>to myself</body></message>");
+    caller_wants(&c, "<body>to myself</body>");
+    caller_send(&c, "</stream:stream>");
+    caller_wants(&c, "</stream:stream>");
+    caller_wants_end(&c);
+    caller_leave(&c);
+}
+
+static void direct_tls(void **state)
+{
+    struct caller c;
+    (void)state;
+    door = C2S_DOOR_TLS;
+    caller_connect(&c);
+    caller_secure(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "<mechanisms ");
+    caller_wants(&c, "<max-bytes>10000</max-bytes>");
+    caller_plain(&c, "secret");
+    caller_wants(&c, "<success ");
+    caller_send(&c, HEADER);
+    caller_wants(&c, "<bind ");
+    caller_wants(&c, "<max-bytes>20000</max-bytes>");
+    caller_leave(&c);
+}
+
+/* CVE-2011-0411 and its kind: what stands behind <starttls/> in the clear is not obeyed. */
+static void nothing_is_smuggled_into_tls(void **state)
+{
+    struct caller c;
+    (void)state;
+    caller_connect(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "</stream:features>");
+    caller_send(&c, STARTTLS HEADER "<auth " SASL " mechanism='SMUGGLED'>AGEAYg==</auth>");
+    caller_wants(&c, "<proceed ");
+    caller_wants(&c, ">");
+    caller_secure(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "</stream:features>");
+    caller_plain(&c, "secret");
+    caller_wants(&c, "<success ");
+    assert_null(strstr(c.in.data, "failure"));
+    caller_leave(&c);
+}
+
+static void scram_signs_in(void **state)
+{
+    struct caller c;
+    CLEANUP(strbuf_done) struct strbuf text = {0}, challenge = {0}, final = {0};
+    const struct span bare = SPAN("n=alice,r=clientnonce");
+    (void)state;
+    caller_begin(&c);
+    assert_non_null(strstr(c.in.data, "<mechanism>SCRAM-SHA-256-PLUS</mechanism>"));
+    assert_non_null(strstr(c.in.data, "tls-server-end-point"));
+    strbuf_add_text(&text, "<auth " SASL " mechanism='SCRAM-SHA-256'>");
+    base64_encode(&text, SPAN("n,,n=alice,r=clientnonce"));
+    strbuf_add_text(&text, "</auth>");
+    caller_send(&c, text.data);
+    caller_wants(&c, "<challenge " SASL ">");
+    const size_t start = c.read;
+    caller_wants(&c, "</challenge>");
+    const size_t end = c.read - strlen("</challenge>");
+    assert_int_equal(base64_decode(&challenge, span_of(c.in.data + start, end - start)), 0);
+    scram_client_final(SCRAM_VERIFIER_SHA_256, SPAN("secret"), SPAN("n,,"), SPAN(""), bare,
+                       strbuf_span(&challenge), &final);
+    strbuf_clear(&text);
+    strbuf_add_text(&text, "<response " SASL ">");
+    base64_encode(&text, strbuf_span(&final));
+    strbuf_add_text(&text, "</response>");
+    caller_send(&c, text.data);
+    caller_wants(&c, "<success " SASL ">dj"); /* "v=…": the server proves itself */
+    caller_leave(&c);
+}
+
+static void many_tries_are_normal(void **state)
+{
+    struct caller c;
+    (void)state;
+    caller_begin(&c);
+    for (int i = 0; i < 7; i++) {
+        caller_send(&c, "<auth " SASL " mechanism='SCRAM-MD5'>AA==</auth>");
+        caller_wants(&c, "<invalid-mechanism/>");
+        caller_wants(&c, "</failure>");
+    }
+    caller_plain(&c, "wrong");
+    caller_wants(&c, "<not-authorized/>");
+    caller_wants(&c, "</failure>");
+    caller_plain(&c, "secret");
+    caller_wants(&c, "<success ");
+    caller_leave(&c);
+
+    caller_begin(&c);
+    for (int i = 0; i < 16; i++) {
+        caller_send(&c, "<auth " SASL " mechanism='SCRAM-MD5'>AA==</auth>");
+        caller_wants(&c, "<invalid-mechanism/>");
+    }
+    caller_wants(&c, "<policy-violation ");
+    caller_wants_end(&c);
+    caller_leave(&c);
+}
+
+/* Where the client stands when it says something wrong. */
+enum caller_stage { CALLER_PLAIN, CALLER_SECURED, CALLER_AUTHENTICATED, CALLER_BOUND };
+
+static const struct c2s_fatal {
+    const char *name;
+    enum caller_stage stage;
+    const char *sent;
+    size_t filler; /* bytes of x that follow */
+    const char *condition;
+} fatal[] = {
+    {"signing in without TLS", CALLER_PLAIN, "<auth " SASL " mechanism='PLAIN'>AA==</auth>", 0,
+     "policy-violation"},
+    {"a stanza without TLS", CALLER_PLAIN, "<message/>", 0, "policy-violation"},
+    {"a stanza before sign-in", CALLER_SECURED, "<message/>", 0, "not-authorized"},
+    {"too much before sign-in", CALLER_SECURED, "<auth " SASL " mechanism='PLAIN'>",
+     SIGN_IN_MAX, "policy-violation"},
+    {"an endless tag", CALLER_PLAIN, "<starttls ns='", 2UL * SIGN_IN_MAX, "policy-violation"},
+    {"another domain after sign-in", CALLER_AUTHENTICATED,
+     "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' "
+     "to='evil.example' version='1.0'>",
+     0, "host-unknown"},
+    {"a stanza before bind", CALLER_AUTHENTICATED, HEADER "<message to='bob@d.example'/>", 0,
+     "not-authorized"},
+    {"too much after sign-in", CALLER_BOUND, "<message><body>", STANZA_MAX, "policy-violation"},
+    {"no XML", CALLER_BOUND, "<message></presence>", 0, "not-well-formed"},
+    {"an entity", CALLER_BOUND, "<message><body>&lol;</body></message>", 0, "stream:error"},
+    {"a comment", CALLER_BOUND, "<!-- hidden -->", 0, "restricted-xml"},
+    {"a stanza of no kind", CALLER_BOUND, "<letter/>", 0, "unsupported-stanza-type"},
+    {"another's name", CALLER_BOUND, "<message from='bob@d.example'/>", 0, "invalid-from"},
+};
+
+static void caller_go(struct caller *c, enum caller_stage stage)
+{
+    if (stage == CALLER_PLAIN) {
+        caller_connect(c);
+        caller_send(c, HEADER);
+        caller_wants(c, "</stream:features>");
+    } else if (stage == CALLER_BOUND) {
+        caller_sign_in(c);
+    } else {
+        caller_begin(c);
+    }
+    if (stage == CALLER_AUTHENTICATED) {
+        caller_plain(c, "secret");
+        caller_wants(c, "<success ");
+    }
+}
+
+static void what_ends_a_stream(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(fatal); i++) {
+        const struct c2s_fatal *f = &fatal[i];
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        struct caller c;
+        strbuf_add_text(&text, f->sent);
+        for (size_t x = 0; x < f->filler; x++)
+            strbuf_add_byte(&text, 'x');
+        caller_go(&c, f->stage);
+        const size_t start = c.read;
+        caller_send(&c, text.data);
+        caller_wants_end(&c);
+        if (c.in.size <= start || !strstr(c.in.data + start, f->condition))
+            fail_msg("%s: %s", f->name, c.in.size > start ? c.in.data + start : "nothing");
+        caller_leave(&c);
+    }
+}
+
+/* A stanza as large as the limit goes through. */
+static void a_stanza_at_the_limit(void **state)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const char *head = "<message to='d.example' id='big'><body>", *tail = "</body></message>";
+    struct caller c;
+    (void)state;
+    strbuf_add_text(&text, head);
+    while (text.size < STANZA_MAX - strlen(tail))
+        strbuf_add_byte(&text, 'x');
+    strbuf_add_text(&text, tail);
+    caller_sign_in(&c);
+    caller_send(&c, text.data);
+    caller_wants(&c, "id='big'"); /* the server itself reads no messages, and says so */
+    caller_leave(&c);
+}
+
+static void sign_in_takes_too_long(void **state)
+{
+    struct c2s_limits hasty = limits;
+    struct caller c;
+    (void)state;
+    hasty.sign_in_ms = 50;
+    c2s_service_set_limits(service, &hasty);
+    caller_connect(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "<connection-timeout ");
+    caller_wants_end(&c);
+    caller_leave(&c);
+}
+
+/* The answer is larger than what may wait from now on. */
+static void who_does_not_read_is_cut_off(void **state)
+{
+    struct c2s_limits narrow = limits;
+    struct caller c;
+    (void)state;
+    caller_sign_in(&c);
+    caller_send(&c, "<iq type='get' id='1' to='" IMWORLD_DOMAIN
+                    "'><query xmlns='http://jabber.org/protocol/disco#info'/></iq>");
+    caller_wants(&c, "id='1'");
+    narrow.unread_max = 500;
+    c2s_service_set_limits(service, &narrow);
+    caller_send(&c, "<iq type='get' id='2' to='" IMWORLD_DOMAIN
+                    "'><query xmlns='http://jabber.org/protocol/disco#info'/></iq>");
+    caller_wants_end(&c);
+    caller_leave(&c);
+    c2s_service_set_limits(service, &limits);
+}
+
+static void a_service_that_closes_says_so(void **state)
+{
+    struct caller c;
+    (void)state;
+    caller_begin(&c);
+    c2s_service_close(service, c2s_test_closed, NULL);
+    caller_wants(&c, "<system-shutdown ");
+    caller_wants_end(&c);
+    caller_drop(&c);
+    c2s_test_reopen();
+}
+
+/* This node is the first of two. */
+static void two_nodes(enum failover_state one, enum failover_state two)
+{
+    signpost = (struct signpost){
+        .self = 1,
+        .placement = {.nodes = {{.id = 1, .state = one}, {.id = 2, .state = two}}, .count = 2},
+        .nodes = {{.id = 1, .address = "192.0.2.1", .port = 1, .tls_port = 2},
+                  {.id = 2, .address = "192.0.2.2", .port = 3, .tls_port = 4}},
+        .count = 2};
+}
+
+static void clients_learn_of_the_other_node(void **state)
+{
+    struct caller c;
+    const char *first = NULL, *second = NULL;
+    (void)state;
+    two_nodes(FAILOVER_NORMAL, FAILOVER_NORMAL);
+    door = C2S_DOOR_TLS;
+    caller_connect(&c);
+    caller_secure(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "</stream:features>");
+    assert_null(strstr(c.in.data, "<hostname ")); /* nobody knows who it is */
+    caller_leave(&c);
+
+    caller_connect(&c);
+    caller_secure(&c);
+    caller_send(&c, "<stream:stream xmlns='jabber:client' version='1.0' "
+                    "xmlns:stream='http://etherx.jabber.org/streams' to='" IMWORLD_DOMAIN
+                    "' from='alice@" IMWORLD_DOMAIN "'>");
+    caller_wants(&c, "</stream:features>");
+    first = strstr(c.in.data, "<hostname xmlns='urn:xmpp:domain-based-name:0'>192.0.2.");
+    assert_non_null(first);
+    second = strstr(first + 1, "<hostname xmlns='urn:xmpp:domain-based-name:0'>192.0.2.");
+    assert_true(second && strncmp(first, second, 56) != 0);
+    caller_plain(&c, "secret");
+    caller_wants(&c, "<success ");
+    caller_send(&c, HEADER "<iq type='set' id='b'>" BIND "</iq>"
+                           "<enable xmlns='urn:xmpp:sm:3' resume='true'/>");
+    caller_wants(&c, "location='192.0.2.2:4'"); /* of the same kind */
+    caller_leave(&c);
+}
+
+static void a_node_that_is_away_sends_clients_on(void **state)
+{
+    struct caller c;
+    (void)state;
+    two_nodes(FAILOVER_IDLE, FAILOVER_NORMAL);
+    caller_connect(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "id=");
+    caller_wants(&c,
+                 "<stream:error><see-other-host "
+                 "xmlns='urn:ietf:params:xml:ns:xmpp-streams'>192.0.2.2:3</see-other-host>");
+    caller_wants_end(&c);
+    caller_leave(&c);
+    caller_sign_in(&c); /* it knows no other */
+    caller_leave(&c);
+
+    two_nodes(FAILOVER_IDLE, FAILOVER_DOWN);
+    caller_sign_in(&c);
+    caller_leave(&c);
+}
+
+static void a_crowd_signs_in_by_turns(void **state)
+{
+    static struct pacing_place crowd[20];
+    struct pacing *pacing = &service->turns.pacing;
+    struct caller c;
+    (void)state;
+    for (size_t i = 0; i < 20; i++) {
+        pacing->tokens = 0;
+        assert_false(pacing_join(pacing, &crowd[i], PACING_HANDSHAKE, i, pacing->filled_ms));
+    }
+    pacing->rate = 1;
+    caller_connect(&c);
+    caller_send(&c, HEADER);
+    caller_wants(&c, "<stream:error><resource-constraint ");
+    caller_wants_end(&c);
+    caller_leave(&c);
+    for (size_t i = 0; i < 20; i++)
+        pacing_leave(pacing, &crowd[i]);
+
+    pacing->rate = PACING_RATE_MIN;
+    pacing->tokens = 0;
+    caller_sign_in(&c); /* its turns come: one for TLS, one for the password */
+    caller_leave(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_whole_way, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(direct_tls, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_smuggled_into_tls, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(scram_signs_in, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(many_tries_are_normal, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(what_ends_a_stream, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(a_stanza_at_the_limit, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(sign_in_takes_too_long, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(who_does_not_read_is_cut_off, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(a_service_that_closes_says_so, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(a_crowd_signs_in_by_turns, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(clients_learn_of_the_other_node, c2s_setup,
+                                        c2s_teardown),
+        cmocka_unit_test_setup_teardown(a_node_that_is_away_sends_clients_on, c2s_setup,
+                                        c2s_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

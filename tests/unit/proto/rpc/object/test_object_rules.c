@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "base/util/cleanup.h"
+#include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/object_rules.h"
+
+static void formats(void **state)
+{
+    (void)state;
+    static const struct {
+        enum object_format format;
+        const char *text;
+        bool is_valid;
+    } rows[] = {
+        {OBJECT_FORMAT_HOST, "cucm", true},
+        {OBJECT_FORMAT_HOST, "cucm-1.Example.com", true},
+        {OBJECT_FORMAT_HOST, "192.0.2.1", true},
+        {OBJECT_FORMAT_HOST, "2001:db8::1", true},
+        {OBJECT_FORMAT_HOST, "192.0.2.300", false},
+        {OBJECT_FORMAT_HOST, "host:8443", false},
+        {OBJECT_FORMAT_HOST, "a..b", false},
+        {OBJECT_FORMAT_HOST, "-a.b", false},
+        {OBJECT_FORMAT_HOST, "a/b", false},
+        {OBJECT_FORMAT_DOMAIN,
+         "b\xc3\xbc"
+         "cher.example",
+         true},
+        {OBJECT_FORMAT_MAIL, "o'brien@example.com", true},
+        {OBJECT_FORMAT_MAIL, "@example.com", false},
+        {OBJECT_FORMAT_MAIL, "erin", false},
+        {OBJECT_FORMAT_URI, "ldaps://[::1]:636", true},
+        {OBJECT_FORMAT_URI, "ldap.example.com", false},
+        {OBJECT_FORMAT_TEXT, "<&\"'>", true},
+        {OBJECT_FORMAT_TEXT, "two\nlines", false},
+        {OBJECT_FORMAT_TEXT, "\x1b[2J", false},
+        {OBJECT_FORMAT_TEXT, "\xef\xbf\xbe", false},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        const struct object_field field = {"description", .format = rows[i].format};
+        struct object_kind kind = kinds_directory_template;
+        struct object_error error;
+        kind.fields = &field;
+        kind.field_count = 1;
+        Presenced__Admin__V1__FeatureGroupTemplate *object = object_rules_new(&kind, &arena);
+        object->name = arena_text(&arena, SPAN("t"));
+        object->description = arena_text(&arena, span_text(rows[i].text));
+        if (object_rules_check(&kind, object, &arena, &error) != rows[i].is_valid)
+            fail_msg("%s", rows[i].text);
+    }
+}
+
+static void choices_get_their_spelling_and_defaults_apply(void **state)
+{
+    (void)state;
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct object_error error;
+    Presenced__Admin__V1__Domain *domain = object_rules_new(&kinds_directory_domain, &arena);
+    assert_string_equal(domain->authentication, "local");
+    assert_false(object_rules_check(&kinds_directory_domain, domain, &arena, &error));
+    domain->name = arena_text(&arena, SPAN("Corp.Example"));
+    domain->authentication = arena_text(&arena, SPAN("LDAP"));
+    assert_true(object_rules_check(&kinds_directory_domain, domain, &arena, &error));
+    assert_string_equal(domain->name, "corp.example");
+    assert_string_equal(domain->authentication, "ldap");
+    domain->authentication = arena_text(&arena, SPAN("lda"));
+    assert_false(object_rules_check(&kinds_directory_domain, domain, &arena, &error));
+    assert_string_equal(error.text, "authentication must be one of local|ldap, not \"lda\"");
+}
+
+static void a_mask_names_only_what_may_change(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *field;
+        bool is_allowed;
+    } rows[] = {{"title", true},    {"name", true},     {"address", false},
+                {"ldap_id", false}, {"version", false}, {"nonsense", false}};
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        Presenced__Admin__V1__EndUser *to = object_rules_new(&kinds_directory_user, &arena);
+        Presenced__Admin__V1__EndUser *from =
+            object_value_new(kinds_directory_user.type, &arena);
+        char *field = arena_text(&arena, span_text(rows[i].field));
+        struct object_error error;
+        from->address = field;
+        assert_int_equal(
+            object_rules_merge(&kinds_directory_user, to, from, &field, 1, false, &error),
+            rows[i].is_allowed);
+        assert_true(to->im_enabled);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(formats),
+        cmocka_unit_test(choices_get_their_spelling_and_defaults_apply),
+        cmocka_unit_test(a_mask_names_only_what_may_change),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

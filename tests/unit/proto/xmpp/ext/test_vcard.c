@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* vcard: names, and the words that lead to a person. */
+#include "tests/support/xml_text.h"
+
+#include "proto/xmpp/ext/vcard.h"
+
+#define V(in) "<vCard xmlns='vcard-temp'>" in "</vCard>"
+#define TEN   "aaaaaaaaaa"
+
+static const struct vcard_case {
+    const char *name, *in;
+    const char *want; /* name|given|family|nick|email: words */
+} cases[] = {
+    {"all",
+     V("<FN>Anna Berg</FN><N><FAMILY>Berg</FAMILY><GIVEN>Anna</GIVEN></N>"
+       "<NICKNAME>Änni</NICKNAME><EMAIL><INTERNET/><USERID>anna@b.example</USERID></EMAIL>"),
+     "Anna Berg|Anna|Berg|Änni|anna@b.example: anna berg änni b example"},
+    {"mail without an id", V("<EMAIL>a@b.c</EMAIL>"), "||||a@b.c: a b c"},
+    {"nothing", V(""), "||||:"},
+    {"a name of signs", V("<FN>&lt;!?&gt;</FN>"), "<!?>||||:"},
+    {"more words than are kept", V("<FN>a b c d e f g h i j k l m n o p q r</FN>"),
+     "a b c d e f g h i j k l m n o p q r||||: a b c d e f g h i j k l m n o p"},
+    {"a long word", V("<NICKNAME>" TEN TEN TEN TEN TEN TEN TEN "</NICKNAME>"),
+     "|||" TEN TEN TEN TEN TEN TEN TEN "|: " TEN TEN TEN TEN TEN TEN "aaaa"},
+};
+
+static void vcard_case_holds(void **state)
+{
+    const struct vcard_case *t = *state;
+    struct arena arena = {0};
+    struct strbuf got = {0};
+    struct vcard v;
+    vcard_read(xml_text_parse(&arena, t->in), &arena, &v);
+    strbuf_printf(&got, "%.*s|%.*s|%.*s|%.*s|%.*s:", SPAN_ARG(v.name), SPAN_ARG(v.given),
+                  SPAN_ARG(v.family), SPAN_ARG(v.nick), SPAN_ARG(v.email));
+    for (size_t i = 0; i < v.words.count; i++)
+        strbuf_printf(&got, " %.*s", SPAN_ARG(v.words.words[i]));
+    assert_string_equal(got.data, t->want);
+    strbuf_done(&got);
+    arena_done(&arena);
+}
+
+int main(void)
+{
+    struct CMUnitTest tests[COUNT_OF(cases)];
+    size_t n = 0;
+    XML_TEXT_ROWS(tests, n, cases, vcard_case_holds);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Second copies after a failed resume: which first copies are known, and whose they are. */
+#include "tests/support/unit.h"
+
+#include "replication/apply/chat/apply_dedupe.h"
+#include "tests/support/store.h"
+
+enum { DONE = STORE__RESULT__OUTCOME__DONE, DUPLICATE = STORE__RESULT__OUTCOME__DUPLICATE };
+
+/* A message from alice to bob as the nth stanza of a session, ids as the name says. */
+static Store__Result send_copy(struct store *s, char session, uint64_t n, const char *origin_id)
+{
+    return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
+                                                   .to = STORE_BOB,
+                                                   .session = session,
+                                                   .n = n,
+                                                   .prev = n - 1,
+                                                   .origin_id = origin_id});
+}
+
+static size_t id_rows(const struct store *s)
+{
+    struct statedb_scan *scan = NULL;
+    struct span key, value;
+    size_t count = 0;
+    assert_int_equal(statedb_scan_open(store_view(s), KEYSPACE_ORIGIN_IDS, SPAN(""), SPAN_NONE,
+                                       false, &scan),
+                     0);
+    while (statedb_scan_next(scan, &key, &value))
+        count++;
+    assert_int_equal(statedb_scan_close(scan), 0);
+    return count;
+}
+
+static void never_archive(struct store *s, const char *user)
+{
+    Store__ArchivePrefs prefs = STORE__ARCHIVE_PREFS__INIT;
+    Store__ArchivePrefsSet c = STORE__ARCHIVE_PREFS_SET__INIT;
+    prefs.default_mode = STORE__ARCHIVE_PREFS__DEFAULT__NEVER;
+    c.user = store_text(s, user);
+    c.prefs = &prefs;
+    assert_int_equal(
+        store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &c)).outcome, DONE);
+}
+
+/* What the archive of the sender holds is remembered when the resume fails, all else at once:
+ * it may be gone by then. */
+static void copy_is_known_wherever_the_first_went(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        bool is_queue, has_no_archive, is_delivered;
+        size_t rows_at_once;
+    } cases[] = {
+        {"archived", false, false, false, 0},
+        {"archived and delivered", false, false, true, 0},
+        {"only queued", true, false, false, 1},
+        {"only queued, delivered and gone", true, false, true, 1},
+        {"the sender keeps no archive", false, true, false, 1},
+        {"the sender keeps no archive, delivered", false, true, true, 1},
+    };
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        struct store s;
+        store_populate(&s);
+        if (cases[i].has_no_archive)
+            never_archive(&s, STORE_ALICE);
+        (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
+        (void)store_bind(&s, 'b', STORE_BOB, "b", false);
+        struct store_message m = {.from = STORE_ALICE "/a",
+                                  .to = STORE_BOB,
+                                  .session = 'a',
+                                  .n = 1,
+                                  .origin_id = "1",
+                                  .is_queue = cases[i].is_queue};
+        const Store__Result first = store_message(&s, m);
+        if (cases[i].is_delivered)
+            (void)store_progress(&s, 'b', 1, -1, first.index, 0);
+        const size_t rows_at_once = id_rows(&s);
+        (void)store_end(&s, 'a', 1, 0, true);
+        (void)store_bind(&s, 'A', STORE_ALICE, "a", true);
+        m.session = 'A';
+        if ((int)store_message(&s, m).outcome != DUPLICATE || id_rows(&s) != 1 ||
+            rows_at_once != cases[i].rows_at_once)
+            fail_msg("%s: %zu rows, then %zu", cases[i].name, rows_at_once, id_rows(&s));
+        store_close(&s);
+    }
+}
+
+/* Another device numbers its messages too, and its resume has not failed. */
+static void other_sessions_of_the_user_are_left_alone(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
+    (void)store_bind(&s, 'o', STORE_ALICE, "other", true);
+    assert_int_equal(send_copy(&s, 'a', 1, "1").outcome, DONE);
+    assert_int_equal(send_copy(&s, 'o', 1, "2").outcome, DONE);
+    (void)store_message(
+        &s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE, .origin_id = "3"});
+    (void)store_end(&s, 'a', 1, 0, true);
+    assert_int_equal(id_rows(&s), 1);
+    (void)store_bind(&s, 'A', STORE_ALICE, "a", true);
+    assert_int_equal(send_copy(&s, 'A', 1, "2").outcome, DONE);
+    assert_int_equal(send_copy(&s, 'A', 2, "1").outcome, DUPLICATE);
+    store_close(&s);
+}
+
+/* The second session re-sends, and sends more; then it fails as well. Nobody takes back what
+ * has changed hands, however often the first failure is told. */
+static void two_failures_in_a_row(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(send_copy(&s, 'a', 1, "1").outcome, DONE);
+    assert_int_equal(send_copy(&s, 'a', 2, "2").outcome, DONE);
+    (void)store_end(&s, 'a', 1, 0, true);
+
+    (void)store_bind(&s, 'A', STORE_ALICE, "a", true);
+    assert_int_equal(send_copy(&s, 'A', 1, "1").outcome, DUPLICATE);
+    assert_int_equal(send_copy(&s, 'A', 2, "3").outcome, DONE);
+    assert_int_equal(store_end(&s, 'a', 1, 0, true).outcome, DONE);
+    assert_int_equal(send_copy(&s, 'A', 3, "1").outcome, DONE); /* its own: a new message */
+    (void)store_end(&s, 'A', 1, 0, true);
+
+    (void)store_bind(&s, 'x', STORE_ALICE, "a", true);
+    assert_int_equal(send_copy(&s, 'x', 1, "1").outcome, DUPLICATE);
+    assert_int_equal(send_copy(&s, 'x', 2, "2").outcome, DUPLICATE); /* the first session's */
+    assert_int_equal(send_copy(&s, 'x', 3, "3").outcome, DUPLICATE);
+    assert_int_equal(send_copy(&s, 'x', 4, "4").outcome, DONE);
+    store_close(&s);
+}
+
+/* One message more than a failure looks at: the oldest is not known. */
+static void failure_looks_at_the_newest(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
+    struct statedb_batch *batch = s.batch = statedb_batch_begin(s.db);
+    for (uint64_t n = 1; n <= APPLY_DEDUPE_LOOKS_MAX + 1; n++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "%u", (unsigned)n);
+        assert_int_equal(send_copy(&s, 'a', n, id).outcome, DONE);
+        arena_reset(&s.arena);
+    }
+    (void)store_end(&s, 'a', 1, 0, true);
+    assert_int_equal(id_rows(&s), APPLY_DEDUPE_LOOKS_MAX);
+    (void)store_bind(&s, 'A', STORE_ALICE, "a", true);
+    assert_int_equal(send_copy(&s, 'A', 1, "1").outcome, DONE);
+    assert_int_equal(send_copy(&s, 'A', 2, "2").outcome, DUPLICATE);
+    s.batch = NULL;
+    assert_int_equal(statedb_batch_commit(batch, s.index, 1), 0);
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(copy_is_known_wherever_the_first_went),
+        cmocka_unit_test(other_sessions_of_the_user_are_left_alone),
+        cmocka_unit_test(two_failures_in_a_row),
+        cmocka_unit_test(failure_looks_at_the_newest),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

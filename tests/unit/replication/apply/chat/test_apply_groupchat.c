@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What is said in rooms: to whom, who may, and what the archive has of it. */
+#include "tests/support/roomcase.h"
+
+#include "replication/apply/apply_trim.h"
+#include "replication/read/read_archive.h"
+
+#define TEA ROOMCASE_TEA
+
+static const struct roomcase talk[] = {
+    {"no room", 'a', ROOMCASE_SAY, "", "", "no-such-room", "3", NULL},
+    ROOMCASE_MADE,
+    {"from outside", 'b', ROOMCASE_SAY, "", "", "not-occupant", "3", "a=Al:oM"},
+    ROOMCASE_BOB_COMES,
+    {"to all", 'b', ROOMCASE_SAY, "", "", "", "said:Bo", "a=Al:oM b=Bo:np"},
+    {"for the moment", 'b', ROOMCASE_SAY, "", "queue", "", "said:Bo", "a=Al:oM b=Bo:np"},
+    {"to one", 'b', ROOMCASE_SAY, "/Al", "", "", "said:Bo to alice@demo.example",
+     "a=Al:oM b=Bo:np"},
+    {"to nobody", 'b', ROOMCASE_SAY, "/Xy", "", "no-such-occupant", "3", "a=Al:oM b=Bo:np"},
+    {"no subject of his", 'b', ROOMCASE_SAY, "", "subject", "not-allowed", "3",
+     "a=Al:oM b=Bo:np"},
+    {"one of hers", 'a', ROOMCASE_SAY, "", "subject", "", "said:Al", "a=Al:oM b=Bo:np"},
+    {"he has no voice", 'a', ROOMCASE_ROLE, "Bo", "v", "", "rights:Bo:nv by Al",
+     "a=Al:oM b=Bo:nv"},
+    {"and is not heard", 'b', ROOMCASE_SAY, "", "", "no-voice", "3", "a=Al:oM b=Bo:nv"},
+    {"but may ask for one", 'b', ROOMCASE_SAY, "", "ask", "", "said:Bo to moderators",
+     "a=Al:oM b=Bo:nv"},
+    {"taken back", 'a', ROOMCASE_RETRACT, "", "8", "", "said:", "a=Al:oM b=Bo:nv"},
+    {"never archived", 'a', ROOMCASE_RETRACT, "", "8", "no-such-message", "",
+     "a=Al:oM b=Bo:nv"},
+    {"not by him", 'b', ROOMCASE_RETRACT, "", "10", "not-allowed", "", "a=Al:oM b=Bo:nv"},
+    {"nothing is kept", 'a', ROOMCASE_CONFIGURE, "q", "", "", "configured", "a=Al:oM b=Bo:nv"},
+    {"said, and passed", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM b=Bo:nv"},
+    {"it is again", 'a', ROOMCASE_CONFIGURE, "", "", "", "configured", "a=Al:oM b=Bo:nv"},
+    {"but nowhere here", 'a', ROOMCASE_SAY, "", "unarchived", "", "said:Al", "a=Al:oM b=Bo:nv"},
+};
+
+static const struct roomcase guests[] = {
+    ROOMCASE_MADE,
+    {"invited", 'a', ROOMCASE_SAY, STORE_BOB, "", "", "message:bob@demo.example<" TEA,
+     "a=Al:oM"},
+    {"thank you", 'b', ROOMCASE_SAY, STORE_ALICE "/desk", "", "",
+     "message:alice@demo.example<" TEA, "a=Al:oM"},
+    /* nor is he told that she is */
+    {"not to who is outside", 'b', ROOMCASE_SAY, STORE_CAROL, "", "", "", "a=Al:oM"},
+    {"nobody", 'a', ROOMCASE_SAY, "xy@demo.example", "", "no-such-user", "3", "a=Al:oM"},
+    {"for members", 'a', ROOMCASE_CONFIGURE, "m", "", "", "configured", "a=Al:oM"},
+    {"no way in", 'b', ROOMCASE_SHOW, "Bo", "", "members-only", "", "a=Al:oM"},
+    {"invited", 'a', ROOMCASE_SAY, STORE_BOB, "", "", "message:bob@demo.example<" TEA,
+     "a=Al:oM"},
+    {"a member", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:mp", "a=Al:oM b=Bo:mp"},
+    {"who may not invite", 'b', ROOMCASE_SAY, STORE_CAROL, "", "not-allowed", "3",
+     "a=Al:oM b=Bo:mp"},
+    {"members may", 'a', ROOMCASE_CONFIGURE, "im", "", "", "configured", "a=Al:oM b=Bo:mp"},
+    {"and do", 'b', ROOMCASE_SAY, STORE_CAROL, "", "", "message:carol@demo.example<" TEA,
+     "a=Al:oM b=Bo:mp"},
+    {"banned", 'a', ROOMCASE_AFFILIATE, STORE_CAROL, "O", "", "affiliated:carol@demo.example:O",
+     "a=Al:oM b=Bo:mp"},
+    {"and not invited", 'b', ROOMCASE_SAY, STORE_CAROL, "", "banned", "3", "a=Al:oM b=Bo:mp"},
+};
+
+static bool add_archived(const struct read_archive_row *row, void *arg)
+{
+    strbuf_printf(arg, "%s:%.*s ", row->message->room->nick, (int)row->message->body.len,
+                  (const char *)row->message->body.data);
+    return true;
+}
+
+static const char *archive_of_tea(struct store *s)
+{
+    const struct read_archive_query query = {.with = SPAN_NONE, .max = 100};
+    struct strbuf out = {0};
+    bool is_complete = false;
+    strbuf_add_text(&out, "");
+    assert_int_equal(
+        read_archive(store_view(s), SPAN(TEA), &query, add_archived, &out, &is_complete), 0);
+    assert_true(is_complete);
+    return roomcase_take_text(s, &out);
+}
+
+static bool add_said(uint64_t index, const Store__FeedRow *row,
+                     const Store__MessageRow *message, void *arg)
+{
+    (void)index;
+    assert_string_equal(row->user, TEA);
+    strbuf_printf(arg, "%s%s ", message->room->nick, message->room->only_user[0] ? "*" : "");
+    return true;
+}
+
+static void words_reach_whom_they_are_for(void **state)
+{
+    (void)state;
+    struct store s;
+    struct strbuf said = {0};
+    Store__RoomRow *row = NULL;
+    roomcase_begin(&s, talk, COUNT_OF(talk));
+    assert_string_equal(archive_of_tea(&s), "Bo:<gone/> Al:<body>hello</body> :<retract/> ");
+    /* who resumes is told all of it */
+    assert_int_equal(read_feed_of(store_view(&s), SPAN(TEA), 0, add_said, &said), 0);
+    assert_string_equal(said.data, "Bo Bo Bo* Al Bo  Al Al ");
+    strbuf_done(&said);
+    assert_int_equal(read_room(store_view(&s), SPAN(TEA), &row), 1);
+    assert_string_equal(row->subject->nick, "Al");
+    store__room_row__free_unpacked(row, NULL);
+    store_close(&s);
+}
+
+static void rooms_pass_invitations_on(void **state)
+{
+    (void)state;
+    struct store s;
+    roomcase_begin(&s, guests, COUNT_OF(guests));
+    assert_string_equal(archive_of_tea(&s), "");
+    store_close(&s);
+}
+
+/* Whom one blocks says nothing of who has a nick: else one could find out. */
+static void blocks_betray_nobody(void **state)
+{
+    (void)state;
+    static const struct roomcase before[] = {
+        ROOMCASE_MADE,
+        ROOMCASE_BOB_COMES,
+    };
+    static const struct roomcase whisper[] = {{"not who it is", 'b', ROOMCASE_SAY, "/Al", "",
+                                               "", "said:Bo to alice@demo.example",
+                                               "a=Al:oM b=Bo:np"}};
+    static const struct roomcase refused[] = {
+        {"the nick", 'b', ROOMCASE_SAY, "/Al", "", "blocked-by-sender", "3", "a=Al:oM b=Bo:np"},
+        {"his nick", 'a', ROOMCASE_SAY, "/Bo", "", "blocked", "3", "a=Al:oM b=Bo:np"}};
+    struct store s;
+    roomcase_begin(&s, before, COUNT_OF(before));
+    (void)store_block(&s, STORE_BOB, STORE_ALICE);
+    roomcase_run(&s, whisper, COUNT_OF(whisper));
+    (void)store_block(&s, STORE_BOB, TEA "/Al");
+    roomcase_run(&s, refused, COUNT_OF(refused));
+    store_close(&s);
+}
+
+/* One message is as many rows for three occupants as for one. */
+static void a_message_is_one_row_for_all(void **state)
+{
+    (void)state;
+    static const struct roomcase all[] = {
+        ROOMCASE_MADE,
+        ROOMCASE_BOB_COMES,
+        {"carol", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np", "a=Al:oM b=Bo:np c=Ca:np"},
+        {"hello", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM b=Bo:np c=Ca:np"},
+    };
+    struct store s;
+    roomcase_begin(&s, all, COUNT_OF(all) - 1);
+    const size_t before = store_count_keys(&s, "");
+    roomcase_run(&s, &all[COUNT_OF(all) - 1], 1);
+    assert_int_equal(store_count_keys(&s, "") - before, 2); /* message and archive */
+    store_close(&s);
+}
+
+static void a_trim_takes_what_is_old(void **state)
+{
+    (void)state;
+    Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
+    struct store s;
+    roomcase_begin(&s, talk, COUNT_OF(talk));
+    trim.before_us = s.stamp_us + 1;
+    trim.user = store_text(&s, "");
+    (void)store_apply(&s, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &trim));
+    assert_string_equal(archive_of_tea(&s), "");
+    assert_string_equal(roomcase_inside(&s), "a=Al:oM b=Bo:nv");
+    store_close(&s);
+}
+
+/* What no archive has stays as long as the feed leads to it. */
+static void passing_words_go_with_the_feed(void **state)
+{
+    (void)state;
+    static const struct roomcase said[] = {
+        ROOMCASE_MADE,
+        {"for the moment", 'a', ROOMCASE_SAY, "", "queue", "", "said:Al", "a=Al:oM"},
+        {"for ever", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+    };
+    struct store s;
+    Store__MessageRow *row = NULL;
+    roomcase_begin(&s, said, COUNT_OF(said));
+    const uint64_t last = s.index;
+    assert_int_equal(read_message(store_view(&s), last - 1, &row), 1);
+    store__message_row__free_unpacked(row, NULL);
+    s.index += 2ULL * APPLIER_FEED_KEPT;
+    for (int i = 0; i < APPLY_TRIM_EVERY; i++)
+        (void)store_progress(&s, 'a', 1, 0, 0, 0);
+    assert_int_equal(read_message(store_view(&s), last - 1, &row), 0);
+    assert_string_equal(archive_of_tea(&s), "Al:<body>hello</body> ");
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(words_reach_whom_they_are_for),
+        cmocka_unit_test(rooms_pass_invitations_on),
+        cmocka_unit_test(blocks_betray_nobody),
+        cmocka_unit_test(a_message_is_one_row_for_all),
+        cmocka_unit_test(a_trim_takes_what_is_old),
+        cmocka_unit_test(passing_words_go_with_the_feed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rows of a room fit together whatever happens; when it is gone none stays, however much
+ * was said in it. */
+#include "tests/support/roomcase.h"
+
+#include "base/sys/prng.h"
+#include "replication/apply/apply_trim.h"
+#include "replication/read/read_archive.h"
+
+enum { SAID = 3000 }; /* more than one step deletes */
+
+static const struct roomcase come[] = {
+    ROOMCASE_MADE,
+    {"reserved", 'a', ROOMCASE_REGISTER, "Alice", "", "", "", "a=Al:oM"},
+    ROOMCASE_BOB_COMES,
+};
+static const struct roomcase go[] = {
+    {"bob goes", 'b', ROOMCASE_LEAVE, "", "", "", "left:Bo:n-", "a=Al:oM"},
+    {"alice, too", 'a', ROOMCASE_LEAVE, "", "", "", "left:Al:o-", NULL},
+};
+
+static void fill_and_leave(struct store *s)
+{
+    const struct roomcase words = {
+        .session = 'a', .verb = ROOMCASE_SAY, .what = "", .value = ""};
+    roomcase_run(s, come, COUNT_OF(come));
+    for (int i = 0; i < SAID; i++)
+        assert_int_equal(roomcase_do(s, &words).outcome, STORE__RESULT__OUTCOME__DONE);
+    roomcase_run(s, go, COUNT_OF(go));
+    assert_true(store_count_keys(s, "tea@") > 0); /* the rest follows */
+}
+
+static void let_trims_run(struct store *s)
+{
+    for (int i = 0; i < (SAID / 1024 + 1) * APPLY_TRIM_EVERY; i++)
+        (void)store_progress(s, 'a', 1, 0, 0, 0);
+}
+
+static void words_go_in_steps(void **state)
+{
+    (void)state;
+    struct store s;
+    roomcase_populate(&s);
+    fill_and_leave(&s);
+    let_trims_run(&s);
+    assert_int_equal(store_count_keys(&s, "tea@"), 0);
+    store_close(&s);
+}
+
+static bool count_archived(const struct read_archive_row *row, void *arg)
+{
+    (void)row;
+    ++*(size_t *)arg;
+    return true;
+}
+
+static size_t archived(struct store *s)
+{
+    const struct read_archive_query all = {.with = SPAN_NONE, .max = UINT32_MAX};
+    uint64_t known = 0;
+    size_t count = 0;
+    bool is_complete = false;
+    assert_int_equal(read_archive(store_view(s), SPAN(ROOMCASE_TEA), &all, count_archived,
+                                  &count, &is_complete),
+                     0);
+    assert_int_equal(
+        read_archive_count(store_view(s), SPAN(ROOMCASE_TEA), &all, UINT64_MAX, &known), 0);
+    assert_int_equal(known, count);
+    return count;
+}
+
+/* It is there at once, however much was said in the former one, and that goes in steps. */
+static void a_new_room_has_no_past(void **state)
+{
+    (void)state;
+    static const struct roomcase anew[] = {
+        ROOMCASE_MADE,
+        {"not hers any more", 'a', ROOMCASE_RETRACT, "", "4", "no-such-message", "", "a=Al:oM"},
+        {"first word", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+    };
+    struct store s;
+    roomcase_populate(&s);
+    fill_and_leave(&s);
+    const uint64_t old = s.index - COUNT_OF(go);
+    assert_int_equal(archived(&s), 0);
+    assert_int_equal(read_archive_has(store_view(&s), SPAN(ROOMCASE_TEA), old), 0);
+    const size_t before = store_count_keys(&s, "tea@");
+    roomcase_run(&s, anew, COUNT_OF(anew));
+    assert_true(store_count_keys(&s, "tea@") > before);
+    assert_int_equal(archived(&s), 1);
+    let_trims_run(&s);
+    assert_int_equal(archived(&s), 1);
+    /* room, member, occupant, nick; who mentions alice; the archive of the one word */
+    assert_int_equal(store_count_keys(&s, "tea@"), 6);
+    store_close(&s);
+}
+
+/* ---- Whatever happens ------------------------------------------------------------------- */
+
+enum { STEPS = 20000 };
+
+struct census {
+    struct store *store;
+    uint32_t occupants, members, owners;
+};
+
+static bool find_tea(struct span room, void *arg)
+{
+    *(bool *)arg = span_equal(room, SPAN(ROOMCASE_TEA));
+    return !*(bool *)arg;
+}
+
+/* A session that lives, knows where it is, and has its nick. */
+static bool count_occupant(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct census *c = arg;
+    const struct span id = span_of(row->session_id.data, row->session_id.len);
+    Store__SessionRow *session = NULL;
+    Store__RoomOccupantRow *same = NULL;
+    bool is_known = false;
+    assert_int_equal(read_session(store_view(c->store), id, &session), 1);
+    assert_int_equal(session->ended_us, 0);
+    store__session_row__free_unpacked(session, NULL);
+    assert_int_equal(read_room_entered(store_view(c->store), id, find_tea, &is_known), 0);
+    assert_true(is_known);
+    assert_int_equal(
+        read_room_nick(store_view(c->store), SPAN(ROOMCASE_TEA), span_text(row->nick), &same),
+        1);
+    assert_string_equal(same->nick, row->nick);
+    store__room_occupant_row__free_unpacked(same, NULL);
+    assert_int_not_equal(row->role, STORE__ROOM_ROLE__ROLE_NONE);
+    c->occupants++;
+    return true;
+}
+
+static bool count_member(struct span address, const Store__RoomMemberRow *row, void *arg)
+{
+    struct census *c = arg;
+    (void)address;
+    c->members++;
+    c->owners += row->affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
+    return true;
+}
+
+static void check_census(struct store *s)
+{
+    struct census c = {.store = s};
+    Store__RoomRow *row = NULL;
+    const int found = read_room(store_view(s), SPAN(ROOMCASE_TEA), &row);
+    const struct statedb_view *view = store_view(s);
+    assert_int_equal(read_room_occupants(view, SPAN(ROOMCASE_TEA), count_occupant, &c), 0);
+    assert_int_equal(read_room_members(view, SPAN(ROOMCASE_TEA), count_member, &c), 0);
+    assert_int_equal(c.occupants, found ? row->occupant_count : 0);
+    assert_int_equal(c.members, found ? row->member_count : 0);
+    assert_int_equal(c.owners, found ? row->owner_count : 0);
+    assert_true(!found || c.occupants > 0 || row->config->is_persistent);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
+}
+
+static const char *one_of(struct prng *random, const char *const *texts, uint64_t count)
+{
+    return texts[prng_below(random, count)];
+}
+
+static void do_anything(struct store *s, struct prng *random)
+{
+    static const char *const nicks[] = {"Al", "Bo", "Ca"};
+    static const char *const users[] = {STORE_ALICE, STORE_BOB, STORE_CAROL};
+    static const char *const rights[] = {"n", "O", "m", "a", "o", "mAl", "aBo"};
+    static const char *const roles[] = {"-", "v", "p", "M"};
+    static const char *const configs[] = {"", "p", "m", "v", "mp", "vi", "2p"};
+    struct roomcase c = {.verb = (enum roomcase_verb)prng_below(random, ROOMCASE_CREATE + 1),
+                         .session = "adbc"[prng_below(random, 4)],
+                         .what = one_of(random, nicks, COUNT_OF(nicks)),
+                         .value = ""};
+    if (c.verb == ROOMCASE_CREATE ||
+        (c.verb >= ROOMCASE_AFFILIATE && prng_below(random, 16) == 0))
+        c.session = 0; /* an administrator */
+    if (c.verb == ROOMCASE_AFFILIATE) {
+        c.what = one_of(random, users, COUNT_OF(users));
+        c.value = one_of(random, rights, COUNT_OF(rights));
+    } else if (c.verb == ROOMCASE_ROLE) {
+        c.value = one_of(random, roles, COUNT_OF(roles));
+    } else if (c.verb == ROOMCASE_CONFIGURE || c.verb == ROOMCASE_CREATE) {
+        c.what = one_of(random, configs, COUNT_OF(configs));
+    } else if (c.verb == ROOMCASE_SAY) {
+        c.what = prng_below(random, 2) ? "" : one_of(random, users, COUNT_OF(users));
+    }
+    (void)roomcase_do(s, &c);
+    if (c.verb == ROOMCASE_END)
+        (void)store_bind(s, c.session,
+                         c.session == 'b'   ? STORE_BOB
+                         : c.session == 'c' ? STORE_CAROL
+                                            : STORE_ALICE,
+                         c.session == 'd' ? "phone" : "desk", false);
+}
+
+static void rows_always_fit_together(void **state)
+{
+    (void)state;
+    struct store s;
+    struct prng random;
+    prng_seed(&random, 45);
+    store_populate(&s);
+    (void)store_bind(&s, 'a', STORE_ALICE, "desk", false);
+    (void)store_bind(&s, 'd', STORE_ALICE, "phone", false);
+    (void)store_bind(&s, 'b', STORE_BOB, "desk", false);
+    (void)store_bind(&s, 'c', STORE_CAROL, "desk", false);
+    for (int i = 0; i < STEPS; i++) {
+        do_anything(&s, &random);
+        check_census(&s);
+    }
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(words_go_in_steps),
+        cmocka_unit_test(a_new_room_has_no_past),
+        cmocka_unit_test(rows_always_fit_together),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

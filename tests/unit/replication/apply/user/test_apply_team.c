@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Teams: who joins and leaves. What holds for them: test_apply_policy.c. */
+#include "tests/support/unit.h"
+
+#include "replication/read/read_note.h"
+#include "replication/read/read_team.h"
+#include "tests/support/store.h"
+
+enum {
+    DONE = STORE__RESULT__OUTCOME__DONE,
+    NOT_FOUND = STORE__RESULT__OUTCOME__NOT_FOUND,
+    REFUSED = STORE__RESULT__OUTCOME__REFUSED,
+    MALFORMED = STORE__RESULT__OUTCOME__MALFORMED,
+    TEAMS_MAX = 16, /* of one user */
+};
+
+static int join(struct store *s, const char *team, const char *user)
+{
+    return (int)store_team(s, team, user, false).outcome;
+}
+
+static int leave(struct store *s, const char *team, const char *user)
+{
+    return (int)store_team(s, team, user, true).outcome;
+}
+
+static Store__Result change(struct store *s, Store__TeamChange *c)
+{
+    return store_apply(s, STORE_COMMAND(TEAM_CHANGE, team_change, c));
+}
+
+static int removed(struct store *s, const char *team)
+{
+    Store__TeamChange c = STORE__TEAM_CHANGE__INIT;
+    c.team = store_text(s, team);
+    c.is_removed = true;
+    return (int)change(s, &c).outcome;
+}
+
+static int count_users(const struct store *s, const char *team)
+{
+    Store__TeamRow *row = NULL;
+    if (read_team(store_view(s), team, &row) != 1)
+        return -1;
+    const int count = (int)row->user_count;
+    store__team_row__free_unpacked(row, NULL);
+    return count;
+}
+
+static bool add_name(struct span name, void *arg)
+{
+    strbuf_printf(arg, "%.*s ", SPAN_ARG(name));
+    return true;
+}
+
+static bool add_team(struct span name, const Store__TeamRow *row, void *arg)
+{
+    (void)row;
+    return add_name(name, arg);
+}
+
+#define LISTED(want, call)                                                                     \
+    do {                                                                                       \
+        struct strbuf list = {0};                                                              \
+        strbuf_add_text(&list, "");                                                            \
+        assert_int_equal(call, 0);                                                             \
+        assert_string_equal(list.data, want);                                                  \
+        strbuf_done(&list);                                                                    \
+    } while (0)
+
+static void users_join_and_leave(void **state)
+{
+    (void)state;
+    struct store s;
+    Store__TeamChange empty = STORE__TEAM_CHANGE__INIT;
+    store_populate(&s);
+    const struct statedb_view *view = store_view(&s);
+
+    empty.team = store_text(&s, "later");
+    assert_int_equal(change(&s, &empty).outcome, DONE);
+    assert_int_equal(count_users(&s, "later"), 0);
+    assert_int_equal(join(&s, "sales", STORE_BOB), DONE);
+    assert_int_equal(join(&s, "sales", STORE_BOB), DONE); /* once more changes nothing */
+    assert_int_equal(join(&s, "sales", STORE_ALICE), DONE);
+    assert_int_equal(join(&s, "sales north", STORE_BOB), DONE);
+    assert_int_equal(count_users(&s, "sales"), 2);
+    LISTED("later sales sales north ", read_team_list(view, SPAN_NONE, add_team, &list));
+    LISTED("sales north ", read_team_list(view, SPAN("sales"), add_team, &list));
+    LISTED(STORE_ALICE " " STORE_BOB " ",
+           read_team_users(view, "sales", SPAN_NONE, add_name, &list));
+    LISTED(STORE_BOB " ", read_team_users(view, "sales", SPAN(STORE_ALICE), add_name, &list));
+    LISTED("sales sales north ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+
+    assert_int_equal(leave(&s, "sales", STORE_BOB), DONE);
+    assert_int_equal(leave(&s, "sales", STORE_BOB), DONE);
+    assert_int_equal(count_users(&s, "sales"), 1);
+    LISTED("sales north ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+    store_close(&s);
+}
+
+static void what_cannot_be_is_refused(void **state)
+{
+    (void)state;
+    struct store s;
+    char long_name[66], name[8];
+    store_populate(&s);
+    memset(long_name, 'a', 65);
+    long_name[65] = '\0';
+    assert_int_equal(join(&s, "", STORE_BOB), MALFORMED);
+    assert_int_equal(join(&s, "two\nlines", STORE_BOB), MALFORMED);
+    assert_int_equal(join(&s, long_name, STORE_BOB), MALFORMED);
+    assert_int_equal(join(&s, long_name + 1, STORE_BOB), DONE);
+    assert_int_equal(join(&s, "sales", "nobody@demo.example"), NOT_FOUND);
+    assert_int_equal(count_users(&s, "sales"), -1);
+    assert_int_equal(removed(&s, "sales"), NOT_FOUND);
+    for (int i = 1; i < TEAMS_MAX; i++) {
+        (void)snprintf(name, sizeof(name), "t%d", i);
+        assert_int_equal(join(&s, name, STORE_BOB), DONE);
+    }
+    assert_int_equal(join(&s, "one more", STORE_BOB), REFUSED);
+    assert_int_equal(join(&s, "t1", STORE_BOB), DONE);
+    assert_int_equal(join(&s, "one more", STORE_ALICE), DONE);
+    store_close(&s);
+}
+
+/* What is left when a team or a user goes. */
+static void the_end_of_a_team_and_of_a_user(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    const struct statedb_view *view = store_view(&s);
+
+    (void)join(&s, "sales", STORE_BOB);
+    (void)join(&s, "support", STORE_BOB);
+    (void)join(&s, "support", STORE_ALICE);
+    assert_int_equal(removed(&s, "sales"), DONE);
+    assert_int_equal(count_users(&s, "sales"), -1);
+    LISTED("support ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
+    (void)join(&s, "sales", STORE_ALICE); /* another one of that name */
+    assert_int_equal(count_users(&s, "sales"), 1);
+
+    assert_int_equal(store_remove(&s, STORE_BOB).outcome, DONE);
+    assert_int_equal(count_users(&s, "support"), 1);
+    LISTED(STORE_ALICE " ", read_team_users(view, "support", SPAN_NONE, add_name, &list));
+    LISTED(STORE_ALICE " ", read_note_policies(view, SPAN_NONE, add_name, &list));
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(users_join_and_leave),
+        cmocka_unit_test(what_cannot_be_is_refused),
+        cmocka_unit_test(the_end_of_a_team_and_of_a_user),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

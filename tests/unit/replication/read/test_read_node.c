@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "replication/read/read_node.h"
+#include "tests/support/store.h"
+
+static bool add_name(const Store__NodeRow *row, void *arg)
+{
+    strbuf_printf(arg, "%s%s ", row->name, row->is_removed ? "-" : "");
+    return row->node_id != 3;
+}
+
+static void table_shows_all_and_names_the_living(void **state)
+{
+    (void)state;
+    struct store s;
+    struct strbuf names = {0};
+    Store__NodeRow *row = NULL;
+    store_open(&s);
+    assert_int_equal(read_node_table(store_view(&s), add_name, &names), 0);
+    assert_int_equal(names.size, 0);
+    (void)store_init(&s);
+    for (uint64_t id = 2; id <= 4; id++) {
+        (void)store_token(&s, (char)id, 60);
+        assert_string_equal(store_join(&s, (char)id, id, "n2", 0).reason, "");
+        if (id < 4)
+            (void)store_node_remove(&s, id, "");
+    }
+    assert_int_equal(read_node_table(store_view(&s), add_name, &names), 0);
+    assert_string_equal(names.data, "n1 n2- n2- "); /* ended by the callback */
+    assert_int_equal(read_node_named(store_view(&s), "n2", &row), 1);
+    assert_int_equal(row->node_id, 4);
+    store__node_row__free_unpacked(row, NULL);
+    assert_int_equal(read_node_named(store_view(&s), "n3", &row), 0);
+    strbuf_done(&names);
+    store_close(&s);
+}
+
+static void token_and_authority_are_there_or_not(void **state)
+{
+    (void)state;
+    struct store s;
+    Store__JoinTokenRow *token = NULL;
+    Store__AuthorityRow *authority = NULL;
+    const struct span hash = SPAN("tttttttttttttttttttttttttttttttt");
+    store_open(&s);
+    (void)store_init(&s);
+    assert_int_equal(read_node_token(store_view(&s), hash, &token), 0);
+    assert_int_equal(read_node_token(store_view(&s), SPAN("t"), &token), 0);
+    assert_int_equal(read_node_authority(store_view(&s), &authority), 0);
+    (void)store_token(&s, 't', 60);
+    (void)store_authority(&s, "0123456789abcdef0123456789abcdef", "");
+    assert_int_equal(read_node_token(store_view(&s), hash, &token), 1);
+    assert_string_equal(token->created_by, "uid 0");
+    assert_int_equal(read_node_authority(store_view(&s), &authority), 1);
+    assert_string_equal(authority->key, "key");
+    store__join_token_row__free_unpacked(token, NULL);
+    store__authority_row__free_unpacked(authority, NULL);
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(table_shows_all_and_names_the_living),
+        cmocka_unit_test(token_and_authority_are_there_or_not),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <unistd.h>
+
+#include "base/util/err.h"
+#include "replication/log/crc32c.h"
+#include "replication/snapshot/checkpoint.h"
+#include "tests/support/checkpointworld.h"
+
+static void add_file(Store__Checkpoint *c, char *name, uint64_t size)
+{
+    static uint8_t hash[CHECKPOINT_HASH_SIZE] = {1, 2, 3};
+    Store__CheckpointFile *file = mem_zeroed(1, sizeof(*file));
+    store__checkpoint_file__init(file);
+    file->name = name;
+    file->size = size;
+    file->sha256 = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
+    c->files = mem_resized(c->files, c->n_files + 1, sizeof(Store__CheckpointFile *));
+    c->files[c->n_files++] = file;
+}
+
+/* A good manifest of two files. */
+static void fill(Store__Checkpoint *c, struct strbuf *configuration)
+{
+    struct membership m = {.count = 0};
+    (void)membership_set(&m, 1, MEMBERSHIP_VOTER);
+    membership_format(&m, configuration);
+    store__checkpoint__init(c);
+    c->index = 900;
+    c->term = 9;
+    c->configuration_index = 3;
+    c->stamp_us = 1700000000000000;
+    c->hash = 0x0102030405060708;
+    c->configuration = (ProtobufCBinaryData){.len = configuration->size,
+                                             .data = (uint8_t *)configuration->data};
+    add_file(c, (char *)"000010.sst", 70000);
+    add_file(c, (char *)"CURRENT", 16);
+}
+
+static void release(Store__Checkpoint *c, struct strbuf *configuration)
+{
+    for (size_t i = 0; i < c->n_files; i++)
+        free(c->files[i]);
+    free(c->files);
+    strbuf_done(configuration);
+}
+
+static int parse(const Store__Checkpoint *c)
+{
+    struct strbuf bytes = {0};
+    Store__Checkpoint *back = NULL;
+    const size_t size = store__checkpoint__get_packed_size(c);
+    bytes.size = store__checkpoint__pack(c, (uint8_t *)strbuf_reserve(&bytes, size));
+    const int rc = checkpoint_parse(strbuf_span(&bytes), &back);
+    checkpoint_free(back);
+    strbuf_done(&bytes);
+    return rc;
+}
+
+/* What nodes of other versions write and read. */
+static void the_manifest_does_not_change(void **state)
+{
+    (void)state;
+    Store__Checkpoint c;
+    struct strbuf configuration = {0}, text = {0};
+    char golden[1024] = "";
+    fill(&c, &configuration);
+    uint8_t bytes[512];
+    assert_in_range(store__checkpoint__get_packed_size(&c), 1, sizeof(bytes));
+    const size_t size = store__checkpoint__pack(&c, bytes);
+    for (size_t i = 0; i < size; i++)
+        strbuf_printf(&text, "%02x", bytes[i]);
+    strbuf_add_byte(&text, '\n');
+    FILE *file = fopen(GOLDEN_DIR "/checkpoint.hex", "re");
+    assert_non_null(file);
+    assert_non_null(fgets(golden, sizeof(golden), file));
+    (void)fclose(file);
+    assert_string_equal(text.data, golden);
+    assert_int_equal(parse(&c), 0);
+    strbuf_done(&text);
+    release(&c, &configuration);
+}
+
+static void refuses_names_that_lead_away(void **state)
+{
+    static const char *const names[] = {"",        ".",    "..",
+                                        ".hidden", "a/b",  "/etc/passwd",
+                                        "a b",     "a\\b", "000010.sst" /* twice */};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        Store__Checkpoint c;
+        struct strbuf configuration = {0};
+        fill(&c, &configuration);
+        c.files[1]->name = (char *)(uintptr_t)names[i];
+        if (parse(&c) != ERR_PROTOCOL)
+            fail_msg("took \"%s\"", names[i]);
+        release(&c, &configuration);
+    }
+}
+
+static void refuses_what_cannot_be(void **state)
+{
+    (void)state;
+    for (int fault = 0; fault < 7; fault++) {
+        Store__Checkpoint c;
+        struct strbuf configuration = {0};
+        fill(&c, &configuration);
+        if (fault == 0)
+            c.index = 0;
+        if (fault == 1)
+            c.term = 0;
+        if (fault == 2)
+            c.configuration_index = 901;
+        if (fault == 3)
+            c.configuration.len--;
+        if (fault == 4)
+            c.files[0]->sha256.len = 31;
+        if (fault == 5)
+            c.files[0]->size = UINT64_MAX;
+        const size_t count = c.n_files;
+        if (fault == 6)
+            c.n_files = 0;
+        if (parse(&c) == 0)
+            fail_msg("took fault %d", fault);
+        c.n_files = count;
+        release(&c, &configuration);
+    }
+}
+
+static void reads_what_the_manifest_names(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    struct strbuf bytes = {0};
+    uint32_t crc = 0;
+    checkpointworld_open(&w, 5, "x", false);
+    const Store__Checkpoint *c = w.checkpoint;
+    const uint32_t file_count = (uint32_t)c->n_files;
+    uint64_t all = 0;
+    for (uint32_t i = 0; i < file_count; i++) {
+        const uint64_t size = c->files[i]->size;
+        all += size;
+        assert_int_equal(checkpoint_read(w.copy, c, i, size, &bytes, &crc), ERR_INVALID);
+        if (size == 0)
+            continue;
+        assert_int_equal(checkpoint_read(w.copy, c, i, size - 1, &bytes, &crc), 0);
+        assert_int_equal(bytes.size, 1);
+        assert_int_equal(checkpoint_read(w.copy, c, i, 0, &bytes, &crc), 0);
+        assert_true(bytes.size == size || bytes.size == CHECKPOINT_CHUNK_MAX);
+        assert_int_equal(crc, crc32c_add(0, strbuf_span(&bytes)));
+    }
+    assert_int_equal(checkpoint_size(c), all);
+    assert_int_equal(checkpoint_read(w.copy, c, file_count, 0, &bytes, &crc), ERR_INVALID);
+    tempdir_remove_tree(w.copy);
+    assert_int_equal(checkpoint_read(w.copy, c, 0, 0, &bytes, &crc), ERR_NOT_FOUND);
+    strbuf_done(&bytes);
+    checkpointworld_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_manifest_does_not_change),
+        cmocka_unit_test(refuses_names_that_lead_away),
+        cmocka_unit_test(refuses_what_cannot_be),
+        cmocka_unit_test(reads_what_the_manifest_names),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
