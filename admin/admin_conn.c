@@ -16,7 +16,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/endpoint.h"
+#include "cluster/link/httpio.h"
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
@@ -33,7 +33,7 @@ struct admin_conn {
     struct admin_conn_home *home;
     struct admin_conn *next, **where;
     struct listener *listener;
-    struct endpoint endpoint; /* joins the byte stream and: */
+    struct httpio endpoint; /* joins the byte stream and: */
     struct http_conn *http;
     struct rpc_caller caller;
     struct wheel_timer idle;
@@ -111,7 +111,7 @@ static void conn_cancelled(struct http_exchange *x, void *arg)
 static void conn_wrote(void *arg)
 {
     struct admin_conn *conn = arg;
-    endpoint_flush(&conn->endpoint);
+    httpio_flush(&conn->endpoint);
 }
 
 static void conn_start_http(struct admin_conn *conn, struct span alpn)
@@ -121,7 +121,7 @@ static void conn_start_http(struct admin_conn *conn, struct span alpn)
                                           .wrote = conn_wrote,
                                           .arg = conn};
     conn->http = http_conn_new(BODY_MAX, alpn, &events);
-    conn->endpoint.type = &endpoint_server;
+    conn->endpoint.type = &httpio_server;
     conn->endpoint.machine = conn->http;
 }
 
@@ -130,13 +130,13 @@ static void conn_received(struct span bytes, void *arg)
     struct admin_conn *conn = arg;
     if (!conn->http)
         conn_start_http(conn, SPAN_NONE);
-    endpoint_received(&conn->endpoint, bytes);
+    httpio_received(&conn->endpoint, bytes);
 }
 
 static void conn_drained(void *arg)
 {
     struct admin_conn *conn = arg;
-    endpoint_drained(&conn->endpoint);
+    httpio_drained(&conn->endpoint);
 }
 
 static void conn_closed(int rc, void *arg)

@@ -7,25 +7,25 @@
 #include "admin/system/admin_check.h"
 #include "admin/system/admin_cluster.h"
 #include "admin/system/admin_dns.h"
+#include "admin/system/admin_failover.h"
 #include "admin/system/admin_group.h"
 #include "admin/system/admin_health.h"
 #include "admin/system/admin_node.h"
-#include "admin/system/admin_order.h"
 #include "admin/system/admin_probe.h"
 #include "admin/system/admin_restore.h"
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
-#include "admin/users/admin_census.h"
 #include "admin/users/admin_import.h"
-#include "admin/users/admin_portable.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
 #include "admin/users/admin_sessions.h"
 #include "admin/users/admin_team.h"
 #include "admin/users/admin_trace.h"
+#include "admin/users/admin_user_count.h"
 #include "admin/users/admin_users.h"
+#include "admin/users/admin_xep0227.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "presenced/admin/v1/probe.pb-c.h"
@@ -82,9 +82,9 @@ static const struct rpc_method methods[] = {
     METHOD("NodeService", "Remove", remove_node_request, remove_node_response, OPERATOR,
            admin_node_remove),
     METHOD("NodeService", "Order", order_node_request, order_node_response, OPERATOR,
-           admin_order_node),
+           admin_failover_node),
     METHOD("NodeService", "ListEvents", list_node_events_request, list_node_events_response,
-           VIEWER, admin_order_list_events),
+           VIEWER, admin_failover_list_events),
     METHOD("NodeService", "ListDns", list_dns_request, list_dns_response, VIEWER,
            admin_dns_list),
     METHOD("GroupService", "Create", group_request, group, OPERATOR, admin_group_create),
@@ -108,11 +108,11 @@ static const struct rpc_method methods[] = {
     METHOD("UserService", "SetRole", set_user_role_request, user, ADMIN, admin_users_set_role),
     METHOD("UserService", "Trace", trace_request, trace_response, HELPDESK, admin_trace_find),
     METHOD("UserService", "Export", export_user_request, export_user_response, ADMIN,
-           admin_portable_export),
+           admin_xep0227_export),
     METHOD("UserService", "Restore", restore_user_request, restore_user_response, ADMIN,
-           admin_portable_restore),
+           admin_xep0227_restore),
     METHOD("UserService", "Count", count_users_request, user_counts, VIEWER,
-           admin_census_count),
+           admin_user_count_count),
     METHOD("RosterService", "Link", link_roster_request, link_roster_response, OPERATOR,
            admin_roster_link),
     METHOD("RosterService", "List", list_roster_request, list_roster_response, HELPDESK,

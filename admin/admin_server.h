@@ -60,7 +60,7 @@ struct loop *admin_server_loop(struct admin_server *s);
 /* For handlers of messages posted to the loop, whose owner is the server. Admin loop only. */
 struct admin_api *admin_server_api(struct admin_server *s);
 
-/* Executes an in-process call (admin_inquiry.h). Admin loop only. */
+/* Executes an in-process call (admin_local_call.h). Admin loop only. */
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
                        struct http_exchange *x);
 

@@ -7,21 +7,21 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/ha/divergence.h"
+#include "cluster/ha/failover_driver.h"
 #include "cluster/ha/leases.h"
+#include "cluster/ha/member_cache.h"
 #include "cluster/ha/nodereport.h"
 #include "cluster/ha/nodeview.h"
-#include "cluster/ha/peerbook.h"
-#include "cluster/ha/standings.h"
-#include "cluster/ha/verdict.h"
 #include "cluster/ha/voters.h"
-#include "cluster/join/identity.h"
-#include "cluster/join/joining.h"
+#include "cluster/join/cert_renewal.h"
+#include "cluster/join/join_client.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/links.h"
+#include "cluster/link_methods.h"
 #include "cluster/live/livelink.h"
-#include "cluster/peerservice.h"
 #include "cluster/transfer/checkpointpull.h"
-#include "cluster/transfer/filedesk.h"
+#include "cluster/transfer/fileservice.h"
 #include "replication/replica.h"
 
 enum {
@@ -35,31 +35,31 @@ enum {
 
 struct cluster {
     struct cluster_config config;
-    struct joining_self self;
+    struct join_client_self self;
     char *texts[6 + CLUSTER_ADDRESSES_MAX]; /* what config and self point to */
     const char *addresses[CLUSTER_ADDRESSES_MAX];
     struct loop *loop;
     bool is_started;
-    struct published nodes;
+    struct shared_ref nodes;
     uint16_t port;
 
     /* Of the loop's thread. */
     struct replica *replica;
     struct links *links;
     struct link_context service;
-    struct filedesk files;
-    struct identity identity;
+    struct fileservice files;
+    struct cert_renewal identity;
     struct nodeview view;
-    struct peerbook book;
+    struct member_cache book;
     struct cluster_report own; /* the last of this node */
     struct livelink live;
     struct voters voters;
     struct leases leases;
-    struct standings standings;
-    struct replica_group asked; /* the replica's while it is asked */
-    struct replica_group group; /* what it told last */
-    uint64_t commit_index;      /* of that time */
-    struct joining *joining;    /* NULL: none is under way */
+    struct failover_driver standings;
+    struct replica_group asked;  /* the replica's while it is asked */
+    struct replica_group group;  /* what it told last */
+    uint64_t commit_index;       /* of that time */
+    struct join_client *joining; /* NULL: none is under way */
     struct checkpointpull pull;
     struct wheel_timer look, leave_end;
     uint64_t judged_index; /* of the last verdict */
@@ -86,7 +86,7 @@ static void cluster_mail_came(struct message *self, void *owner)
     const struct cluster_mail *mail = (struct cluster_mail *)self;
     const struct cluster *c = owner;
     if (c->links)
-        (void)links_send(c->links, mail->to, LINK_URGENT, PARCEL_STORE,
+        (void)links_send(c->links, mail->to, LINK_URGENT, LINK_BATCH_STORE,
                          span_of(mail->bytes, mail->size));
     free(self);
 }
@@ -153,7 +153,7 @@ static void cluster_tell_others(struct cluster *c)
     nodereport_pack(&c->own, monoclock_wall_us(), &bytes);
     for (size_t i = 0; i < c->view.row_count; i++)
         if (c->view.rows[i]->node_id != c->config.node_id)
-            (void)links_send(c->links, c->view.rows[i]->node_id, LINK_ORDINARY, PARCEL_LIVE,
+            (void)links_send(c->links, c->view.rows[i]->node_id, LINK_ORDINARY, LINK_BATCH_LIVE,
                              strbuf_span(&bytes));
 }
 
@@ -198,10 +198,10 @@ static void cluster_leave(struct cluster *c);
 static void cluster_publish(struct cluster *c)
 {
     struct cluster_nodes *nodes = nodeview_picture(&c->view, &c->group, loop_now_ms(c->loop));
-    nodes->is_joined = identity_is_known(&c->identity);
+    nodes->is_joined = cert_renewal_is_known(&c->identity);
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
-    standings_show(&c->standings, nodes);
-    published_set(&c->nodes, &nodes->value);
+    failover_driver_show(&c->standings, nodes);
+    shared_ref_set(&c->nodes, &nodes->value);
 }
 
 static void cluster_group_told(struct replica_group *group, void *owner)
@@ -219,19 +219,19 @@ static void cluster_group_told(struct replica_group *group, void *owner)
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
     nodeview_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
     links_set_epoch(c->links, report->epoch);
-    identity_look(&c->identity, nodeview_find(&c->view, c->config.node_id),
-                  nodeview_known_index(&c->view), c->group.is_leader, c->links);
-    peerbook_tell(&c->book, &c->view, report->applied_index, c->links);
+    cert_renewal_look(&c->identity, nodeview_find(&c->view, c->config.node_id),
+                      nodeview_known_index(&c->view), c->group.is_leader, c->links);
+    member_cache_tell(&c->book, &c->view, report->applied_index, c->links);
     cluster_set_live_nodes(c);
     voters_look(&c->voters, &c->view, &c->group, c->replica, loop_now_ms(c->loop));
-    verdict_look(&c->judged_index, &c->view, &c->group, c->replica);
+    divergence_look(&c->judged_index, &c->view, &c->group, c->replica);
     leases_look(&c->leases, &c->view, c->links, &c->group, c->replica, loop_now_ms(c->loop));
-    standings_look(&c->view, &c->leases.liveness, &c->group, c->replica, loop_now_ms(c->loop),
-                   monoclock_wall_us());
+    failover_driver_look(&c->view, &c->leases.liveness, &c->group, c->replica,
+                         loop_now_ms(c->loop), monoclock_wall_us());
     cluster_tell_others(c);
     cluster_publish(c);
-    const bool is_new =
-        !identity_is_known(&c->identity) && c->identity.failed_s == 0 && c->view.row_count > 0;
+    const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
+                        c->view.row_count > 0;
     wheel_set(loop_wheel(c->loop), &c->look,
               loop_now_ms(c->loop) + (is_new ? CLUSTER_SOON_MS : CLUSTER_LOOK_MS));
 }
@@ -245,13 +245,13 @@ static void cluster_look_due(struct wheel_timer *timer, void *arg)
 
 /* ---- Links ------------------------------------------------------------------------------ */
 
-static void cluster_received(uint64_t from, enum parcel_channel channel, struct span message,
-                             void *arg)
+static void cluster_received(uint64_t from, enum link_batch_channel channel,
+                             struct span message, void *arg)
 {
     struct cluster *c = arg;
-    if (channel == PARCEL_STORE)
+    if (channel == LINK_BATCH_STORE)
         (void)replica_receive(c->replica, from, message);
-    else if (channel == PARCEL_STREAM)
+    else if (channel == LINK_BATCH_STREAM)
         livemesh_received(livelink_mesh(&c->live), from, message, loop_now_ms(c->loop));
     else
         cluster_heard(c, from, message);
@@ -348,7 +348,7 @@ static void cluster_joined(struct cluster_join *join, struct nodecert *cert, voi
     struct cluster *c = arg;
     c->joining = NULL;
     if (join->rc == 0)
-        join->rc = identity_take(&c->identity, cert, c->links, &join->why);
+        join->rc = cert_renewal_take(&c->identity, cert, c->links, &join->why);
     if (join->rc == 0) {
         cluster_publish(c);
         log_info("cluster: joined", LOG_STR("domain", join->domain.data));
@@ -362,7 +362,7 @@ static void join_came(struct message *self, void *owner)
     struct cluster *c = owner;
     struct replica_status status;
     replica_status(c->replica, &status);
-    if (status.last_index > 0 || identity_is_known(&c->identity)) {
+    if (status.last_index > 0 || cert_renewal_is_known(&c->identity)) {
         join->rc = ERR_EXISTS;
         strbuf_add_text(&join->why, "this node is already in a cluster");
         strbuf_add_text(
@@ -375,7 +375,7 @@ static void join_came(struct message *self, void *owner)
                                                : "this node is stopping");
         join_answer(join);
     } else {
-        joining_start(&c->self, join, cluster_joined, c, &c->joining);
+        join_client_start(&c->self, join, cluster_joined, c, &c->joining);
     }
 }
 
@@ -425,7 +425,7 @@ int cluster_new(const struct cluster_config *config, struct cluster **ret_cluste
     for (size_t i = 0; i < c->config.address_count; i++)
         c->addresses[i] = cluster_keep(c, config->addresses[i]);
     c->config.addresses = c->addresses;
-    published_init(&c->nodes, NULL);
+    shared_ref_init(&c->nodes, NULL);
     loop_set_owner(c->loop, c);
     *ret_cluster = c;
     return 0;
@@ -437,8 +437,8 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     struct replica_status status;
     c->replica = replica;
     replica_status(replica, &status);
-    peerbook_open(&c->book, config->data_dir, status.last_index);
-    c->files = (struct filedesk){
+    member_cache_open(&c->book, config->data_dir, status.last_index);
+    c->files = (struct fileservice){
         .pulls = {.loop = c->loop, .links = &c->links, .data_dir = config->data_dir},
         .view = &c->view};
     c->service = (struct link_context){
@@ -450,7 +450,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                        .kind = config->kind,
                                        .addresses = config->addresses,
                                        .address_count = config->address_count,
-                                       .table = &peerservice_table,
+                                       .table = &link_methods_table,
                                        .context = &c->service,
                                        .events = &cluster_links_events,
                                        .arg = c};
@@ -461,23 +461,23 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
         return rc;
     }
     c->port = links_port(c->links);
-    c->self = (struct joining_self){.loop = c->loop,
-                                    .data_dir = config->data_dir,
-                                    .node_id = config->node_id,
-                                    .node_name = config->node_name,
-                                    .addresses = config->addresses,
-                                    .address_count = config->address_count,
-                                    .port = c->port,
-                                    .clients = config->clients,
-                                    .is_witness = config->is_witness,
-                                    .kind = config->kind,
-                                    .version = config->version};
+    c->self = (struct join_client_self){.loop = c->loop,
+                                        .data_dir = config->data_dir,
+                                        .node_id = config->node_id,
+                                        .node_name = config->node_name,
+                                        .addresses = config->addresses,
+                                        .address_count = config->address_count,
+                                        .port = c->port,
+                                        .clients = config->clients,
+                                        .is_witness = config->is_witness,
+                                        .kind = config->kind,
+                                        .version = config->version};
     c->view.self = config->node_id;
     c->pull = (struct checkpointpull){
         .loop = c->loop, .links = &c->links, .replica = replica, .group = &c->group};
     checkpointpull_init(&c->pull);
     livelink_open(&c->live, c->loop, &c->links, config->node_id);
-    rc = identity_open(&c->identity, &c->self, replica, c->links, why);
+    rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);
     c->look = (struct wheel_timer){.expired = cluster_look_due, .arg = c};
     c->asked.home = c->loop;
     c->asked.told = cluster_group_told;
@@ -495,7 +495,7 @@ static void cluster_go(struct cluster *c)
     if (!c->links)
         return;
     if (c->joining)
-        joining_cancel(c->joining);
+        join_client_cancel(c->joining);
     links_close(STEAL(c->links));
     wheel_set(loop_wheel(c->loop), &c->leave_end, loop_now_ms(c->loop) + CLUSTER_ANSWER_MS);
 }
@@ -568,10 +568,10 @@ void cluster_free(struct cluster *c)
         return;
     loop_join(c->loop);
     loop_free(c->loop);
-    published_done(&c->nodes);
-    identity_done(&c->identity);
+    shared_ref_done(&c->nodes);
+    cert_renewal_done(&c->identity);
     nodeview_done(&c->view);
-    peerbook_done(&c->book);
+    member_cache_done(&c->book);
     for (size_t i = 0; i < sizeof(c->texts) / sizeof(c->texts[0]); i++)
         free(c->texts[i]);
     free(c);
@@ -582,7 +582,7 @@ struct loop *cluster_loop(const struct cluster *c)
     return c->loop;
 }
 
-struct filedesk *cluster_files(struct cluster *c)
+struct fileservice *cluster_files(struct cluster *c)
 {
     return &c->files;
 }
@@ -594,5 +594,5 @@ uint16_t cluster_port(const struct cluster *c)
 
 struct cluster_nodes *cluster_nodes(struct cluster *c)
 {
-    return (struct cluster_nodes *)published_get(&c->nodes);
+    return (struct cluster_nodes *)shared_ref_get(&c->nodes);
 }

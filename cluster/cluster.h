@@ -13,7 +13,7 @@
 #include "cluster/ha/cluster_status.h"
 
 struct cluster;
-struct filedesk;
+struct fileservice;
 struct loop;
 struct replica;
 
@@ -41,11 +41,11 @@ void cluster_free(struct cluster *c);
 
 struct loop *cluster_loop(const struct cluster *c);
 uint16_t cluster_port(const struct cluster *c);
-struct filedesk *cluster_files(struct cluster *c); /* uploaded files */
+struct fileservice *cluster_files(struct cluster *c); /* uploaded files */
 
 /* ---- Node status ----------------------------------------------------------------------- */
 
-/* At most a second old; release it with published_unref(&nodes->value). NULL before the first
+/* At most a second old; release it with shared_ref_unref(&nodes->value). NULL before the first
  * check. */
 struct cluster_nodes *cluster_nodes(struct cluster *c);
 

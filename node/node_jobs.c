@@ -5,18 +5,18 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
-#include "node/filesweep.h"
-#include "node/node_watch.h"
+#include "node/node_monitor.h"
 #include "node/retention.h"
 #include "node/ticketkeys.h"
+#include "node/upload_expiry.h"
 
 enum { JOBS_RETENTION_MS = 60000 }; /* from the start to the first look at what is old */
 
 struct node_jobs {
-    struct node_watch *watch;
+    struct node_monitor *watch;
     struct retention *retention;
     struct ticketkeys *tickets;
-    struct filesweep *files;
+    struct upload_expiry *files;
     void (*closed)(void *arg);
     void *arg;
 };
@@ -25,11 +25,11 @@ static void jobs_tickets_changed(const struct tlsctx_ticket_key *current,
                                  const struct tlsctx_ticket_key *previous, void *arg)
 {
     const struct node_jobs *jobs = arg;
-    node_watch_set_tickets(jobs->watch, current, previous);
+    node_monitor_set_tickets(jobs->watch, current, previous);
 }
 
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
-                                 struct node_watch *watch, const char *data_dir)
+                                 struct node_monitor *watch, const char *data_dir)
 {
     struct node_jobs *jobs = mem_zeroed(1, sizeof(*jobs));
     const struct retention_config retention = {.loop = loop,
@@ -41,15 +41,15 @@ struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                               .now_us = monoclock_wall_us,
                                               .changed = jobs_tickets_changed,
                                               .arg = jobs};
-    const struct filesweep_config files = {.loop = loop,
-                                           .replica = replica,
-                                           .data_dir = data_dir,
-                                           .first_ms = JOBS_RETENTION_MS,
-                                           .now_us = monoclock_wall_us};
+    const struct upload_expiry_config files = {.loop = loop,
+                                               .replica = replica,
+                                               .data_dir = data_dir,
+                                               .first_ms = JOBS_RETENTION_MS,
+                                               .now_us = monoclock_wall_us};
     jobs->watch = watch;
     jobs->retention = retention_open(&retention);
     jobs->tickets = ticketkeys_open(&tickets);
-    jobs->files = filesweep_open(&files);
+    jobs->files = upload_expiry_open(&files);
     return jobs;
 }
 
@@ -63,7 +63,7 @@ static void jobs_files_closed(void *arg)
 static void jobs_tickets_closed(void *arg)
 {
     struct node_jobs *jobs = arg;
-    filesweep_close(jobs->files, jobs_files_closed, jobs);
+    upload_expiry_close(jobs->files, jobs_files_closed, jobs);
 }
 
 static void jobs_retention_closed(void *arg)

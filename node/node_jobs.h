@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Periodic jobs of a serving node. Cluster-wide: archive retention (retention.h) and TLS ticket
- * key rotation (ticketkeys.h). Local: upload expiry (filesweep.h).
+ * key rotation (ticketkeys.h). Local: upload expiry (upload_expiry.h).
  *
  * Threads: the main loop. */
 #pragma once
 
 struct loop;
 struct node_jobs;
-struct node_watch;
+struct node_monitor;
 struct replica;
 
 /* All borrowed for the life of the jobs. */
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
-                                 struct node_watch *watch, const char *data_dir);
+                                 struct node_monitor *watch, const char *data_dir);
 
 /* Calls closed() once nothing is in progress and the jobs are freed; at once if jobs is
  * NULL. */

@@ -5,10 +5,10 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
-#include "node/crew.h"
+#include "node/worker_set.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -44,20 +44,20 @@ void node_report_configure_log(const struct node_config *config, struct replica 
     const bool is_terminal = isatty(STDERR_FILENO) == 1;
     enum log_level level = (enum log_level)config->log.level; /* the same order */
     if (replica)
-        level = admin_settings_log_level(replica_view(replica), level);
+        level = cluster_settings_log_level(replica_view(replica), level);
     (void)log_set_level(NULL, level);
     log_set_format(config->log.format == 2 || (config->log.format == 0 && !is_terminal)
                        ? LOG_JSON
                        : LOG_LOGFMT);
 }
 
-void node_report_dump(struct replica *replica, const struct crew *crew, int phase)
+void node_report_dump(struct replica *replica, const struct worker_set *crew, int phase)
 {
     struct replica_status status;
     uint64_t client_count = 0;
     replica_status(replica, &status);
     log_info("node: state", LOG_INT("phase", phase),
-             LOG_U64("sessions", crew_session_count(crew, &client_count)),
+             LOG_U64("sessions", worker_set_session_count(crew, &client_count)),
              LOG_U64("applied", status.applied_index), LOG_U64("last", status.last_index),
              LOG_BOOL("leader", status.is_leader),
              LOG_U64("in_flight", status.in_flight_count));

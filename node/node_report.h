@@ -6,7 +6,7 @@
 
 #include "admin/core/node_config.h"
 
-struct crew;
+struct worker_set;
 struct replica;
 
 /* The status that systemd was last given. Ready when zeroed. */
@@ -24,4 +24,4 @@ void node_report_status(struct node_report *report, struct replica *replica, con
 void node_report_configure_log(const struct node_config *config, struct replica *replica);
 
 /* Logs the node's state, for SIGUSR2. */
-void node_report_dump(struct replica *replica, const struct crew *crew, int phase);
+void node_report_dump(struct replica *replica, const struct worker_set *crew, int phase);

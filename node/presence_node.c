@@ -9,7 +9,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
 #include "admin/system/admin_status.h"
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/net/tlsctx.h"
@@ -19,17 +19,17 @@
 #include "base/util/err.h"
 #include "cluster/cluster.h"
 #include "node/auth/credentials.h"
-#include "node/crew.h"
-#include "node/errand.h"
+#include "node/loop_call.h"
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
 #include "node/node_identity.h"
 #include "node/node_jobs.h"
-#include "node/node_portable.h"
+#include "node/node_monitor.h"
 #include "node/node_ports.h"
 #include "node/node_report.h"
-#include "node/node_watch.h"
+#include "node/node_xep0227.h"
 #include "node/web/web_server.h"
+#include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -53,16 +53,16 @@ enum node_phase {
 struct presence_node {
     const struct node_config *config;
     const char *version;
-    struct cell phase;    /* enum node_phase; set on the main thread, read by the admin's */
-    struct cell still_ms; /* the watch's, read by the cluster's */
+    struct atomic_cell phase; /* enum node_phase; set on the main thread, read by the admin's */
+    struct atomic_cell still_ms; /* the watch's, read by the cluster's */
     enum presence_node_exit exit;
     bool is_waiting_told; /* that `cluster init` is missing */
     struct node_report report;
     uint64_t started_ms;
 
     struct loop *main;
-    struct node_watch *watch;
-    struct wheel_timer stop_deadline, farewell_end, debug_end;
+    struct node_monitor *watch;
+    struct wheel_timer stop_deadline, session_teardown_end, debug_end;
     bool is_cluster_closed, is_replica_closed;
     struct pool *pool;
     struct tlsctx *tls[C2S_DOORS];
@@ -72,7 +72,7 @@ struct presence_node {
     struct admin_server *admin;
 
     struct credentials *credentials;
-    struct crew *crew;
+    struct worker_set *crew;
     struct web_server *web;
     unsigned front_end_count; /* of crew and web, those that are still closing */
     struct node_jobs *jobs;   /* while it serves */
@@ -82,7 +82,7 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why);
 
 static enum node_phase node_phase_of(const struct presence_node *node)
 {
-    return (enum node_phase)cell_get(&node->phase);
+    return (enum node_phase)atomic_cell_get(&node->phase);
 }
 
 /* ---- Serving ----------------------------------------------------------------------------- */
@@ -92,7 +92,7 @@ static void node_notify(struct presence_node *node)
     const enum node_phase phase = node_phase_of(node);
     if (phase != NODE_STOPPING)
         node_report_status(&node->report, node->replica,
-                           phase == NODE_SERVING ? crew_domain(node->crew) : NULL,
+                           phase == NODE_SERVING ? worker_set_domain(node->crew) : NULL,
                            phase == NODE_VOTING);
 }
 
@@ -106,10 +106,10 @@ static void node_crew_opened(int rc, const char *why, void *arg)
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
         return;
     }
-    cell_set(&node->phase, NODE_SERVING);
+    atomic_cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
     node_notify(node);
-    log_info("node: ready", LOG_STR("domain", crew_domain(node->crew)),
+    log_info("node: ready", LOG_STR("domain", worker_set_domain(node->crew)),
              LOG_MS("after", loop_now_ms(node->main) - node->started_ms));
 }
 
@@ -135,17 +135,17 @@ static void node_try_serving(void *arg)
     }
     if (node->config->role == NODE_CONFIG_WITNESS) {
         store__cluster_row__free_unpacked(cluster, NULL);
-        cell_set(&node->phase, NODE_VOTING);
+        atomic_cell_set(&node->phase, NODE_VOTING);
         node_notify(node);
         log_info("node: ready, as a witness");
         return;
     }
-    cell_set(&node->phase, NODE_OPENING);
+    atomic_cell_set(&node->phase, NODE_OPENING);
     web_server_set_available(node->web);
-    const int rc = crew_open(node->crew, cluster->domain);
+    const int rc = worker_set_open(node->crew, cluster->domain);
     store__cluster_row__free_unpacked(cluster, NULL);
-    for (unsigned i = 0; i < crew_worker_count(node->crew); i++)
-        node_watch_add_loop(node->watch, crew_loop(node->crew, i));
+    for (unsigned i = 0; i < worker_set_worker_count(node->crew); i++)
+        node_monitor_add_loop(node->watch, worker_set_loop(node->crew, i));
     if (rc < 0) {
         log_error("node: cannot start its workers", LOG_RC(rc));
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
@@ -157,7 +157,7 @@ static void node_try_serving(void *arg)
 static void node_replica_changed(void *arg)
 {
     struct presence_node *node = arg;
-    errand_send(node->main, node_try_serving, node);
+    loop_call_send(node->main, node_try_serving, node);
 }
 
 /* On the replication thread: nothing may be acknowledged any more, and nothing that could
@@ -183,7 +183,7 @@ static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
     *ret_clients = 0;
     if (phase != NODE_SERVING && phase != NODE_STOPPING)
         return 0;
-    return crew_session_count(node->crew, ret_clients);
+    return worker_set_session_count(node->crew, ret_clients);
 }
 
 static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
@@ -211,13 +211,13 @@ static int node_ask(struct admin_hooks_ask *ask, void *arg)
     const struct presence_node *node = arg;
     if (node_phase_of(node) != NODE_SERVING)
         return ERR_CLOSED;
-    return crew_ask(node->crew, ask);
+    return worker_set_ask(node->crew, ask);
 }
 
 static int node_trace(struct admin_hooks_trace *ask, void *arg)
 {
     const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_SERVING ? crew_trace(node->crew, ask) : ERR_CLOSED;
+    return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->crew, ask) : ERR_CLOSED;
 }
 
 /* ---- Signals and certificates ------------------------------------------------------------ */
@@ -263,24 +263,24 @@ static void node_debug_ended(struct wheel_timer *timer, void *arg)
     node_report_configure_log(node->config, node->replica);
 }
 
-static void node_signalled(enum node_watch_signal signal, void *arg)
+static void node_signalled(enum node_monitor_signal signal, void *arg)
 {
     struct presence_node *node = arg;
     switch (signal) {
-    case NODE_WATCH_STOP:
+    case NODE_MONITOR_STOP:
         if (node_phase_of(node) == NODE_STOPPING)
             _exit(PRESENCE_NODE_EXIT_STOPPED); /* asked twice: whoever asks is in a hurry */
         node_stop(node, PRESENCE_NODE_EXIT_STOPPED);
         break;
-    case NODE_WATCH_RELOAD:
+    case NODE_MONITOR_RELOAD:
         node_reload(node);
         break;
-    case NODE_WATCH_DEBUG:
+    case NODE_MONITOR_DEBUG:
         (void)log_set_level(NULL, LOG_LEVEL_DEBUG);
         wheel_set(loop_wheel(node->main), &node->debug_end,
                   loop_now_ms(node->main) + NODE_DEBUG_MS);
         break;
-    case NODE_WATCH_DUMP:
+    case NODE_MONITOR_DUMP:
         node_report_dump(node->replica, node->crew, (int)node_phase_of(node));
         break;
     }
@@ -296,7 +296,7 @@ static void node_replica_closed(void *arg)
         return; /* it was closed before its turn: node_farewell_overdue() */
     wheel_cancel(loop_wheel(node->main), &node->stop_deadline);
     wheel_cancel(loop_wheel(node->main), &node->debug_end);
-    node_watch_close(node->watch);
+    node_monitor_close(node->watch);
     node->watch = NULL;
     loop_stop(node->main);
 }
@@ -304,7 +304,7 @@ static void node_replica_closed(void *arg)
 static void node_replica_gone(void *arg)
 {
     struct presence_node *node = arg;
-    errand_send(node->main, node_replica_closed, node);
+    loop_call_send(node->main, node_replica_closed, node);
 }
 
 static void node_cluster_closed(void *arg)
@@ -320,7 +320,7 @@ static void node_cluster_closed(void *arg)
 static void node_cluster_gone(void *arg)
 {
     struct presence_node *node = arg;
-    errand_send(node->main, node_cluster_closed, node);
+    loop_call_send(node->main, node_cluster_closed, node);
 }
 
 static void node_admin_closed(void *arg)
@@ -335,7 +335,7 @@ static void node_admin_closed(void *arg)
 static void node_admin_gone(void *arg)
 {
     struct presence_node *node = arg;
-    errand_send(node->main, node_admin_closed, node);
+    loop_call_send(node->main, node_admin_closed, node);
 }
 
 static void node_jobs_closed(void *arg)
@@ -349,7 +349,7 @@ static void node_front_end_closed(void *arg)
     struct presence_node *node = arg;
     if (--node->front_end_count > 0)
         return;
-    wheel_cancel(loop_wheel(node->main), &node->farewell_end);
+    wheel_cancel(loop_wheel(node->main), &node->session_teardown_end);
     node_jobs_close(node->jobs, node_jobs_closed, node);
     node->jobs = NULL;
 }
@@ -381,17 +381,17 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
 {
     if (node_phase_of(node) == NODE_STOPPING)
         return;
-    cell_set(&node->phase, NODE_STOPPING);
+    atomic_cell_set(&node->phase, NODE_STOPPING);
     node->exit = why;
     (void)sd_notify(0, "STOPPING=1");
     log_info("node: stopping");
     wheel_set(loop_wheel(node->main), &node->stop_deadline,
               loop_now_ms(node->main) + NODE_STOP_MS);
-    wheel_set(loop_wheel(node->main), &node->farewell_end,
+    wheel_set(loop_wheel(node->main), &node->session_teardown_end,
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
     node->front_end_count = 2;
     web_server_close(node->web, node->main, node_front_end_closed, node);
-    crew_close(node->crew);
+    worker_set_close(node->crew);
 }
 
 /* ---- Starting: from the ground up -------------------------------------------------------- */
@@ -414,7 +414,7 @@ static void node_look(struct cluster_report *report, void *arg)
 {
     const struct presence_node *node = arg;
     report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
-    report->still_ms = cell_get(&node->still_ms);
+    report->still_ms = atomic_cell_get(&node->still_ms);
     admin_status_look(&node->hooks, node->replica, report);
 }
 
@@ -464,18 +464,18 @@ static int node_open_admin(struct presence_node *node, struct strbuf *why)
 
 static int node_make_crew(struct presence_node *node)
 {
-    const struct crew_config config = {.main = node->main,
-                                       .node = node->config,
-                                       .tls = node->tls,
-                                       .credentials = node->credentials,
-                                       .pool = node->pool,
-                                       .admin = node->admin,
-                                       .replica = node->replica,
-                                       .cluster = node->cluster,
-                                       .opened = node_crew_opened,
-                                       .closed = node_front_end_closed,
-                                       .arg = node};
-    return crew_new(&config, &node->crew);
+    const struct worker_set_config config = {.main = node->main,
+                                             .node = node->config,
+                                             .tls = node->tls,
+                                             .credentials = node->credentials,
+                                             .pool = node->pool,
+                                             .admin = node->admin,
+                                             .replica = node->replica,
+                                             .cluster = node->cluster,
+                                             .opened = node_crew_opened,
+                                             .closed = node_front_end_closed,
+                                             .arg = node};
+    return worker_set_new(&config, &node->crew);
 }
 
 static int node_open_web(struct presence_node *node, struct strbuf *why)
@@ -492,17 +492,17 @@ static int node_open_web(struct presence_node *node, struct strbuf *why)
 
 static int node_open_watch(struct presence_node *node)
 {
-    const struct node_watch_events events = {.signalled = node_signalled,
-                                             .certificates_changed = node_reload_certificates,
-                                             .still_ms = &node->still_ms,
-                                             .arg = node};
-    const int rc = node_watch_open(node->main, &events, &node->watch);
+    const struct node_monitor_events events = {.signalled = node_signalled,
+                                               .certificates_changed = node_reload_certificates,
+                                               .still_ms = &node->still_ms,
+                                               .arg = node};
+    const int rc = node_monitor_open(node->main, &events, &node->watch);
     if (rc < 0)
         return rc;
-    node_watch_add_loop(node->watch, replica_loop(node->replica));
-    node_watch_add_loop(node->watch, admin_server_loop(node->admin));
+    node_monitor_add_loop(node->watch, replica_loop(node->replica));
+    node_monitor_add_loop(node->watch, admin_server_loop(node->admin));
     for (size_t i = 0; i < C2S_DOORS; i++)
-        node_watch_add_context(node->watch, node->tls[i]);
+        node_monitor_add_context(node->watch, node->tls[i]);
     web_server_watch(node->web, node->watch);
     return 0;
 }
@@ -541,7 +541,7 @@ static void node_done(struct presence_node *node)
     cluster_free(node->cluster);
     pool_free(node->pool);
     credentials_halt(node->credentials);
-    crew_free(node->crew);
+    worker_set_free(node->crew);
     web_server_free(node->web);
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_DOORS; i++)
@@ -565,14 +565,15 @@ int presence_node_run(const struct node_config *config, const char *version)
                                       .session_count = node_session_count,
                                       .checks = node_checks,
                                       .listener_warning = node_listener_warning,
-                                      .write_piece = node_portable_write,
-                                      .read_piece = node_portable_read,
+                                      .write_piece = node_xep0227_write,
+                                      .read_piece = node_xep0227_read,
                                       .trace = node_trace,
                                       .cluster_initialised = node_cluster_initialised};
     CLEANUP(strbuf_done) struct strbuf why = {0};
 
     node.stop_deadline = (struct wheel_timer){.expired = node_stop_overdue, .arg = &node};
-    node.farewell_end = (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
+    node.session_teardown_end =
+        (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};
     log_set_node(config->name);
     node_report_configure_log(config, NULL);

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/retention.h"
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "replication/raft/proposal.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
-#include "replication/read/read_note.h"
 #include "replication/replica.h"
 
 enum {
@@ -75,18 +75,20 @@ static bool retention_next(struct retention *r)
 {
     CLEANUP(strbuf_done) struct strbuf former = r->user;
     r->user = (struct strbuf){0};
-    (void)read_note_policies(replica_view(r->config.replica),
-                             former.size ? strbuf_span(&former) : SPAN_NONE, retention_user, r);
+    (void)read_account_policies(replica_view(r->config.replica),
+                                former.size ? strbuf_span(&former) : SPAN_NONE, retention_user,
+                                r);
     return r->user.size > 0;
 }
 
 /* Days that the archive goes back; 0: for ever. */
-static uint64_t retention_days(const struct retention *r, const struct admin_settings *settings)
+static uint64_t retention_days(const struct retention *r,
+                               const struct cluster_settings *settings)
 {
     Store__ArchivePolicy policy;
     if (r->user.size == 0)
         return settings->archive_days;
-    (void)read_note_policy(replica_view(r->config.replica), strbuf_span(&r->user), &policy);
+    (void)read_account_policy(replica_view(r->config.replica), strbuf_span(&r->user), &policy);
     switch (policy.kind) {
     case STORE__ARCHIVE_POLICY__KIND__DAYS:
         return policy.days;
@@ -130,12 +132,12 @@ static void retention_trim(struct retention *r, uint64_t before_us)
 static void retention_due(struct wheel_timer *timer, void *arg)
 {
     struct retention *r = arg;
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct replica_status status;
     (void)timer;
 
     replica_status(r->config.replica, &status);
-    const int rc = admin_settings_load(&settings, replica_view(r->config.replica));
+    const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
     bool is_there = rc == 0 && status.is_leader;
     if (is_there && r->is_under_way && !r->has_more)
         is_there = retention_next(r);

@@ -5,23 +5,23 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "base/event/loop.h"
+#include "base/net/cidr.h"
 #include "base/net/listener.h"
-#include "base/net/network.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
+#include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
-#include "node/auth/guessing.h"
-#include "node/auth/token_desk.h"
-#include "node/errand.h"
+#include "node/auth/fast_token.h"
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"
+#include "node/loop_call.h"
 #include "node/xmpp/component.h"
 #include "replication/replica.h"
 
@@ -35,10 +35,10 @@ struct worker_port {
 struct worker {
     struct worker_config config;
     struct credentials_desk *desk;
-    struct token_desk *tokens;
+    struct fast_token *tokens;
     struct c2s_service *c2s;
     struct component_service *components;
-    struct signpost signpost;
+    struct redirect signpost;
     struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
     struct hashmap guests;                   /* address bytes -> struct worker_guest */
     enum log_level level;                    /* the cluster's, as last seen */
@@ -51,7 +51,7 @@ struct worker_guest {
     struct worker_port *port; /* NULL: it has no connection of its own */
     struct worker_guest *crowd;
     uint32_t count;
-    uint8_t address[NETWORK_ADDRESS_SIZE];
+    uint8_t address[CIDR_ADDRESS_SIZE];
 };
 
 /* ---- Connections ------------------------------------------------------------------------ */
@@ -59,8 +59,8 @@ struct worker_guest {
 /* The count of an address, made when it is the first connection from there. */
 static struct worker_guest *worker_crowd(struct worker *w, const struct sockaddr_storage *peer)
 {
-    uint8_t address[NETWORK_ADDRESS_SIZE];
-    network_address(peer, address);
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    cidr_address(peer, address);
     const struct span key = span_of(address, sizeof(address));
     struct worker_guest *crowd = hashmap_find(&w->guests, key);
     if (!crowd) {
@@ -139,7 +139,7 @@ static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *a
 /* ---- Settings ---------------------------------------------------------------------------- */
 
 static struct c2s_limits worker_limits(const struct worker *w,
-                                       const struct admin_settings *settings)
+                                       const struct cluster_settings *settings)
 {
     struct c2s_limits limits = {
         .sign_in_ms = w->config.node->limits.header_seconds * 1000,
@@ -161,7 +161,7 @@ static struct c2s_limits worker_limits(const struct worker *w,
 /* A change of the cluster's level undoes `log set`; a change of another setting does not. */
 static void worker_follow_level(struct worker *w)
 {
-    const enum log_level level = admin_settings_log_level(
+    const enum log_level level = cluster_settings_log_level(
         replica_view(w->config.replica), (enum log_level)w->config.node->log.level);
     if (level != w->level && w->config.index == 0)
         (void)log_set_level(NULL, level);
@@ -170,8 +170,8 @@ static void worker_follow_level(struct worker *w)
 
 static void worker_trust(struct worker *w, const char *networks)
 {
-    const int rc =
-        guessing_trust_list(credentials_throttle(w->config.credentials), span_text(networks));
+    const int rc = auth_penalty_trust_list(credentials_throttle(w->config.credentials),
+                                           span_text(networks));
     if (rc < 0 && w->config.index == 0)
         log_warn("sign_in: ignoring a trusted network", LOG_STR("networks", networks),
                  LOG_RC(rc));
@@ -182,7 +182,7 @@ static void worker_look_around(struct worker *w)
 {
     struct replica_status status;
     replica_status(w->config.replica, &status);
-    const int rc = signpost_read(replica_view(w->config.replica), status.node_id, &w->signpost);
+    const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->signpost);
     if (rc < 0)
         log_warn("worker: the node table cannot be read", LOG_RC(rc));
 }
@@ -192,8 +192,8 @@ static void worker_refreshed(void *arg)
     struct worker *w = arg;
     if (!w->c2s || w->parts)
         return;
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(w->config.replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(w->config.replica));
     const struct c2s_limits limits = worker_limits(w, &settings);
     c2s_service_set_limits(w->c2s, &limits);
     component_service_refresh(w->components, &limits);
@@ -204,7 +204,7 @@ static void worker_refreshed(void *arg)
 
 void worker_refresh(struct worker *w)
 {
-    errand_send(w->config.loop, worker_refreshed, w);
+    loop_call_send(w->config.loop, worker_refreshed, w);
 }
 
 /* ---- Start and stop ------------------------------------------------------------------------
@@ -229,14 +229,14 @@ static void worker_opened(void *arg)
     const struct node_config *node = w->config.node;
     char why[128] = "";
 
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(w->config.replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(w->config.replica));
     worker_trust(w, settings.auth_trusted_networks);
-    w->level = admin_settings_log_level(replica_view(w->config.replica),
-                                        (enum log_level)node->log.level);
+    w->level = cluster_settings_log_level(replica_view(w->config.replica),
+                                          (enum log_level)node->log.level);
     w->desk = credentials_desk_new(w->config.credentials, w->config.loop);
     auth_service_set_admin(credentials_auth(w->desk), w->config.admin);
-    w->tokens = token_desk_new(w->config.replica, w->config.loop);
+    w->tokens = fast_token_new(w->config.replica, w->config.loop);
     const struct c2s_config c2s = {
         .loop = w->config.loop,
         .im = w->config.im,
@@ -284,7 +284,7 @@ int worker_start(const struct worker_config *config, struct worker **ret_worker)
     struct worker *w = mem_zeroed(1, sizeof(*w));
     w->config = *config;
     loop_set_owner(config->loop, w);
-    errand_send(config->loop, worker_opened, w);
+    loop_call_send(config->loop, worker_opened, w);
     const int rc = loop_start(config->loop);
     if (rc < 0) {
         free(w);
@@ -324,7 +324,7 @@ static void worker_closing(void *arg)
 
 void worker_close(struct worker *w)
 {
-    errand_send(w->config.loop, worker_closing, w);
+    loop_call_send(w->config.loop, worker_closing, w);
 }
 
 struct loop *worker_loop(const struct worker *w)
@@ -342,7 +342,7 @@ void worker_free(struct worker *w)
     if (!w)
         return;
     credentials_desk_free(w->desk);
-    token_desk_free(w->tokens);
+    fast_token_free(w->tokens);
     hashmap_done(&w->guests);
     free(w);
 }

@@ -14,15 +14,15 @@
 struct admin_server;
 struct bosh_hall;
 struct credentials;
-struct detour;
-struct newcomers;
+struct redirect_guard;
+struct register_limit;
 struct im;
 struct loop;
 struct node_config;
 struct pool;
 struct replica;
 struct tlsctx;
-struct upload_place;
+struct upload_config;
 struct worker;
 struct xmpp_metrics;
 
@@ -38,9 +38,9 @@ struct worker_config {     /* everything borrowed for the worker's life */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
-    struct detour *detour;              /* shared by the node's workers */
-    struct newcomers *newcomers;        /* shared by the node's workers */
-    const struct upload_place *uploads; /* NULL disables uploads */
+    struct redirect_guard *detour;       /* shared by the node's workers */
+    struct register_limit *newcomers;    /* shared by the node's workers */
+    const struct upload_config *uploads; /* NULL disables uploads */
     struct replica *replica;
     /* Called once on the worker's loop: rc 0 if it is serving, otherwise why describes the
      * port's error. */

@@ -17,7 +17,7 @@
 #include "replication/replica.h"
 #include "replication/replicaboot.h"
 #include "replication/state/statedb.h"
-#include "replication/state/stateplace.h"
+#include "replication/state/statedb_dir.h"
 
 enum { RECOVERY_STEP = 1000 }; /* entries of one batch */
 
@@ -142,7 +142,7 @@ static int recovery_open_databases(struct recovery *r, const struct replica_conf
                                       .node_name = config->node_name};
     int rc = raftdb_open(&log, &r->raftdb, why);
     if (rc == 0)
-        rc = stateplace_settle(config->data_dir, r->raftdb, why);
+        rc = statedb_dir_settle(config->data_dir, r->raftdb, why);
     if (rc == 0)
         rc = statedb_open(state_path.data, true, &r->statedb, why); /* as any start does */
     return rc == 0 ? replicaboot_load(r->raftdb, r->statedb, &r->image, why) : rc;

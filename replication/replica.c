@@ -14,7 +14,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/depot.h"
+#include "replication/checkpoint_source.h"
 #include "replication/log/freespace.h"
 #include "replication/log/logwriter.h"
 #include "replication/log/raftdb.h"
@@ -24,9 +24,9 @@
 #include "replication/raft/readindex.h"
 #include "replication/read/read.h"
 #include "replication/replica_core.h"
-#include "replication/snapshot/taker.h"
+#include "replication/snapshot/checkpoint_install.h"
 #include "replication/state/statedb.h"
-#include "replication/state/stateplace.h"
+#include "replication/state/statedb_dir.h"
 #include "replication/state/statewriter.h"
 
 enum { FILES_QUEUE_MAX = 256 }; /* jobs of the thread for files */
@@ -92,7 +92,7 @@ static int open_databases(struct replica *r, struct strbuf *why)
     int rc = raftdb_open(&config, &r->raftdb, why);
     if (rc < 0)
         return rc;
-    rc = stateplace_settle(r->data_dir, r->raftdb, why);
+    rc = statedb_dir_settle(r->data_dir, r->raftdb, why);
     if (rc < 0)
         return rc;
     rc = statedb_open(state_path.data, true, &r->statedb, why);
@@ -118,12 +118,12 @@ static void state_written(int rc, void *owner)
     replicator_flushed(((struct replica *)owner)->replicator, rc);
 }
 
-static void state_fetched(Store__Checkpoint *about, struct statebase *base, void *owner)
+static void state_fetched(Store__Checkpoint *about, struct statedb_disk *base, void *owner)
 {
     replicator_fetched(((struct replica *)owner)->replicator, about, base);
 }
 
-static void state_refounded(Store__Checkpoint *about, struct statebase *base, void *owner)
+static void state_refounded(Store__Checkpoint *about, struct statedb_disk *base, void *owner)
 {
     replicator_refound(((struct replica *)owner)->replicator, about, base);
 }
@@ -133,7 +133,7 @@ static void state_refounded(Store__Checkpoint *about, struct statebase *base, vo
 static int open_replicator(struct replica *r, struct strbuf *why)
 {
     uint64_t boot_id = 0;
-    const struct replicator_world world = replica_world(r);
+    const struct replicator_world world = replica_io_world(r);
     while (boot_id == 0)
         entropy_fill(&boot_id, sizeof(boot_id));
     storemetrics_init(&r->metrics);
@@ -141,13 +141,14 @@ static int open_replicator(struct replica *r, struct strbuf *why)
     int rc = pool_new(1, FILES_QUEUE_MAX, &r->files);
     if (rc < 0)
         return rc;
-    r->taker = taker_new(&(struct taker_config){.data_dir = r->data_dir,
-                                                .free_space_min = r->config.free_space_min,
-                                                .is_witness = r->config.is_witness,
-                                                .loop = r->loop,
-                                                .pool = r->files,
-                                                .fetched = state_fetched,
-                                                .refounded = state_refounded});
+    r->taker = checkpoint_install_new(
+        &(struct checkpoint_install_config){.data_dir = r->data_dir,
+                                            .free_space_min = r->config.free_space_min,
+                                            .is_witness = r->config.is_witness,
+                                            .loop = r->loop,
+                                            .pool = r->files,
+                                            .fetched = state_fetched,
+                                            .refounded = state_refounded});
     rc = logwriter_open(r->raftdb, r->loop, log_written, &r->writer);
     if (rc == 0)
         rc = statewriter_open(r->statedb, r->raftdb, r->loop, state_written, &r->flusher);
@@ -156,11 +157,12 @@ static int open_replicator(struct replica *r, struct strbuf *why)
                             &r->replicator, why);
     if (rc < 0)
         return rc;
-    r->depot = depot_new(&(struct depot_config){.data_dir = r->data_dir,
-                                                .loop = r->loop,
-                                                .pool = r->files,
-                                                .writer = r->flusher,
-                                                .replicator = r->replicator});
+    r->depot =
+        checkpoint_source_new(&(struct checkpoint_source_config){.data_dir = r->data_dir,
+                                                                 .loop = r->loop,
+                                                                 .pool = r->files,
+                                                                 .writer = r->flusher,
+                                                                 .replicator = r->replicator});
     return 0;
 }
 
@@ -241,12 +243,12 @@ static void request_came(struct message *self, void *owner)
         replicator_forsake(r->replicator);
         break;
     case REPLICA_LISTEN:
-        listeners_add(&r->listeners, wakeup_ref(request->wakeup));
+        commit_watch_add(&r->listeners, wakeup_ref(request->wakeup));
         if (applied > 0)
             wakeup_send(request->wakeup, applied);
         break;
     case REPLICA_UNLISTEN:
-        listeners_remove(&r->listeners, request->wakeup);
+        commit_watch_remove(&r->listeners, request->wakeup);
         break;
     }
     ask_discarded(self);
@@ -284,9 +286,9 @@ void replica_unlisten(struct replica *r, struct wakeup *w)
 
 void replica_close(struct replica *r)
 {
-    if (cell_get(&r->shared.is_closing))
+    if (atomic_cell_get(&r->shared.is_closing))
         return;
-    cell_set(&r->shared.is_closing, true);
+    atomic_cell_set(&r->shared.is_closing, true);
     request(r, REPLICA_CLOSE, NULL);
 }
 
@@ -303,9 +305,9 @@ void replica_free(struct replica *r)
     pool_free(r->files);
     loop_free(r->loop);
     replicator_free(r->replicator);
-    depot_free(r->depot);
-    taker_free(r->taker);
-    listeners_done(&r->listeners);
+    checkpoint_source_free(r->depot);
+    checkpoint_install_free(r->taker);
+    commit_watch_done(&r->listeners);
     statedb_close(r->statedb);
     raftdb_close(r->raftdb);
     free(r->data_dir);
@@ -415,7 +417,7 @@ struct replica_mail {
 static void mail_discarded(struct message *self)
 {
     const struct replica_mail *mail = (const struct replica_mail *)self;
-    cell_lower(&mail->replica->mail_size, mail->size);
+    atomic_cell_lower(&mail->replica->mail_size, mail->size);
     free(self);
 }
 
@@ -431,8 +433,8 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
 {
     if (message.size > PEERMESSAGE_SIZE_MAX)
         return ERR_TOO_BIG;
-    if (cell_raise(&r->mail_size, message.size) > REPLICA_MAIL_SIZE_MAX) {
-        cell_lower(&r->mail_size, message.size);
+    if (atomic_cell_raise(&r->mail_size, message.size) > REPLICA_MAIL_SIZE_MAX) {
+        atomic_cell_lower(&r->mail_size, message.size);
         return ERR_FULL;
     }
     struct replica_mail *mail = mem_zeroed(1, sizeof(*mail) + message.size);
@@ -450,17 +452,18 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
 
 static void question_came(struct message *self, void *owner)
 {
-    depot_ask(((struct replica *)owner)->depot, (struct depot_question *)self);
+    checkpoint_source_ask(((struct replica *)owner)->depot,
+                          (struct checkpoint_source_question *)self);
 }
 
 static void question_turned_away(struct message *self)
 {
-    depot_answer((struct depot_question *)self, ERR_CLOSED);
+    checkpoint_source_answer((struct checkpoint_source_question *)self, ERR_CLOSED);
 }
 
-int replica_give(struct replica *r, struct depot_question *q)
+int replica_give(struct replica *r, struct checkpoint_source_question *q)
 {
-    if (cell_get(&r->shared.is_closing) || cell_get(&r->shared.is_failed))
+    if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
     if (r->config.is_witness)
         return ERR_NOT_FOUND;
@@ -468,11 +471,11 @@ int replica_give(struct replica *r, struct depot_question *q)
     return loop_post(r->loop, &q->job.done);
 }
 
-int replica_take(struct replica *r, struct taker_piece *p)
+int replica_take(struct replica *r, struct checkpoint_install_piece *p)
 {
-    if (cell_get(&r->shared.is_closing) || cell_get(&r->shared.is_failed))
+    if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
-    return taker_take(r->taker, p);
+    return checkpoint_install_take(r->taker, p);
 }
 
 static void proposal_came(struct message *self, void *owner)
@@ -486,7 +489,7 @@ int replica_propose(struct replica *r, struct proposal *p)
 {
     if (p->command.size <= COMMAND_HEADER_SIZE)
         return ERR_TOO_BIG;
-    if (cell_get(&r->shared.is_closing) || cell_get(&r->shared.is_failed))
+    if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
     p->message.deliver = proposal_came;
     p->message.discard = proposalqueue_turned_away;
@@ -497,7 +500,7 @@ static void read_turned_away(struct message *self)
 {
     struct readindex_read *read = (struct readindex_read *)self;
     read->rc = ERR_CLOSED;
-    replica_world_answer_read(read, NULL);
+    replica_io_answer_read(read, NULL);
 }
 
 static void read_came(struct message *self, void *owner)
@@ -507,7 +510,7 @@ static void read_came(struct message *self, void *owner)
 
 int replica_read(struct replica *r, struct readindex_read *read)
 {
-    if (cell_get(&r->shared.is_closing) || cell_get(&r->shared.is_failed))
+    if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
     read->message.deliver = read_came;
     read->message.discard = read_turned_away;
@@ -534,24 +537,25 @@ uint64_t replica_applied(const struct replica *r)
 void replica_status(struct replica *r, struct replica_status *ret_status)
 {
     const struct replicator_shared *s = &r->shared;
-    struct freespace space = {.free = cell_get(&s->disk_free), .size = cell_get(&s->disk_size)};
+    struct freespace space = {.free = atomic_cell_get(&s->disk_free),
+                              .size = atomic_cell_get(&s->disk_size)};
     (void)freespace_read(r->data_dir, &space);
     *ret_status = (struct replica_status){
-        .is_leader = cell_get(&s->is_leader),
-        .is_ready = cell_get(&s->is_ready),
-        .is_failed = cell_get(&s->is_failed),
+        .is_leader = atomic_cell_get(&s->is_leader),
+        .is_ready = atomic_cell_get(&s->is_ready),
+        .is_failed = atomic_cell_get(&s->is_failed),
         .node_id = r->config.node_id,
-        .epoch = cell_get(&s->epoch),
-        .leader_id = cell_get(&s->leader_id),
-        .term = cell_get(&s->term),
-        .first_index = cell_get(&s->first_index),
-        .last_index = cell_get(&s->last_index),
-        .commit_index = cell_get(&s->commit_index),
+        .epoch = atomic_cell_get(&s->epoch),
+        .leader_id = atomic_cell_get(&s->leader_id),
+        .term = atomic_cell_get(&s->term),
+        .first_index = atomic_cell_get(&s->first_index),
+        .last_index = atomic_cell_get(&s->last_index),
+        .commit_index = atomic_cell_get(&s->commit_index),
         .applied_index = statedb_index(r->statedb),
-        .in_flight_count = cell_get(&s->in_flight_count),
-        .check_index = cell_get(&s->check_index),
-        .check_hash = cell_get(&s->check_hash),
-        .in_flight_size = cell_get(&s->in_flight_size),
+        .in_flight_count = atomic_cell_get(&s->in_flight_count),
+        .check_index = atomic_cell_get(&s->check_index),
+        .check_hash = atomic_cell_get(&s->check_hash),
+        .in_flight_size = atomic_cell_get(&s->in_flight_size),
         .disk_free = space.free,
         .disk_size = space.size,
         .free_space_min = r->config.free_space_min ? r->config.free_space_min

@@ -21,11 +21,11 @@
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal.h"
 
-struct depot_question;
+struct checkpoint_source_question;
 struct readindex_read;
 struct replica;
 struct statedb_view;
-struct taker_piece;
+struct checkpoint_install_piece;
 struct wakeup;
 
 enum {
@@ -107,12 +107,12 @@ int replica_receive(struct replica *r, uint64_t from, struct span message);
 
 /* ---- Snapshot transfer ----------------------------------------------------------------- */
 
-/* Requests part of this node's snapshot (depot.h). Returns 0, and an answer follows; or
- * ERR_FULL, ERR_CLOSED, ERR_NOT_FOUND (a witness has no full state). */
-int replica_give(struct replica *r, struct depot_question *q);
+/* Requests part of this node's snapshot (checkpoint_source.h). Returns 0, and an answer
+ * follows; or ERR_FULL, ERR_CLOSED, ERR_NOT_FOUND (a witness has no full state). */
+int replica_give(struct replica *r, struct checkpoint_source_question *q);
 
-/* Stores a chunk of another node's snapshot (taker.h). Returns as above. */
-int replica_take(struct replica *r, struct taker_piece *p);
+/* Stores a chunk of another node's snapshot (checkpoint_install.h). Returns as above. */
+int replica_take(struct replica *r, struct checkpoint_install_piece *p);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
 

@@ -2,10 +2,10 @@
 /* Private to replica*.c. */
 #pragma once
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
-#include "replication/listeners.h"
+#include "replication/commit_watch.h"
 #include "replication/log/storemetrics.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
@@ -21,15 +21,15 @@ struct replica {
     struct replica_events events;
     struct replicator_shared shared;
     struct pool *files; /* one thread, for the copies of whole states */
-    struct taker *taker;
-    struct cell mail_size; /* bytes of members' messages that wait */
+    struct checkpoint_install *taker;
+    struct atomic_cell mail_size; /* bytes of members' messages that wait */
 
     /* Of the loop's thread. */
     struct replicator *replicator;
     struct logwriter *writer;
     struct statewriter *flusher;
-    struct depot *depot;
-    struct listeners listeners;
+    struct checkpoint_source *depot;
+    struct commit_watch listeners;
     struct storemetrics metrics;
     struct message turn, tick_due;
     struct wheel_timer tick;
@@ -37,7 +37,7 @@ struct replica {
 };
 
 /* Builds the replicator's I/O interface from the replica's thread, clocks, disks and events. */
-struct replicator_world replica_world(struct replica *r);
+struct replicator_world replica_io_world(struct replica *r);
 
 /* Returns a read to its originating loop with its rc. Any thread. */
-void replica_world_answer_read(struct readindex_read *read, void *arg);
+void replica_io_answer_read(struct readindex_read *read, void *arg);

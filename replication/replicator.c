@@ -11,8 +11,8 @@
 #include "replication/log/raftdb.h"
 #include "replication/replicator_core.h"
 #include "replication/snapshot/checkpoint.h"
-#include "replication/state/statebase.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 
 enum {
@@ -47,8 +47,8 @@ void replicator_fail(struct replicator *r, int rc, const char *why)
     if (r->is_failed)
         return;
     r->is_failed = true;
-    cell_set(&r->shared->is_ready, false);
-    cell_set(&r->shared->is_failed, true);
+    atomic_cell_set(&r->shared->is_ready, false);
+    atomic_cell_set(&r->shared->is_failed, true);
     if (r->is_open)
         r->world.failed(rc, why, r->world.arg);
     give_up_own(r);
@@ -65,18 +65,19 @@ void replicator_ask_turn(struct replicator *r)
 static void share(struct replicator *r)
 {
     struct replicator_shared *s = r->shared;
-    cell_set(&s->is_leader, consensus_role(r->consensus) == CONSENSUS_LEADER);
-    cell_set(&s->is_ready, r->is_up && !r->is_failed && consensus_leader(r->consensus) != 0);
-    cell_set(&s->epoch, r->own.epoch);
-    cell_set(&s->leader_id, consensus_leader(r->consensus));
-    cell_set(&s->term, consensus_term(r->consensus));
-    cell_set(&s->first_index, r->first_index);
-    cell_set(&s->last_index, consensus_last(r->consensus));
-    cell_set(&s->commit_index, consensus_commit(r->consensus));
-    cell_set(&s->check_hash, r->run.check.last.hash);
-    cell_set(&s->check_index, r->config->is_witness ? 0 : r->run.check.last.index);
-    cell_set(&s->in_flight_count, r->own.in_flight.count + r->own.waiting.count);
-    cell_set(&s->in_flight_size, r->own.in_flight.size + r->own.waiting.size);
+    atomic_cell_set(&s->is_leader, consensus_role(r->consensus) == CONSENSUS_LEADER);
+    atomic_cell_set(&s->is_ready,
+                    r->is_up && !r->is_failed && consensus_leader(r->consensus) != 0);
+    atomic_cell_set(&s->epoch, r->own.epoch);
+    atomic_cell_set(&s->leader_id, consensus_leader(r->consensus));
+    atomic_cell_set(&s->term, consensus_term(r->consensus));
+    atomic_cell_set(&s->first_index, r->first_index);
+    atomic_cell_set(&s->last_index, consensus_last(r->consensus));
+    atomic_cell_set(&s->commit_index, consensus_commit(r->consensus));
+    atomic_cell_set(&s->check_hash, r->run.check.last.hash);
+    atomic_cell_set(&s->check_index, r->config->is_witness ? 0 : r->run.check.last.index);
+    atomic_cell_set(&s->in_flight_count, r->own.in_flight.count + r->own.waiting.count);
+    atomic_cell_set(&s->in_flight_size, r->own.in_flight.size + r->own.waiting.size);
 }
 
 /* ---- Carrying out an update ------------------------------------------------------------- */
@@ -149,7 +150,7 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
 
 static bool can_apply(const struct replicator *r)
 {
-    return !r->is_failed && r->run.applied < r->apply_to && !replicator_upkeep_is_behind(r) &&
+    return !r->is_failed && r->run.applied < r->apply_to && !replicator_compact_is_behind(r) &&
            !replicator_install_is_under_way(r);
 }
 
@@ -178,7 +179,7 @@ static void apply_ready(struct replicator *r)
 {
     for (int runs = 0; runs < RUNS_MAX && can_apply(r); runs++) {
         struct proposalqueue done = {0};
-        const int rc = applyrun_step(&r->run, r->apply_to, &done);
+        const int rc = commit_batch_step(&r->run, r->apply_to, &done);
         if (rc < 0) {
             replicator_answer_all(r, &done, ERR_UNKNOWN);
             apply_failed(r, rc);
@@ -231,7 +232,7 @@ static void settle(struct replicator *r)
         apply_ready(r);
         replicator_submit_turn(r);
         replicator_peer_turn(r);
-        replicator_upkeep_turn(r);
+        replicator_compact_turn(r);
         wake_in_time(r);
         share(r);
     }
@@ -274,11 +275,12 @@ void replicator_flushed(struct replicator *r, int rc)
 {
     if (rc < 0)
         replicator_fail(r, rc, "cannot write to the state database");
-    replicator_upkeep_compact(r);
+    replicator_compact_compact(r);
     settle(r);
 }
 
-void replicator_fetched(struct replicator *r, Store__Checkpoint *about, struct statebase *base)
+void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
+                        struct statedb_disk *base)
 {
     if (r->install.stage != INSTALL_NONE || r->is_failed || r->is_closing) {
         r->world.retire(base, r->world.arg);
@@ -414,7 +416,7 @@ void replicator_close(struct replicator *r)
     if (!r->is_closing)
         r->close_by_ms = r->world.now_ms(r->world.arg) + CLOSING_MS;
     r->is_closing = true;
-    cell_set(&r->shared->is_ready, false);
+    atomic_cell_set(&r->shared->is_ready, false);
     if (!r->is_failed && consensus_leader(r->consensus) == 0)
         give_up_own(r);
     replicator_peer_refuse_reads(r, ERR_CLOSED);
@@ -444,7 +446,8 @@ void replicator_forsake(struct replicator *r)
                     "join it again");
 }
 
-void replicator_refound(struct replicator *r, Store__Checkpoint *about, struct statebase *base)
+void replicator_refound(struct replicator *r, Store__Checkpoint *about,
+                        struct statedb_disk *base)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const bool is_blank = !r->is_failed && !r->is_closing && r->install.stage == INSTALL_NONE &&
@@ -501,9 +504,9 @@ void replicator_free(struct replicator *r)
     if (!r)
         return;
     consensus_free(r->consensus);
-    statebase_close(r->install.base);
+    statedb_disk_close(r->install.base);
     checkpoint_free(r->install.about);
-    applyrun_done(&r->run);
+    commit_batch_done(&r->run);
     strbuf_done(&r->wire);
     arena_done(&r->arena);
     free(r);

@@ -15,14 +15,14 @@
 
 #include <stdint.h>
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/checkpoint.pb-c.h"
 #include "replication/raft/consensus.h"
 #include "replication/replica.h"
 
 struct logwriter_request;
-struct statebase;
+struct statedb_disk;
 struct raftdb;
 struct readindex_read;
 struct replicator;
@@ -32,10 +32,10 @@ enum { REPLICATOR_PINNED_MAX = 10 }; /* a pin retains up to this multiple of the
 
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
-    struct cell is_leader, is_ready, is_failed, is_closing;
-    struct cell epoch, leader_id, term, first_index, last_index, commit_index;
-    struct cell check_index, check_hash;
-    struct cell in_flight_count, in_flight_size, disk_free, disk_size;
+    struct atomic_cell is_leader, is_ready, is_failed, is_closing;
+    struct atomic_cell epoch, leader_id, term, first_index, last_index, commit_index;
+    struct atomic_cell check_index, check_hash;
+    struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;
 };
 
 struct replicator_world {
@@ -54,7 +54,7 @@ struct replicator_world {
     void (*fetch)(uint64_t index, uint64_t from, void *arg);
     /* A database that is not in use as our state: close it after its last reader and delete its
      * files. */
-    void (*retire)(struct statebase *base, void *arg);
+    void (*retire)(struct statedb_disk *base, void *arg);
     /* The log could not be retained for a node that fetches our snapshot, so its copy is
      * useless. */
     void (*outrun)(void *arg);
@@ -106,11 +106,13 @@ void replicator_written(struct replicator *r, int rc, uint64_t generation, uint6
 void replicator_flushed(struct replicator *r, int rc);
 /* Delivers a snapshot requested by world.fetch() at any earlier time, verified and opened.
  * Takes ownership. */
-void replicator_fetched(struct replicator *r, Store__Checkpoint *about, struct statebase *base);
+void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
+                        struct statedb_disk *base);
 
 /* Delivers the initial state of a restored single-node cluster; takes ownership. Does nothing
  * if a log exists. */
-void replicator_refound(struct replicator *r, Store__Checkpoint *about, struct statebase *base);
+void replicator_refound(struct replicator *r, Store__Checkpoint *about,
+                        struct statedb_disk *base);
 
 /* A message from an authenticated member; its content is not trusted. */
 void replicator_received(struct replicator *r, uint64_t from, struct span message);

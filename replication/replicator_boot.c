@@ -19,7 +19,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
     r->run.stamp_us = image.stamp_us;
     r->first_index = image.boot.start_index;
     r->run.applied = r->apply_to = image.boot.applied;
-    applyrun_note(&r->run, image.configuration_index, image.configuration);
+    commit_batch_note(&r->run, image.configuration_index, image.configuration);
 
     const struct consensus_config core = {.id = r->config->node_id,
                                           .seed = r->config->seed,
@@ -27,7 +27,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
                                           .heartbeat_timeout_ms =
                                               r->config->heartbeat_timeout_ms,
                                           .in_flight_max = IN_FLIGHT_ENTRIES_MAX,
-                                          .read_entry = applyrun_read_back,
+                                          .read_entry = commit_batch_read_back,
                                           .arg = &r->run};
     struct consensus_update update;
     rc = consensus_new(&core, &image.boot, r->world.now_ms(r->world.arg), &r->consensus,
@@ -79,11 +79,11 @@ int replicator_boot(struct replicator *r, struct strbuf *why)
 }
 
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
-                           struct statebase *base, struct strbuf *why)
+                           struct statedb_disk *base, struct strbuf *why)
 {
     const struct logrecord_snapshot snapshot = replicator_install_record(about);
     const int rc = raftdb_refound(r->raftdb, consensus_term(r->consensus), &snapshot);
-    struct statebase *const former = rc < 0 ? base : statedb_exchange(r->statedb, base);
+    struct statedb_disk *const former = rc < 0 ? base : statedb_exchange(r->statedb, base);
     r->world.retire(former, r->world.arg);
     if (rc < 0) {
         strbuf_add_text(why, "cannot write the new cluster's log");

@@ -2,10 +2,10 @@
 /* Private to replicator*.c. */
 #pragma once
 
-#include "replication/applyrun.h"
+#include "replication/commit_batch.h"
+#include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
 #include "replication/raft/readindex.h"
-#include "replication/raft/runfilter.h"
 #include "replication/replicator.h"
 
 /* replicator_install.c */
@@ -13,7 +13,7 @@ enum install_stage { INSTALL_NONE, INSTALL_READY, INSTALL_LOGGING, INSTALL_LOGGE
 
 struct replicator_install {
     enum install_stage stage;
-    struct statebase *base;
+    struct statedb_disk *base;
     Store__Checkpoint *about;
     uint64_t generation; /* of the log that begins behind it */
 };
@@ -26,13 +26,13 @@ struct replicator {
     struct replicator_shared *shared;
     struct consensus *consensus;
 
-    struct applyrun run;
+    struct commit_batch run;
     uint64_t apply_to, first_index;
     uint64_t pinned_index; /* UINT64_MAX: none */
     struct replicator_install install;
 
     struct proposer own;
-    struct runfilter filter;
+    struct proposal_dedupe filter;
     struct readindex reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
@@ -72,7 +72,7 @@ int replicator_boot(struct replicator *r, struct strbuf *why);
 int replicator_boot_found(struct replicator *r, struct strbuf *why);
 /* The same, starting after an existing state; takes ownership of base. */
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
-                           struct statebase *base, struct strbuf *why);
+                           struct statedb_disk *base, struct strbuf *why);
 
 /* ---- replicator_submit.c: proposals on their way to the log ----------------------------- */
 
@@ -110,9 +110,9 @@ void replicator_install_turn(struct replicator *r);
 /* While true, the current log has nothing to apply. */
 bool replicator_install_is_under_way(const struct replicator *r);
 
-/* ---- replicator_upkeep.c: flushes and compaction ---------------------------------------- */
+/* ---- replicator_compact.c: flushes and compaction ---------------------------------------- */
 
-void replicator_upkeep_turn(struct replicator *r);
-void replicator_upkeep_compact(struct replicator *r);
+void replicator_compact_turn(struct replicator *r);
+void replicator_compact_compact(struct replicator *r);
 /* The disk cannot keep up: applying waits. */
-bool replicator_upkeep_is_behind(const struct replicator *r);
+bool replicator_compact_is_behind(const struct replicator *r);

@@ -7,13 +7,13 @@
  *
  * Until the core agrees this node votes and takes entries as ever. What a crash leaves: before
  * the log's write, the old state and the old log; after it, an empty log that begins behind the
- * new state, which the next start puts in its place (stateplace.h). */
+ * new state, which the next start puts in its place (statedb_dir.h). */
 #include "base/util/err.h"
 #include "replication/log/logwriter.h"
 #include "replication/replicator_core.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/state/keyspace.h"
-#include "replication/state/statebase.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 
 static struct span install_configuration(const Store__Checkpoint *about)
@@ -34,7 +34,7 @@ bool replicator_install_is_under_way(const struct replicator *r)
     return r->install.stage > INSTALL_READY;
 }
 
-static void install_end(struct replicator *r, struct statebase *retired)
+static void install_end(struct replicator *r, struct statedb_disk *retired)
 {
     checkpoint_free(r->install.about);
     r->install = (struct replicator_install){.stage = INSTALL_NONE};
@@ -119,14 +119,14 @@ static void install_exchange(struct replicator *r)
     const struct consensus_event event = {.type = CONSENSUS_INSTALLED,
                                           .now_ms = r->world.now_ms(r->world.arg),
                                           .snapshot = install_snapshot(about)};
-    struct statebase *const former = statedb_exchange(r->statedb, r->install.base);
+    struct statedb_disk *const former = statedb_exchange(r->statedb, r->install.base);
     r->install.base = NULL;
     r->run.applied = r->apply_to = about->index;
     r->run.check = (struct statecheck){0}; /* no verdict on the former state */
     r->first_index = about->index + 1;
     if (about->stamp_us > r->run.stamp_us)
         r->run.stamp_us = about->stamp_us;
-    applyrun_note(&r->run, about->configuration_index, install_configuration(about));
+    commit_batch_note(&r->run, about->configuration_index, install_configuration(about));
     const int rc = replicator_step(r, &event);
     install_end(r, former);
     if (rc < 0) {

@@ -38,7 +38,7 @@ static size_t submit_filter(struct replicator *r, uint64_t from, const struct sp
         if (entries[i].size > COMMAND_HEADER_SIZE + COMMAND_SIZE_MAX ||
             command_parse_header(entries[i], &header) < 0 ||
             (header.proposer_node != 0 && header.proposer_node != from) ||
-            !runfilter_take(&r->filter, consensus_term(r->consensus), &header))
+            !proposal_dedupe_take(&r->filter, consensus_term(r->consensus), &header))
             continue;
         ret_taken[(*ret_count)++] = entries[i];
         size += entries[i].size;
@@ -86,7 +86,7 @@ void replicator_submit_take(struct replicator *r, uint64_t from, const struct sp
                                           .payloads = taken,
                                           .payload_count = taken_count};
     if (replicator_step(r, &event) < 0)
-        runfilter_reset(&r->filter); /* leadership is being handed over */
+        proposal_dedupe_reset(&r->filter); /* leadership is being handed over */
     free(taken);
 }
 

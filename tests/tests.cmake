@@ -12,8 +12,8 @@ add_program(xmpp_load load tests/bench/load/load_main.c)
 # Nodes of other days, which speak other versions of the link protocol: what tomorrow's says to
 # today's (tests/scenario/cluster_care.py). Their own objects come before those of the library.
 function(add_other_day name oldest newest)
-    add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/joining.c
-                cluster/join/admission.c)
+    add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/join_client.c
+                cluster/join/join_server.c)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     target_compile_definitions(${name} PRIVATE LINKHELLO_OLDEST=${oldest}
                                LINKHELLO_NEWEST=${newest})

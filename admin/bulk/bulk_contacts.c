@@ -2,7 +2,7 @@
 #include "admin/bulk/bulk_contacts.h"
 
 #include "admin/bulk/bulk_rows.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
 #include "base/util/cleanup.h"
@@ -183,8 +183,8 @@ static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChu
 
 static void contacts_run_step(struct job_run *run)
 {
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, run->view);
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, run->view);
     struct contacts_step step = {.roster_max = settings.roster_max};
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, contacts_row, &step);
     hashmap_done(&step.items);

@@ -5,7 +5,7 @@
 
 #include "admin/bulk/bulk_rows.h"
 #include "admin/core/admin_api.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_user.h"
 #include "admin/jobs/job_api.h"
 #include "admin/object/object_rpc.h"
@@ -186,8 +186,8 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     struct admin_api *api = admin_api_of(call);
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, job_api_view(call));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, job_api_view(call));
     call->user = upload;
     call->gone = insert_client_gone;
     upload->hashing =

@@ -119,7 +119,7 @@ int cli_user_import(struct cli_command *command)
     };
     static const struct table_layout layout = {columns, 2, 2};
     if (command->format_of_file && strcmp(command->format_of_file, "xep0227") == 0)
-        return cli_portable_import(command);
+        return cli_xep0227_import(command);
     CLEANUP(table_reader_done) struct table_reader table;
     const int failure = cli_table_file_open(command, &layout, &table);
     if (failure)

@@ -113,7 +113,7 @@ struct admin_hooks_trace {
 /* Returns the query to its originating loop. Any thread. */
 void admin_hooks_trace_answer(struct admin_hooks_trace *ask);
 
-/* XEP-0227 export and import of a user: node/xmpp/portable_out.h, portable_in.h. */
+/* XEP-0227 export and import of a user: node/xmpp/xep0227_export.h, xep0227_import.h. */
 struct admin_hooks_piece {
     struct span user, cursor;
     bool is_archive_only;

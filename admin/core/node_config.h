@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node configuration: node.yaml holds the minimum that a node needs to start. Everything else
- * is replicated and changed at run time (admin_settings.h).
+ * is replicated and changed at run time (cluster_settings.h).
  *
  * One table of keys drives the parser, the defaults, --print-config and the manual page. The
  * parser reports all errors in a file at once, each as

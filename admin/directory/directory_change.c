@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
 #include "admin/users/admin_users.h"

@@ -6,7 +6,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 
 const char *directory_domain_default(const struct statedb_view *view, struct arena *arena)
 {
@@ -22,7 +22,7 @@ bool directory_domain_is_served(const struct statedb_view *view, struct span dom
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const char *own = directory_domain_default(view, &arena);
-    return own && realm_serves(view, span_text(own), domain) == 1;
+    return own && routing_serves(view, span_text(own), domain) == 1;
 }
 
 bool directory_domain_uses_ldap(const struct statedb_view *view, struct span domain)
@@ -74,7 +74,7 @@ bool directory_domain_stage(struct object_edit *edit)
                                  "\"%.200s\" is not a domain name", domain->name);
     domain->name = arena_text(edit->arena, prepared);
     if (domain_is_reserved(prepared, own) ||
-        realm_of(edit->view, own, prepared) == REALM_COMPONENT)
+        routing_of(edit->view, own, prepared) == ROUTING_COMPONENT)
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                  "%.200s is the domain of a service or an external component",
                                  domain->name);

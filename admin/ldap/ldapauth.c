@@ -22,9 +22,9 @@ enum {
 
 struct ldapauth {
     struct pool *pool;
-    struct cell is_closing;
-    struct cell probe_count;
-    struct cell retry_ms[LDAPAUTH_SERVER_SLOTS]; /* by hash of the URI; 0: it works */
+    struct atomic_cell is_closing;
+    struct atomic_cell probe_count;
+    struct atomic_cell retry_ms[LDAPAUTH_SERVER_SLOTS]; /* by hash of the URI; 0: it works */
 };
 
 struct ldapauth_request {
@@ -35,7 +35,7 @@ struct ldapauth_request {
     const char *user_id, *ldap_id;
     struct span password;
     enum ldapauth_result result;
-    struct cell is_abandoned;
+    struct atomic_cell is_abandoned;
 
     /* The loop's. */
     ldapauth_done_fn done;
@@ -107,7 +107,7 @@ static int ldapauth_ask_server(struct ldapauth_request *r, struct ldapconn *c, s
     return rc < 0 ? rc : 1;
 }
 
-static struct cell *ldapauth_retry_time(const struct ldapauth_request *r, size_t server)
+static struct atomic_cell *ldapauth_retry_time(const struct ldapauth_request *r, size_t server)
 {
     const uint64_t hash = hashmap_hash(span_text(r->source.connection.servers[server]));
     return &r->auth->retry_ms[hash % LDAPAUTH_SERVER_SLOTS];
@@ -118,19 +118,19 @@ static bool ldapauth_ask_servers(struct ldapauth_request *r, unsigned servers)
 {
     CLEANUP(ldapconn_done)
     struct ldapconn c = {.cancel = &r->auth->is_closing, .timeout_ms = LDAPCONN_CONNECT_MS};
-    for (size_t i = 0; servers >> i && !cell_get(&r->is_abandoned); i++) {
+    for (size_t i = 0; servers >> i && !atomic_cell_get(&r->is_abandoned); i++) {
         if (!(servers >> i & 1U))
             continue;
         const int rc = ldapauth_ask_server(r, &c, i);
-        struct cell *retry_ms = ldapauth_retry_time(r, i);
+        struct atomic_cell *retry_ms = ldapauth_retry_time(r, i);
         if (rc >= 0) {
-            cell_set(retry_ms, 0);
+            atomic_cell_set(retry_ms, 0);
             r->result = rc ? LDAPAUTH_ACCEPTED : LDAPAUTH_REJECTED;
             return true;
         }
-        if (cell_get(retry_ms) > monoclock_ms() || rc == ERR_CLOSED)
+        if (atomic_cell_get(retry_ms) > monoclock_ms() || rc == ERR_CLOSED)
             continue;
-        cell_set(retry_ms, monoclock_ms() + LDAPAUTH_RETRY_MS);
+        atomic_cell_set(retry_ms, monoclock_ms() + LDAPAUTH_RETRY_MS);
         log_warn("ldap: server unavailable for authentication",
                  LOG_SPAN("error", strbuf_span(&c.error)));
     }
@@ -142,13 +142,14 @@ static void ldapauth_work(struct pool_job *job)
     struct ldapauth_request *r = (struct ldapauth_request *)job;
     unsigned healthy = 0, failed = 0;
     for (size_t i = 0; i < r->source.connection.server_count; i++)
-        *(cell_get(ldapauth_retry_time(r, i)) > monoclock_ms() ? &failed : &healthy) |= 1U << i;
+        *(atomic_cell_get(ldapauth_retry_time(r, i)) > monoclock_ms() ? &failed : &healthy) |=
+            1U << i;
     if (ldapauth_ask_servers(r, healthy) || !failed)
         return;
     /* A directory that hangs must leave threads for the other directories. */
-    if (cell_raise(&r->auth->probe_count, 1) <= LDAPAUTH_PROBES_MAX)
+    if (atomic_cell_raise(&r->auth->probe_count, 1) <= LDAPAUTH_PROBES_MAX)
         (void)ldapauth_ask_servers(r, failed);
-    cell_lower(&r->auth->probe_count, 1);
+    atomic_cell_lower(&r->auth->probe_count, 1);
 }
 
 /* ---- On the caller's loop ------------------------------------------------------------- */
@@ -168,7 +169,7 @@ static void ldapauth_release(struct message *message)
 
 void ldapauth_cancel(struct ldapauth_request *request)
 {
-    cell_set(&request->is_abandoned, 1);
+    atomic_cell_set(&request->is_abandoned, 1);
     wheel_cancel(loop_wheel(request->job.home), &request->deadline);
     ldapauth_release(&request->job.done);
 }
@@ -191,7 +192,7 @@ static void ldapauth_deliver(struct message *message, void *owner)
 {
     struct ldapauth_request *r = (struct ldapauth_request *)message;
     (void)owner;
-    if (cell_get(&r->is_abandoned)) {
+    if (atomic_cell_get(&r->is_abandoned)) {
         ldapauth_release(message);
         return;
     }
@@ -245,7 +246,7 @@ void ldapauth_free(struct ldapauth *auth)
 {
     if (!auth)
         return;
-    cell_set(&auth->is_closing, 1);
+    atomic_cell_set(&auth->is_closing, 1);
     pool_free(auth->pool);
     free(auth);
 }

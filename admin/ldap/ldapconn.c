@@ -65,7 +65,7 @@ static int ldapconn_fail_code(struct ldapconn *c, const char *step, int code)
 
 static int ldapconn_check_time(struct ldapconn *c, const char *step, uint64_t deadline_ms)
 {
-    if (c->cancel && cell_get(c->cancel))
+    if (c->cancel && atomic_cell_get(c->cancel))
         return ldapconn_fail(c, ERR_CLOSED, step, "interrupted");
     if (monoclock_ms() >= deadline_ms)
         return ldapconn_fail(c, ERR_TIMEOUT, step, "no response in time");

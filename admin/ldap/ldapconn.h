@@ -8,7 +8,7 @@
 
 #include <ldap.h>
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/util/strbuf.h"
 
 enum { LDAPCONN_CONNECT_MS = 3000 }; /* for each of TCP connect, StartTLS, handshake and bind */
@@ -25,8 +25,8 @@ struct ldapconn_config {
 
 /* Zero it and set the first two fields. */
 struct ldapconn {
-    const struct cell *cancel; /* nonzero interrupts; may be NULL */
-    uint32_t timeout_ms;       /* for each response to a search */
+    const struct atomic_cell *cancel; /* nonzero interrupts; may be NULL */
+    uint32_t timeout_ms;              /* for each response to a search */
 
     LDAP *ld;
     const char *server;  /* URI; borrowed from the config */

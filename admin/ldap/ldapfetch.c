@@ -169,7 +169,7 @@ static int ldapfetch_add_user(struct ldapconn *c, LDAPMessage *entry, void *arg)
                           user);
     f->users = ldapfetch_grow(f->users, f->user_count);
     f->users[f->user_count++] = user;
-    cell_set(&f->read_count, f->user_count);
+    atomic_cell_set(&f->read_count, f->user_count);
     return ldapfetch_check_limits(f, c);
 }
 
@@ -325,7 +325,7 @@ static int ldapfetch_groups(struct ldapfetch *f, struct ldapconn *c)
     struct ldapfetch_group **queue = arena_zeroed(&f->arena, f->group_count * sizeof(void *));
     for (size_t i = 0; rc == 0 && i < f->group_count; i++) {
         ldapfetch_expand(f, f->groups[i], i + 1, queue);
-        rc = cell_get(&f->cancel) ? ERR_CLOSED : ldapfetch_check_limits(f, c);
+        rc = atomic_cell_get(&f->cancel) ? ERR_CLOSED : ldapfetch_check_limits(f, c);
     }
     return rc;
 }

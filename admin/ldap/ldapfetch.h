@@ -46,8 +46,8 @@ struct ldapfetch_user {
 /* Zero it and set `source`. */
 struct ldapfetch {
     const struct ldapsource *source;
-    struct cell cancel;     /* set it to interrupt */
-    struct cell read_count; /* users so far */
+    struct atomic_cell cancel;     /* set it to interrupt */
+    struct atomic_cell read_count; /* users so far */
 
     /* The result. */
     int rc;                /* negative: no server delivered a result */

@@ -3,7 +3,7 @@
 
 #include <strings.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_user.h"
 #include "base/util/cleanup.h"
 #include "replication/read/read.h"
@@ -355,8 +355,8 @@ bool ldapgroups_apply(struct ldapsync *s)
 {
     if (hashmap_count(&s->teams) == 0 || s->run->job->dry_run)
         return true;
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, s->run->view);
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, s->run->view);
     struct groups_step step = {.sync = s, .roster_max = settings.roster_max};
     size_t compared = 0;
     for (size_t n = 0; n < GROUPS_STEP_USERS && s->position < s->fetch.user_count &&

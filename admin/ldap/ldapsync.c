@@ -40,7 +40,7 @@ static void sync_close(void *state)
     struct ldapsync *s = state;
     s->run = NULL;
     if (s->is_fetching)
-        cell_set(&s->fetch.cancel, 1);
+        atomic_cell_set(&s->fetch.cancel, 1);
     else
         sync_free(&s->fetching.done);
 }
@@ -100,7 +100,7 @@ static bool sync_begin(struct ldapsync *s)
 static bool sync_await_entries(struct ldapsync *s)
 {
     struct job_run *run = s->run;
-    run->job->total = (uint32_t)cell_get(&s->fetch.read_count);
+    run->job->total = (uint32_t)atomic_cell_get(&s->fetch.read_count);
     if (s->is_fetching) {
         job_run_pause(run);
         return false;

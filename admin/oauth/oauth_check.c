@@ -2,7 +2,7 @@
 #include "admin/oauth/oauth_check.h"
 
 #include "admin/core/admin_api.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
@@ -117,10 +117,10 @@ void oauth_check_run(struct admin_check *c)
     const struct admin_api *api = admin_check_api(c);
     const struct statedb_view *view = replica_view(api->replica);
     CLEANUP(arena_wipe) struct arena arena = {0};
-    struct admin_settings settings;
+    struct cluster_settings settings;
     void *clients = NULL;
     size_t client_count = 0;
-    (void)admin_settings_load(&settings, view);
+    (void)cluster_settings_load(&settings, view);
     if (api->node->kind == NODE_CONFIG_CENTRAL)
         oauth_check_mechanisms(c, view, settings.auth_plain);
     if (settings.oauth_enabled &&

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_batch.h"
@@ -226,8 +226,8 @@ static void rotation_committed(struct rpc_call *call, const Store__Result *resul
 static size_t rotation_stage_old(const struct rotation_job *job,
                                  const struct oauth_key_list *own, struct object_batch *batch)
 {
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(job->api->replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(job->api->replica));
     size_t count = 0;
     for (size_t i = 0; i < own->count; i++) {
         Presenced__Admin__V1__TokenKey *row = own->rows[i];

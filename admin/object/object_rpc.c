@@ -7,7 +7,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/users/admin_users.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -209,7 +209,7 @@ static bool object_call_has_password(struct rpc_call *call, struct object_call *
 {
     const struct object_kind *kind = c->edit.kind;
     struct admin_api *api = admin_api_of(call);
-    struct admin_settings settings;
+    struct cluster_settings settings;
 
     for (size_t i = 0; c->edit.object && !c->edit.password && i < kind->field_count; i++) {
         const struct object_field *field = &kind->fields[i];
@@ -218,7 +218,7 @@ static bool object_call_has_password(struct rpc_call *call, struct object_call *
         c->password.password =
             span_text(object_value_text(c->edit.object, field->name, 0, NULL));
         if (c->password.password.size > 0) {
-            (void)admin_settings_load(&settings, c->edit.view);
+            (void)cluster_settings_load(&settings, c->edit.view);
             (void)admin_password_derive(api->pool, api->loop, settings.auth_iterations,
                                         &c->password, 1, object_call_hashed, call);
             return false;

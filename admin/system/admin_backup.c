@@ -9,26 +9,26 @@
 #include "base/util/mem.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "proto/rpc/rpc_message.h"
-#include "replication/depot.h"
+#include "replication/checkpoint_source.h"
 #include "replication/raft/readindex.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
 
 /* One question to the depot, on behalf of a call. */
 struct backup_ask {
-    struct depot_question question; /* first */
-    struct readindex_read read;     /* before it: what was acknowledged so far is in the copy */
+    struct checkpoint_source_question question; /* first */
+    struct readindex_read read; /* before it: what was acknowledged so far is in the copy */
     struct rpc_call *call;
     void (*answered)(struct backup_ask *ask);
 };
 
-static void backup_ask_done(struct depot_question *q)
+static void backup_ask_done(struct checkpoint_source_question *q)
 {
     strbuf_done(&q->bytes);
     free(q);
 }
 
-static void backup_answered(struct depot_question *q, void *owner)
+static void backup_answered(struct checkpoint_source_question *q, void *owner)
 {
     struct backup_ask *ask = (struct backup_ask *)q;
     (void)owner;

@@ -9,12 +9,12 @@
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 #include "replication/replica.h"
 
 bool admin_component_is(const char *name)
 {
-    return span_has_prefix(span_text(name), SPAN(REALM_SETTING));
+    return span_has_prefix(span_text(name), SPAN(ROUTING_SETTING));
 }
 
 static Presenced__Admin__V1__Setting *component_make(struct rpc_call *call, struct span name)
@@ -51,7 +51,7 @@ static bool component_add(struct span name, const Store__SettingRow *row, void *
 {
     struct component_list *l = arg;
     (void)row;
-    if (span_has_prefix(name, SPAN(REALM_SETTING)) && l->left > 0) {
+    if (span_has_prefix(name, SPAN(ROUTING_SETTING)) && l->left > 0) {
         l->left--;
         l->list->settings[l->list->n_settings++] = component_make(l->call, name);
     }
@@ -106,7 +106,7 @@ void admin_component_set(struct rpc_call *call,
                          const Presenced__Admin__V1__SetSettingRequest *request)
 {
     const struct span name = span_text(request->name);
-    const char *fault = component_fault(call, span_from(name, sizeof(REALM_SETTING) - 1));
+    const char *fault = component_fault(call, span_from(name, sizeof(ROUTING_SETTING) - 1));
     const size_t size = strlen(request->value);
     if (!fault && size > 0 && size < ADMIN_COMPONENT_SECRET_MIN)
         fault = "the secret must have at least 8 characters";

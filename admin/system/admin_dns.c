@@ -4,14 +4,14 @@
 #include <arpa/inet.h>
 
 #include "admin/core/admin_api.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
@@ -20,7 +20,7 @@
 
 enum { DNS_WEIGHT = 10, DNS_RECORDS_MAX = 4096 };
 
-unsigned admin_dns_priority(const struct signpost *s, uint64_t id)
+unsigned admin_dns_priority(const struct redirect *s, uint64_t id)
 {
     for (size_t i = 0; i < s->placement.count; i++) {
         const struct placement_node *node = &s->placement.nodes[i];
@@ -58,11 +58,11 @@ static void dns_add(struct dns_list *list, const char *type, const struct strbuf
     list->records[list->count++] = record;
 }
 
-static void dns_add_service(struct dns_list *list, const struct signpost *s,
+static void dns_add_service(struct dns_list *list, const struct redirect *s,
                             const char *service, const char *domain, bool is_direct_tls)
 {
     for (size_t i = 0; i < s->count; i++) {
-        const struct signpost_node *node = &s->nodes[i];
+        const struct redirect_node *node = &s->nodes[i];
         const unsigned port = is_direct_tls ? node->tls_port : node->port;
         CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
         if (port == 0)
@@ -75,7 +75,7 @@ static void dns_add_service(struct dns_list *list, const struct signpost *s,
 }
 
 /* host: NULL: each node has its name; else one that stands for all. */
-static void dns_add_hosts(struct dns_list *list, const struct signpost *s, const char *host)
+static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const char *host)
 {
     for (size_t i = 0; i < s->count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
@@ -110,10 +110,10 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct are
     Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
     void **profiles = NULL;
     struct admin_dns_uds uds = {0};
-    struct admin_settings settings;
+    struct cluster_settings settings;
     size_t profile_count = 0;
 
-    (void)admin_settings_load(&settings, view);
+    (void)cluster_settings_load(&settings, view);
     (void)object_store_all(view, &kinds_telephony_profile, arena, &profiles, &profile_count);
     (void)object_store_all(view, &kinds_telephony_cluster, arena, &clusters, &uds.count);
     uds.is_remote = uds.count > 0;
@@ -163,7 +163,7 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
 void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct dns_list list = {.call = call, .domain = admin_api_domain(call)};
-    struct signpost s;
+    struct redirect s;
     (void)request;
     if (!list.domain) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
@@ -171,7 +171,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
                       "this node is not in a cluster yet");
         return;
     }
-    const int rc = signpost_read(replica_view(admin_api_of(call)->replica), 0, &s);
+    const int rc = redirect_read(replica_view(admin_api_of(call)->replica), 0, &s);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

@@ -9,7 +9,7 @@
 #include "proto/rpc/rpc_call.h"
 
 struct admin_api;
-struct signpost;
+struct redirect;
 
 enum {
     ADMIN_DNS_FIRST = 10,  /* priority of a node that is some user's home */
@@ -18,7 +18,7 @@ enum {
 };
 
 /* The SRV priority of a node. */
-unsigned admin_dns_priority(const struct signpost *s, uint64_t id);
+unsigned admin_dns_priority(const struct redirect *s, uint64_t id);
 
 void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
 

@@ -49,7 +49,7 @@ static void readiness_add_standing(struct readiness *r, struct cluster *cluster)
         is_late = is_late || (node->is_self && node->late_ms > LIVENESS_LATE_MS);
     }
     if (known)
-        published_unref(&known->value);
+        shared_ref_unref(&known->value);
     readiness_add(r, "membership", !is_down, "the other nodes consider this node down");
     readiness_add(r, "lag", !is_late, "this node is more than 5 s behind the others");
 }

@@ -90,7 +90,7 @@ static bool token_can_be_used(struct cluster *cluster)
     struct cluster_nodes *known = cluster_nodes(cluster);
     const bool is_joined = known && known->is_joined;
     if (known)
-        published_unref(&known->value);
+        shared_ref_unref(&known->value);
     return is_joined;
 }
 
@@ -315,7 +315,7 @@ static bool removal_is_over(struct rpc_call *call)
     for (size_t i = 0; known && i < known->count; i++)
         is_there = is_there || known->nodes[i].id == removal->id;
     if (known)
-        published_unref(&known->value);
+        shared_ref_unref(&known->value);
     if (is_there && loop_now_ms(api->loop) < removal->patience_ms)
         return false;
     const Presenced__Admin__V1__RemoveNodeResponse answer =

@@ -15,7 +15,7 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
-#include "replication/snapshot/taker.h"
+#include "replication/snapshot/checkpoint_install.h"
 
 enum { RESTORE_FORMAT = 2 }; /* the highest known one: backup.proto */
 
@@ -26,7 +26,7 @@ struct restore_end {
 };
 
 struct restore_piece {
-    struct taker_piece piece; /* first */
+    struct checkpoint_install_piece piece; /* first */
     struct rpc_call *call;
     uint8_t cluster_id[ADMIN_CLUSTER_ID_SIZE];
 };
@@ -78,7 +78,7 @@ static void restore_finish(struct rpc_call *call, const uint8_t *cluster_id)
 
 /* ---- Pieces ----------------------------------------------------------------------------- */
 
-static void restore_piece_done(struct taker_piece *p)
+static void restore_piece_done(struct checkpoint_install_piece *p)
 {
     strbuf_done(&p->bytes);
     strbuf_done(&p->founding);
@@ -99,7 +99,7 @@ static void restore_fail(struct rpc_call *call, int rc)
                       "this node cannot restore the backup: %s", err_name(rc));
 }
 
-static void restore_taken(struct taker_piece *p, void *owner)
+static void restore_taken(struct checkpoint_install_piece *p, void *owner)
 {
     const struct restore_piece *piece = (const struct restore_piece *)p;
     (void)owner;

@@ -5,10 +5,10 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/system/admin_component.h"
-#include "base/net/network.h"
+#include "base/net/cidr.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -40,7 +40,7 @@ static char *setting_text(struct rpc_call *call, const struct strbuf *text)
 
 static Presenced__Admin__V1__Setting *setting_make(struct rpc_call *call,
                                                    const struct settings_key *key,
-                                                   const struct admin_settings *values)
+                                                   const struct cluster_settings *values)
 {
     const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
     CLEANUP(setting_row_free) Store__SettingRow *row = NULL;
@@ -66,9 +66,9 @@ static Presenced__Admin__V1__Setting *setting_make(struct rpc_call *call,
 void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    const struct settings_table *table = &admin_settings_table;
-    struct admin_settings values;
-    const int rc = admin_settings_load(&values, replica_view(admin_api_of(call)->replica));
+    const struct settings_table *table = &cluster_settings_table;
+    struct cluster_settings values;
+    const int rc = cluster_settings_load(&values, replica_view(admin_api_of(call)->replica));
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -86,11 +86,11 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* The key of a name; NULL after the call has been failed. */
 static const struct settings_key *setting_find(struct rpc_call *call, const char *name)
 {
-    const struct settings_key *key = settings_find(&admin_settings_table, span_text(name));
+    const struct settings_key *key = settings_find(&cluster_settings_table, span_text(name));
     if (key)
         return key;
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    (void)settings_check(&admin_settings_table, span_text(name), SPAN(""), &why);
+    (void)settings_check(&cluster_settings_table, span_text(name), SPAN(""), &why);
     rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list", "%s",
                   why.data ? why.data : "unknown setting");
     return NULL;
@@ -98,8 +98,8 @@ static const struct settings_key *setting_find(struct rpc_call *call, const char
 
 static void setting_answer(struct rpc_call *call, const struct settings_key *key)
 {
-    struct admin_settings values;
-    (void)admin_settings_load(&values, replica_view(admin_api_of(call)->replica));
+    struct cluster_settings values;
+    (void)cluster_settings_load(&values, replica_view(admin_api_of(call)->replica));
     rpc_call_finish(call, &setting_make(call, key, &values)->base);
 }
 
@@ -117,8 +117,8 @@ void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
 
 void admin_setting_apply_log(const struct admin_api *api)
 {
-    (void)log_set_level(NULL, admin_settings_log_level(replica_view(api->replica),
-                                                       (enum log_level)api->node->log.level));
+    (void)log_set_level(NULL, cluster_settings_log_level(replica_view(api->replica),
+                                                         (enum log_level)api->node->log.level));
 }
 
 static void setting_set(struct rpc_call *call, const Store__Result *result)
@@ -136,8 +136,8 @@ static void setting_set(struct rpc_call *call, const Store__Result *result)
 
 static bool setting_is_network(struct span word)
 {
-    struct network network;
-    return network_parse(word, &network) == 0;
+    struct cidr network;
+    return cidr_parse(word, &network) == 0;
 }
 
 static bool setting_is_uri(struct span word)
@@ -178,7 +178,7 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
         struct span list = span_text(value);
         if (strncmp(key->name, kind->prefix, strlen(kind->prefix)) != 0)
             continue;
-        for (struct span next = network_next(&list); next.size; next = network_next(&list)) {
+        for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
             if (kind->is_good(next))
                 continue;
             strbuf_printf(why, "\"%.*s\" is not a valid %s",
@@ -200,7 +200,7 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
     if (!key)
         return;
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    if (ask->value[0] && (settings_check(&admin_settings_table, span_text(ask->name),
+    if (ask->value[0] && (settings_check(&cluster_settings_table, span_text(ask->name),
                                          span_text(ask->value), &why) < 0 ||
                           !setting_is_meant(key, ask->value, &why))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl setting list -o wide",

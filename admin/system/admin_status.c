@@ -138,7 +138,7 @@ void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_
             self = i;
     }
     if (known)
-        published_unref(&known->value);
+        shared_ref_unref(&known->value);
     status_fill_self(api, &status, &nodes[self]);
 
     *ret_nodes = (struct admin_status_nodes){.nodes = nodes,

@@ -2,7 +2,7 @@
 #include "admin/system/check_dns.h"
 
 #include "admin/core/admin_api.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/system/admin_dns.h"
@@ -10,7 +10,7 @@
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
 #include "replication/replica.h"
 
 enum { CHECK_DOMAINS_MAX = 16 }; /* the first so many are checked */
@@ -56,12 +56,12 @@ void check_dns_run(struct admin_check *c)
     const struct statedb_view *view = replica_view(api->replica);
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
     const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &arena);
-    struct admin_settings settings;
-    struct signpost nodes = {0};
+    struct cluster_settings settings;
+    struct redirect nodes = {0};
     int rc = 0;
 
-    (void)admin_settings_load(&settings, view);
-    (void)signpost_read(view, 0, &nodes);
+    (void)cluster_settings_load(&settings, view);
+    (void)redirect_read(view, 0, &nodes);
     /* With one node, XMPP clients need no more than its address. */
     const bool needs_xmpp = nodes.count > 1 && api->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;

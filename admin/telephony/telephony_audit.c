@@ -10,7 +10,7 @@
 #include "admin/telephony/telephony_remote.h"
 #include "admin/telephony/telephony_sync.h"
 #include "admin/telephony/topology.h"
-#include "base/net/network.h"
+#include "base/net/cidr.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -185,12 +185,12 @@ static void audit_got_profiles(const struct telephony_remote_reply *reply, void 
 /* A host name is not resolved: clients may see another DNS than this node. */
 static bool audit_may_be_ours(const struct topology *topology, const char *host)
 {
-    struct network wanted, node;
-    if (network_parse(span_text(host), &wanted) < 0)
+    struct cidr wanted, node;
+    if (cidr_parse(span_text(host), &wanted) < 0)
         return true;
     for (size_t i = 0; i < topology->count; i++)
-        if (network_parse(span_text(topology->nodes[i].address), &node) == 0 &&
-            network_has(&wanted, node.bytes))
+        if (cidr_parse(span_text(topology->nodes[i].address), &node) == 0 &&
+            cidr_has(&wanted, node.bytes))
             return true;
     return false;
 }

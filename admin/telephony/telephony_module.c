@@ -3,7 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_rpc.h"
@@ -112,11 +112,11 @@ static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage 
     const struct statedb_view *view = replica_view(api->replica);
     Presenced__Admin__V1__TokenKeyExport answer = PRESENCED__ADMIN__V1__TOKEN_KEY_EXPORT__INIT;
     CLEANUP(strbuf_wipe) struct strbuf keys = {0};
-    struct admin_settings settings;
+    struct cluster_settings settings;
     (void)request;
     if (!admin_api_has_directory(call))
         return;
-    int rc = admin_settings_load(&settings, view);
+    int rc = cluster_settings_load(&settings, view);
     if (rc == 0)
         rc = oauth_keys_export(view, &keys);
     if (rc < 0) {

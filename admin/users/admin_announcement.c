@@ -4,7 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 #include "replication/replica.h"
 
 enum { ANNOUNCEMENT_TEXT_MAX = 10000 }; /* bytes: fits into the smallest stanza of a client */
@@ -54,7 +54,7 @@ void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *requ
     for (int kind = STORE__ANNOUNCE__KIND__DAY; kind <= STORE__ANNOUNCE__KIND__WELCOME;
          kind++) {
         Store__AnnouncementRow *row = NULL;
-        if (read_note_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
+        if (read_account_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
             continue;
         Presenced__Admin__V1__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
         presenced__admin__v1__announcement__init(made);

@@ -8,7 +8,7 @@
 #include "admin/core/admin_propose.h"
 #include "base/sys/monoclock.h"
 #include "presenced/admin/v1/admin.pb-c.h"
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 #include "replication/replica.h"
 
 enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_DAYS_MAX = 36500, ARCHIVE_STEP_ROWS = 1000 };

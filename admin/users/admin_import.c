@@ -6,7 +6,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/users/admin_users.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
@@ -164,8 +164,8 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     call->user = import;
     import_sift(call, replica_view(api->replica));
 
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(api->replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(api->replica));
     call->gone = import_gone;
     import->hashing =
         admin_password_derive(api->pool, api->loop, settings.auth_iterations, import->passwords,

@@ -3,7 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -80,8 +80,8 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
                       "a user cannot be their own contact");
         return;
     }
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(admin_api_of(call)->replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(admin_api_of(call)->replica));
     struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
     link->user = user;
     link->contact = contact;

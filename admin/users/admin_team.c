@@ -5,7 +5,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/users/admin_archive.h"
 #include "presenced/admin/v1/team.pb-c.h"
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
@@ -225,7 +225,7 @@ void admin_team_fill(struct rpc_call *call, Presenced__Admin__V1__User *user)
 {
     struct team_page page = team_page_new(call, 0);
     Store__ArchivePolicy policy;
-    (void)read_note_policy(team_view(call), span_text(user->user), &policy);
+    (void)read_account_policy(team_view(call), span_text(user->user), &policy);
     user->archive = admin_archive_policy(&call->arena, &policy);
     (void)read_team_of(team_view(call), span_text(user->user), team_add_name, &page);
     user->teams = (char **)page.items;

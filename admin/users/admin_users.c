@@ -5,7 +5,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_user.h"
 #include "admin/object/object_edit.h"
 #include "admin/users/admin_team.h"
@@ -249,8 +249,8 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
                                                              : user_to_change(call, user);
     if (!name)
         return;
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, replica_view(api->replica));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(api->replica));
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->mode = mode;
     change->name = name;

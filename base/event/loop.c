@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "base/event/bell.h"
+#include "base/event/loop_notify.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -157,7 +157,7 @@ static void loop_finish_turn(struct loop *loop)
 static void loop_before_poll(uv_prepare_t *prepare)
 {
     loop_finish_turn(prepare->data);
-    bell_make_rings();
+    loop_notify_make_rings();
 }
 
 static void loop_after_poll(uv_check_t *check)
@@ -287,13 +287,13 @@ void loop_run(struct loop *loop)
 {
     struct loop *outer = loop_of_thread;
     loop_of_thread = loop;
-    bell_hold_rings(true);
+    loop_notify_hold_rings(true);
     do {
         (void)uv_run(&loop->uv, UV_RUN_DEFAULT);
         loop_finish_turn(loop); /* what the last close callbacks left */
     } while (uv_loop_alive(&loop->uv) || loop->local.head || loop->at_end.head);
     loop_end(loop);
-    bell_hold_rings(outer != NULL);
+    loop_notify_hold_rings(outer != NULL);
     loop_of_thread = outer;
 }
 
@@ -305,7 +305,7 @@ void loop_stop(struct loop *loop)
 
 void loop_join(struct loop *loop)
 {
-    bell_make_rings(); /* what it waits for may be among them */
+    loop_notify_make_rings(); /* what it waits for may be among them */
     if (!loop->has_thread)
         return;
     (void)pthread_join(loop->thread, NULL);

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/event/loop.h"
-#include "base/event/standback.h"
+#include "base/event/thread_nice.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -48,7 +48,7 @@ static void *pool_thread(void *arg)
 {
     struct pool *pool = arg;
     (void)pthread_setname_np(pthread_self(), "pool");
-    standback_thread(POOL_STANDBACK);
+    thread_nice_thread(POOL_STANDBACK);
     for (struct pool_job *job = pool_wait_for_job(pool); job; job = pool_wait_for_job(pool)) {
         job->work(job);
         loop_reply(job->home, &job->done);

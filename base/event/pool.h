@@ -3,7 +3,7 @@
  *
  * A job owns all the data it touches. It is queued, runs on a pool thread, and returns to its
  * originating loop (home) as a message. The queue is bounded: when it is full, the submitter
- * must shed load. Pool threads have a lower priority than the loops (base/event/standback.h).
+ * must shed load. Pool threads have a lower priority than the loops (base/event/thread_nice.h).
  *
  * Threads: pool_submit() from any; work() runs on a pool thread, done.deliver on home. */
 #pragma once

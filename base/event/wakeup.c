@@ -3,13 +3,13 @@
 
 #include <stdatomic.h>
 
-#include "base/event/bell.h"
 #include "base/event/loop.h"
+#include "base/event/loop_notify.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 
 struct wakeup {
-    struct bell bell;
+    struct loop_notify bell;
     void (*woken)(uint64_t value, void *arg); /* loop's thread, as is arg */
     void *arg;
     uint64_t told; /* loop's thread: the last value handed on */
@@ -31,7 +31,7 @@ int wakeup_open(struct loop *loop, void (*woken)(uint64_t value, void *arg), voi
                 struct wakeup **ret_wakeup)
 {
     CLEANUP(mem_release) struct wakeup *w = mem_zeroed(1, sizeof(*w));
-    const int rc = bell_open(&w->bell, loop_uv(loop), wakeup_rung, w);
+    const int rc = loop_notify_open(&w->bell, loop_uv(loop), wakeup_rung, w);
     if (rc < 0)
         return rc;
     w->woken = woken;
@@ -50,19 +50,19 @@ void wakeup_send(struct wakeup *w, uint64_t value)
         if (value <= former)
             return;
     } while (!atomic_compare_exchange_weak(&w->value, &former, value));
-    bell_ring(&w->bell);
+    loop_notify_ring(&w->bell);
 }
 
 static void wakeup_bell_closed(uv_handle_t *handle)
 {
-    wakeup_unref(bell_arg(handle));
+    wakeup_unref(loop_notify_arg(handle));
 }
 
 void wakeup_close(struct wakeup *w)
 {
     if (!w)
         return;
-    bell_close(&w->bell, wakeup_bell_closed);
+    loop_notify_close(&w->bell, wakeup_bell_closed);
 }
 
 struct wakeup *wakeup_ref(struct wakeup *w)
@@ -75,6 +75,6 @@ void wakeup_unref(struct wakeup *w)
 {
     if (atomic_fetch_sub_explicit(&w->ref_count, 1, memory_order_acq_rel) != 1)
         return;
-    bell_done(&w->bell);
+    loop_notify_done(&w->bell);
     free(w);
 }

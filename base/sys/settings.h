@@ -9,7 +9,7 @@
  *                           "300s", "0s", "1d", "How long a lost stream can be resumed."),
  *     };
  *
- * A settings struct is plain data: copied by assignment, shared by base/event/published.h.
+ * A settings struct is plain data: copied by assignment, shared by base/event/shared_ref.h.
  * Single-threaded, pure. */
 #pragma once
 

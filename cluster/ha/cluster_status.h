@@ -2,7 +2,7 @@
 /* The health of the nodes: what each reports to the others, and this node's view of all. */
 #pragma once
 
-#include "base/event/published.h"
+#include "base/event/shared_ref.h"
 #include "cluster/ha/failover.h"
 #include "cluster/ha/liveness.h"
 #include "cluster/link/cluster_types.h"
@@ -48,7 +48,7 @@ struct cluster_node {
 
 /* Immutable. A removed node is listed until it has left the Raft group. */
 struct cluster_nodes {
-    struct published_value value;
+    struct shared_ref_value value;
     bool is_joined; /* this node has cluster credentials; the table may not be here yet */
     size_t count;
     struct cluster_node nodes[CLUSTER_NODES_MAX];

@@ -234,21 +234,21 @@ size_t nodeview_voters(const struct nodeview *v,
 }
 
 size_t nodeview_checks(const struct nodeview *v, const struct replica_group *group,
-                       struct verdict_report ret_reports[CLUSTER_NODES_MAX])
+                       struct divergence_report ret_reports[CLUSTER_NODES_MAX])
 {
     for (size_t i = 0; i < v->sighting_count; i++) {
         const struct nodeview_sighting *seen = &v->sightings[i];
         const struct replica_member *member = nodeview_member(group, seen->id);
-        ret_reports[i] =
-            (struct verdict_report){.node = seen->id,
-                                    .index = seen->report.check_index,
-                                    .hash = seen->report.check_hash,
-                                    .is_standby = !member || member->role != MEMBERSHIP_VOTER};
+        ret_reports[i] = (struct divergence_report){
+            .node = seen->id,
+            .index = seen->report.check_index,
+            .hash = seen->report.check_hash,
+            .is_standby = !member || member->role != MEMBERSHIP_VOTER};
     }
     return v->sighting_count;
 }
 
-static void nodeview_release(struct published_value *value)
+static void nodeview_release(struct shared_ref_value *value)
 {
     free(value);
 }
@@ -288,7 +288,7 @@ struct cluster_nodes *nodeview_picture(const struct nodeview *v,
                                        const struct replica_group *group, uint64_t now_ms)
 {
     struct cluster_nodes *nodes = mem_zeroed(1, sizeof(*nodes));
-    published_value_init(&nodes->value, nodeview_release);
+    shared_ref_value_init(&nodes->value, nodeview_release);
     for (size_t i = 0; i < v->row_count; i++)
         if (!v->rows[i]->is_removed || nodeview_member(group, v->rows[i]->node_id))
             nodeview_describe(v, v->rows[i], group, now_ms, &nodes->nodes[nodes->count++]);

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "cluster/ha/cluster_status.h"
-#include "cluster/ha/verdict.h"
+#include "cluster/ha/divergence.h"
 #include "cluster/ha/voters.h"
 #include "cluster/link/links.h"
 #include "cluster/live/livemesh.h"
@@ -82,7 +82,7 @@ size_t nodeview_voters(const struct nodeview *v,
 
 /* The state hashes that the nodes report. */
 size_t nodeview_checks(const struct nodeview *v, const struct replica_group *group,
-                       struct verdict_report ret_reports[CLUSTER_NODES_MAX]);
+                       struct divergence_report ret_reports[CLUSTER_NODES_MAX]);
 
 /* Builds a new status, with one reference. */
 struct cluster_nodes *nodeview_picture(const struct nodeview *v,

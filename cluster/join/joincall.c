@@ -23,7 +23,7 @@ static void joincall_answered(const struct nodecall_answer *answer, void *arg)
         nodeclient_close(j->client, UV_ECANCELED, "the call is complete");
 }
 
-static void joincall_opened(const struct peername *name, void *arg)
+static void joincall_opened(const struct node_subject *name, void *arg)
 {
     struct joincall *j = arg;
     (void)name; /* any node of the cluster will do */

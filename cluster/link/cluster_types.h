@@ -9,7 +9,7 @@
 #include "base/event/mailbox.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
-#include "cluster/link/parcel.h"
+#include "cluster/link/link_batch.h"
 #include "cluster/pki/jointoken.h"
 #include "replication/raft/membership.h"
 
@@ -72,8 +72,9 @@ struct cluster_post {
     struct message message; /* must stay first; the cluster's until returned */
     struct loop *home;      /* outlives it */
     uint64_t to;            /* node id; 0: every node that has an open stream */
-    struct strbuf parcel;   /* parcel_add(&parcel, PARCEL_LIVE, message) for each message */
-    bool wants_taken;       /* return when another node has it, not when it is sent */
+    struct strbuf
+        parcel;       /* link_batch_add(&parcel, LINK_BATCH_LIVE, message) for each message */
+    bool wants_taken; /* return when another node has it, not when it is sent */
     /* Called once on home, with the parcel unchanged. is_taken: another node has all of it.
      * False if no other node is reachable, a stream broke before acknowledging it (opened() or
      * lost() follows), or wants_taken was not set. */

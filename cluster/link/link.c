@@ -62,13 +62,13 @@ static void lane_drop(struct lane *lane)
 }
 
 /* Returns by how many bytes the lane has grown. */
-static size_t lane_add(struct lane *lane, enum parcel_channel channel, struct span message)
+static size_t lane_add(struct lane *lane, enum link_batch_channel channel, struct span message)
 {
     struct lane_parcel *parcel = lane->last;
     if (!parcel || parcel->frame.size + message.size > LANE_PARCEL_SIZE) {
         parcel = mem_zeroed(1, sizeof(*parcel));
         (void)strbuf_reserve(&parcel->frame,
-                             RPC_FRAME_PREFIX_SIZE + PARCEL_FIELD_MAX + message.size);
+                             RPC_FRAME_PREFIX_SIZE + LINK_BATCH_FIELD_MAX + message.size);
         strbuf_add(&parcel->frame, span_of("\0\0\0\0\0", RPC_FRAME_PREFIX_SIZE));
         if (lane->last)
             lane->last->next = parcel;
@@ -77,7 +77,7 @@ static size_t lane_add(struct lane *lane, enum parcel_channel channel, struct sp
         lane->last = parcel;
     }
     const size_t before = parcel->frame.size;
-    parcel_add(&parcel->frame, channel, message);
+    link_batch_add(&parcel->frame, channel, message);
     return parcel->frame.size - before;
 }
 
@@ -229,10 +229,10 @@ static void link_greeted(const struct nodecall_answer *answer, void *arg)
     nodeclient_close(l->client, rc, why);
 }
 
-static void link_opened(const struct peername *name, void *arg)
+static void link_opened(const struct node_subject *name, void *arg)
 {
     struct link *l = arg;
-    const struct peername *own = &l->home->self->name;
+    const struct node_subject *own = &l->home->self->name;
     char why[WHY_SIZE];
     if (!name || name->node_id != l->peer_id ||
         memcmp(name->cluster_id, own->cluster_id, sizeof(own->cluster_id)) != 0) {
@@ -358,12 +358,12 @@ void link_set_addresses(struct link *l, const char *const *addresses, size_t cou
     l->port = port;
 }
 
-int link_send(struct link *l, enum link_class class, enum parcel_channel channel,
+int link_send(struct link *l, enum link_class class, enum link_batch_channel channel,
               struct span message)
 {
     if (!link_is_up(l))
         return ERR_CLOSED;
-    if (message.size > PARCEL_MESSAGE_MAX)
+    if (message.size > LINK_BATCH_MESSAGE_MAX)
         return ERR_TOO_BIG;
     if (l->queued + rpc_client_queued(l->carry) + message.size > LINK_QUEUE_MAX)
         return ERR_FULL;

@@ -20,9 +20,9 @@
 
 #include "base/event/loop.h"
 #include "base/sys/prng.h"
+#include "cluster/link/link_batch.h"
 #include "cluster/link/linkhello.h"
 #include "cluster/link/nodecall.h"
-#include "cluster/link/parcel.h"
 
 struct link; /* opaque */
 struct tlsctx;
@@ -64,8 +64,8 @@ void link_set_addresses(struct link *l, const char *const *addresses, size_t cou
                         uint16_t port);
 
 /* Returns 0; ERR_CLOSED: the link is down; ERR_FULL: the queue is full; ERR_TOO_BIG: more than
- * PARCEL_MESSAGE_MAX. */
-int link_send(struct link *l, enum link_class class, enum parcel_channel channel,
+ * LINK_BATCH_MESSAGE_MAX. */
+int link_send(struct link *l, enum link_class class, enum link_batch_channel channel,
               struct span message);
 
 /* Starts an RPC to the node. */

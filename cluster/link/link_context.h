@@ -4,7 +4,7 @@
 
 #include "proto/rpc/rpc_call.h"
 
-struct filedesk;
+struct fileservice;
 struct loop;
 struct replica;
 
@@ -12,7 +12,7 @@ struct replica;
 struct link_context {
     struct loop *loop;
     struct replica *replica;
-    struct filedesk *files;
+    struct fileservice *files;
     const char *kind; /* of this node; may be NULL */
 };
 

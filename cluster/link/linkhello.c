@@ -12,7 +12,7 @@ void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello)
 {
     link__hello__init(ret_hello);
     ret_hello->cluster_id = (ProtobufCBinaryData){
-        .data = (uint8_t *)(uintptr_t)self->name.cluster_id, .len = PEERNAME_CLUSTER_SIZE};
+        .data = (uint8_t *)(uintptr_t)self->name.cluster_id, .len = NODE_SUBJECT_CLUSTER_SIZE};
     ret_hello->node_id = self->name.node_id;
     ret_hello->epoch = self->epoch;
     ret_hello->version_min = LINKHELLO_VERSION_MIN;
@@ -25,12 +25,12 @@ void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello)
     ret_hello->port = self->port;
 }
 
-int linkhello_check(const struct linkhello_self *self, const struct peername *name,
+int linkhello_check(const struct linkhello_self *self, const struct node_subject *name,
                     const Link__Hello *hello, struct strbuf *ret_why)
 {
-    const struct span ours = span_of(self->name.cluster_id, PEERNAME_CLUSTER_SIZE);
+    const struct span ours = span_of(self->name.cluster_id, NODE_SUBJECT_CLUSTER_SIZE);
     if (!span_equal(ours, span_of(hello->cluster_id.data, hello->cluster_id.len)) ||
-        !span_equal(ours, span_of(name->cluster_id, PEERNAME_CLUSTER_SIZE))) {
+        !span_equal(ours, span_of(name->cluster_id, NODE_SUBJECT_CLUSTER_SIZE))) {
         strbuf_printf(ret_why, "%s is not in the same cluster as %s", name->name,
                       self->name.name);
         return ERR_FOREIGN;

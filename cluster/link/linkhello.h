@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
-#include "cluster/pki/peername.h"
+#include "cluster/pki/node_subject.h"
 
 /* Supported protocol versions. A change that older nodes can ignore raises the second; an
  * incompatible one eventually raises both. Tests build nodes with other values. */
@@ -19,7 +19,7 @@ enum { LINKHELLO_VERSION_MIN = LINKHELLO_OLDEST, LINKHELLO_VERSION_MAX = LINKHEL
 
 /* This node's identity. */
 struct linkhello_self {
-    struct peername name;
+    struct node_subject name;
     uint64_t epoch;               /* of this incarnation; 0: none yet */
     const char *product;          /* "presenced 1.2.3" */
     const char *kind;             /* "central" or "telephony"; NULL: not stated */
@@ -36,5 +36,5 @@ void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello);
 
 /* Checks another node's Hello; name comes from its certificate. Returns the protocol version;
  * or ERR_FOREIGN, ERR_DENIED or ERR_PROTOCOL, and a sentence in why. */
-int linkhello_check(const struct linkhello_self *self, const struct peername *name,
+int linkhello_check(const struct linkhello_self *self, const struct node_subject *name,
                     const Link__Hello *hello, struct strbuf *ret_why);

@@ -82,7 +82,7 @@ static void links_greeted(const Link__Hello *hello, void *arg)
         link_hurry(m->link);
 }
 
-static void links_received(uint64_t from, enum parcel_channel channel, struct span message,
+static void links_received(uint64_t from, enum link_batch_channel channel, struct span message,
                            void *arg)
 {
     const struct links *l = arg;
@@ -159,12 +159,13 @@ uint16_t links_port(const struct links *l)
 
 /* ---- Who we are ----------------------------------------------------------------------- */
 
-static int links_identify(struct tlsctx *tls, struct peername *ret_name, struct strbuf *ret_why)
+static int links_identify(struct tlsctx *tls, struct node_subject *ret_name,
+                          struct strbuf *ret_why)
 {
     SSL *ssl = tlsctx_ssl(tls);
     if (!ssl)
         abort(); /* out of memory */
-    const int rc = peername_read(SSL_get_certificate(ssl), ret_name);
+    const int rc = node_subject_read(SSL_get_certificate(ssl), ret_name);
     SSL_free(ssl);
     if (rc < 0)
         strbuf_add_text(ret_why, "not a node certificate");
@@ -193,7 +194,7 @@ int links_set_credentials(struct links *l, const struct tlspem *pem, struct strb
 {
     CLEANUP(links_free_tls) struct tlsctx *server = NULL;
     CLEANUP(links_free_tls) struct tlsctx *client = NULL;
-    struct peername name;
+    struct node_subject name;
     int rc = links_make_tls(TLSCTX_SERVER, pem, &server, ret_why);
     if (rc == 0)
         rc = links_identify(server, &name, ret_why);
@@ -286,8 +287,8 @@ bool links_is_called_by(const struct links *l, uint64_t peer)
     return linkserver_is_called_by(l->server, peer);
 }
 
-int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
-               struct span message)
+int links_send(struct links *l, uint64_t to, enum link_class class,
+               enum link_batch_channel channel, struct span message)
 {
     const struct member *m = links_find(l, to);
     return m && m->link ? link_send(m->link, class, channel, message) : ERR_CLOSED;

@@ -31,7 +31,7 @@ enum { LINKS_PEERS_MAX = 64 };
 /* Only is_removed and is_lost may be called from inside links_*(). */
 struct links_events {
     /* One message of another node; borrowed for the call. */
-    void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
+    void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);
     /* Our link to a node came up, went down, or failed to connect (reported for each attempt).
      * Down: sent messages may be lost. rc is UV_ECONNREFUSED only if the host refused the
@@ -99,8 +99,8 @@ bool links_is_up(const struct links *l, uint64_t peer);
 bool links_is_called_by(const struct links *l, uint64_t peer);
 
 /* Returns 0, ERR_CLOSED (no link), ERR_FULL or ERR_TOO_BIG (link.h). */
-int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
-               struct span message);
+int links_send(struct links *l, uint64_t to, enum link_class class,
+               enum link_batch_channel channel, struct span message);
 
 /* One RPC to a node (nodecall.h). done is called exactly once, never synchronously. */
 void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,

@@ -10,7 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/endpoint.h"
+#include "cluster/link/httpio.h"
 #include "cluster/link/nodeclient.h"
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
@@ -36,10 +36,10 @@ struct linkserver {
 struct linkserver_conn {
     struct linkserver *server;
     struct linkserver_conn *next, **where;
-    struct endpoint endpoint;
+    struct httpio endpoint;
     struct http_conn *http;
     struct rpc_caller caller; /* node_id 0: a guest, or not known yet */
-    struct peername name;
+    struct node_subject name;
     uint64_t epoch;
     struct wheel_timer watch;
     uint32_t ping_count, missed_count; /* pings there were time for; of these not heard */
@@ -171,11 +171,11 @@ static void method_carry_received(struct rpc_call *call, struct span parcel)
         return;
     }
     struct cursor in = cursor_of(parcel.ptr, parcel.size);
-    enum parcel_channel channel;
+    enum link_batch_channel channel;
     struct span message;
     int rc = 0;
     while (!bytestream_is_closing(c->endpoint.stream) &&
-           (rc = parcel_next(&in, &channel, &message)) == 1)
+           (rc = link_batch_next(&in, &channel, &message)) == 1)
         config->events->received(call->caller.node_id, channel, message, config->arg);
     if (rc < 0)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "malformed Parcel");
@@ -194,7 +194,7 @@ static const struct rpc_method own_methods[] = {
      .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
      .handle = method_carry,
      .received = method_carry_received,
-     .message_max = PARCEL_SIZE_MAX},
+     .message_max = LINK_BATCH_SIZE_MAX},
 };
 enum { OWN_METHODS = sizeof(own_methods) / sizeof(own_methods[0]) };
 
@@ -258,7 +258,7 @@ static void caller_cancelled(struct http_exchange *x, void *arg)
 static void caller_wrote(void *arg)
 {
     struct linkserver_conn *c = arg;
-    endpoint_flush(&c->endpoint);
+    httpio_flush(&c->endpoint);
 }
 
 /* ---- Connections ---------------------------------------------------------------------- */
@@ -266,7 +266,7 @@ static void caller_wrote(void *arg)
 static void caller_identify(struct linkserver_conn *c)
 {
     X509 *certificate = bytestream_peer_certificate(c->endpoint.stream);
-    c->is_guest = !certificate || peername_read(certificate, &c->name) < 0;
+    c->is_guest = !certificate || node_subject_read(certificate, &c->name) < 0;
     X509_free(certificate);
     c->caller = (struct rpc_caller){.role = (enum rpc_role)LINKSERVER_ROLE_GUEST, .line = c};
     if (!c->is_guest) {
@@ -291,22 +291,22 @@ static void caller_opened(void *arg)
     c->http = http_conn_new(c->is_guest ? LINKSERVER_GUEST_BODY_MAX
                                         : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE,
                             SPAN("h2"), &events);
-    c->endpoint.type = &endpoint_server;
+    c->endpoint.type = &httpio_server;
     c->endpoint.machine = c->http;
-    endpoint_flush(&c->endpoint);
+    httpio_flush(&c->endpoint);
 }
 
 static void caller_received(struct span bytes, void *arg)
 {
     struct linkserver_conn *c = arg;
     c->missed_count = 0;
-    endpoint_received(&c->endpoint, bytes);
+    httpio_received(&c->endpoint, bytes);
 }
 
 static void caller_drained(void *arg)
 {
     struct linkserver_conn *c = arg;
-    endpoint_drained(&c->endpoint);
+    httpio_drained(&c->endpoint);
 }
 
 static void caller_closed(int rc, void *arg)

@@ -17,8 +17,8 @@
 #include <stdint.h>
 
 #include "base/event/loop.h"
+#include "cluster/link/link_batch.h"
 #include "cluster/link/linkhello.h"
-#include "cluster/link/parcel.h"
 #include "proto/rpc/rpc_table.h"
 
 struct linkserver; /* opaque */
@@ -50,7 +50,7 @@ struct linkserver_events {
     enum linkserver_verdict (*judge)(uint64_t node_id, void *arg);
     void (*greeted)(const Link__Hello *hello, void *arg); /* a node was accepted */
     /* One message that a node sent; borrowed for the call. */
-    void (*received)(uint64_t from, enum parcel_channel channel, struct span message,
+    void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);
     void (*closed)(void *arg); /* after linkserver_close(): it is gone */
 };

@@ -12,7 +12,7 @@
 #include "base/net/tlsctx.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/endpoint.h"
+#include "cluster/link/httpio.h"
 
 enum {
     WHY_SIZE = 256,
@@ -25,7 +25,7 @@ enum {
 struct nodeclient {
     struct nodeclient_config config; /* addresses are not kept */
     struct dial *dial;
-    struct endpoint endpoint;
+    struct httpio endpoint;
     struct h2_client *http;
     struct wheel_timer pulse;
     struct message end;  /* of one that has no stream yet */
@@ -77,7 +77,7 @@ void nodeclient_close(struct nodeclient *n, int rc, const char *why)
 static void nodeclient_wrote(void *arg)
 {
     struct nodeclient *n = arg;
-    endpoint_flush(&n->endpoint);
+    httpio_flush(&n->endpoint);
 }
 
 static void nodeclient_pulsed(struct wheel_timer *timer, void *arg)
@@ -98,14 +98,14 @@ static void nodeclient_opened(void *arg)
     struct nodeclient *n = arg;
     const struct h2_client_events events = {.wrote = nodeclient_wrote, .arg = n};
     n->http = h2_client_new(&events);
-    n->endpoint.type = &endpoint_client;
+    n->endpoint.type = &httpio_client;
     n->endpoint.machine = n->http;
     wheel_set(loop_wheel(n->config.loop), &n->pulse,
               loop_now_ms(n->config.loop) + n->config.ping_ms);
 
-    struct peername name;
+    struct node_subject name;
     X509 *certificate = bytestream_peer_certificate(n->endpoint.stream);
-    const bool is_node = certificate && peername_read(certificate, &name) == 0;
+    const bool is_node = certificate && node_subject_read(certificate, &name) == 0;
     X509_free(certificate);
     n->config.events->opened(is_node ? &name : NULL, n->config.arg);
 }
@@ -114,13 +114,13 @@ static void nodeclient_received(struct span bytes, void *arg)
 {
     struct nodeclient *n = arg;
     n->unanswered = 0;
-    endpoint_received(&n->endpoint, bytes);
+    httpio_received(&n->endpoint, bytes);
 }
 
 static void nodeclient_drained(void *arg)
 {
     struct nodeclient *n = arg;
-    endpoint_drained(&n->endpoint);
+    httpio_drained(&n->endpoint);
     if (n->http && n->config.events->drained)
         n->config.events->drained(n->config.arg);
 }

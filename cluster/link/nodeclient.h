@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/event/loop.h"
-#include "cluster/pki/peername.h"
+#include "cluster/pki/node_subject.h"
 #include "proto/rpc/rpc_client.h"
 
 struct nodeclient; /* opaque */
@@ -27,7 +27,7 @@ enum {
 /* Borrowed until closed(). */
 struct nodeclient_events {
     /* TLS verified the peer. name: from its certificate; NULL if that is not a node's. */
-    void (*opened)(const struct peername *name, void *arg);
+    void (*opened)(const struct node_subject *name, void *arg);
     void (*drained)(void *arg); /* what was written has left; may be NULL */
     /* Closed; its calls have already ended. why is a human-readable phrase. rc is
      * UV_ECONNREFUSED only if the host refused the connection. */

@@ -43,7 +43,7 @@ static int livelink_send(uint64_t node, bool is_urgent, struct span frame, void 
 {
     const struct livelink *l = arg;
     return *l->links ? links_send(*l->links, node, is_urgent ? LINK_URGENT : LINK_ORDINARY,
-                                  PARCEL_STREAM, frame)
+                                  LINK_BATCH_STREAM, frame)
                      : ERR_CLOSED;
 }
 

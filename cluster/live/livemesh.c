@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "base/util/err.h"
-#include "cluster/link/parcel.h"
+#include "cluster/link/link_batch.h"
 
 static struct livemesh_peer *mesh_find(struct livemesh *m, uint64_t id)
 {
@@ -174,11 +174,11 @@ static void peer_was_answered(struct livemesh *m, struct livemesh_peer *p,
 static void peer_take(struct livemesh *m, struct livemesh_peer *p, struct span messages)
 {
     struct cursor in = cursor_of(messages.ptr, messages.size);
-    enum parcel_channel channel;
+    enum link_batch_channel channel;
     struct span message;
     int rc;
-    while ((rc = parcel_next(&in, &channel, &message)) == 1)
-        if (channel == PARCEL_LIVE)
+    while ((rc = link_batch_next(&in, &channel, &message)) == 1)
+        if (channel == LINK_BATCH_LIVE)
             m->live.received(p->id, message, m->live.arg);
     if (rc < 0)
         p->heard.is_lost = true;

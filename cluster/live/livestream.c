@@ -5,7 +5,7 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/parcel.h"
+#include "cluster/link/link_batch.h"
 
 struct livestream_entry {
     struct livestream_entry *next;
@@ -79,18 +79,18 @@ int livestream_add(struct livestream *s, struct livepost *post)
 static struct span entry_cut(struct span messages, size_t room, bool is_first)
 {
     struct cursor in = cursor_of(messages.ptr, messages.size);
-    enum parcel_channel channel;
+    enum link_batch_channel channel;
     struct span message;
     size_t size = 0;
     if (messages.size <= room)
         return messages;
-    while (parcel_next(&in, &channel, &message) == 1) {
+    while (link_batch_next(&in, &channel, &message) == 1) {
         const size_t end = messages.size - cursor_left(&in);
         if (end > room && (size > 0 || !is_first))
             break;
         size = end;
     }
-    assert(size > 0 || !is_first); /* parcel_add() made it */
+    assert(size > 0 || !is_first); /* link_batch_add() made it */
     return span_first(messages, size);
 }
 

@@ -18,7 +18,7 @@
 #include "base/util/strbuf.h"
 
 enum {
-    JOINTOKEN_FINGERPRINT_SIZE = 32, /* SHA-256 of the CA's certificate (authority.h) */
+    JOINTOKEN_FINGERPRINT_SIZE = 32, /* SHA-256 of the CA's certificate (cluster_ca.h) */
     JOINTOKEN_SECRET_SIZE = 16,      /* of entropy_fill() */
     JOINTOKEN_HASH_SIZE = 32,
     JOINTOKEN_TEXT_SIZE = 87, /* characters */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node's credentials: the files DATA_DIR/cluster/{ca,node,key}.pem (authority.h).
+/* A node's credentials: the files DATA_DIR/cluster/{ca,node,key}.pem (cluster_ca.h).
  *
  * Blocking (nodefile.h); a few kilobytes, at a join and once a year. */
 #pragma once

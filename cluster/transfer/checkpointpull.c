@@ -15,7 +15,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
-#include "replication/snapshot/taker.h"
+#include "replication/snapshot/checkpoint_install.h"
 
 /*     want -> ask: open -> offered -> give -> taken -> (pace) ask: chunk -> got -> give -> ...
  *                    ^------ pause <- again, when anything fails ------' */
@@ -70,11 +70,11 @@ enum { PULL_DOUBLINGS_MAX = 7 };
 /* ---- To the replica --------------------------------------------------------------------- */
 
 struct pull_piece {
-    struct taker_piece piece; /* first */
+    struct checkpoint_install_piece piece; /* first */
     struct checkpointpull *pull;
 };
 
-static void piece_free(struct taker_piece *piece)
+static void piece_free(struct checkpoint_install_piece *piece)
 {
     strbuf_done(&piece->bytes);
     free(piece);
@@ -90,10 +90,10 @@ static void pull_pace(struct checkpointpull *p, size_t size)
         pull_ask(p);
 }
 
-static void piece_taken(struct taker_piece *piece, void *owner)
+static void piece_taken(struct checkpoint_install_piece *piece, void *owner)
 {
     struct checkpointpull *p = ((struct pull_piece *)piece)->pull;
-    const struct taker_piece t = *piece;
+    const struct checkpoint_install_piece t = *piece;
     const size_t size = piece->is_manifest ? 0 : piece->bytes.size;
     (void)owner;
     piece_free(piece);

@@ -6,15 +6,15 @@
 #include "cluster/link/link_context.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
-#include "replication/depot.h"
+#include "replication/checkpoint_source.h"
 #include "replication/replica.h"
 
 struct checkpoint_ask {
-    struct depot_question question; /* first */
+    struct checkpoint_source_question question; /* first */
     struct rpc_call *call;
 };
 
-static void ask_free(struct depot_question *q)
+static void ask_free(struct checkpoint_source_question *q)
 {
     strbuf_done(&q->bytes);
     free(q);
@@ -32,7 +32,7 @@ static enum rpc_status status_of(int rc)
     }
 }
 
-static void ask_answered(struct depot_question *q, void *owner)
+static void ask_answered(struct checkpoint_source_question *q, void *owner)
 {
     struct rpc_call *call = ((struct checkpoint_ask *)q)->call;
     const ProtobufCBinaryData bytes = {.len = q->bytes.size, .data = (uint8_t *)q->bytes.data};
@@ -53,7 +53,7 @@ static void ask_answered(struct depot_question *q, void *owner)
     ask_free(q);
 }
 
-static void ask_depot(struct rpc_call *call, const struct depot_question *what)
+static void ask_depot(struct rpc_call *call, const struct checkpoint_source_question *what)
 {
     const struct link_context *service = link_context_of(call);
     struct checkpoint_ask *ask = mem_zeroed(1, sizeof(*ask));
@@ -72,7 +72,7 @@ static void ask_depot(struct rpc_call *call, const struct depot_question *what)
 void checkpointservice_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
-    ask_depot(call, &(struct depot_question){.index = asked->index});
+    ask_depot(call, &(struct checkpoint_source_question){.index = asked->index});
 }
 
 void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *request)
@@ -82,6 +82,6 @@ void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *reque
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
-    ask_depot(call, &(struct depot_question){
+    ask_depot(call, &(struct checkpoint_source_question){
                         .id = asked->id, .file = asked->file, .offset = asked->offset});
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves this node's snapshot to other nodes in chunks (link.proto, replication/depot.h).
- * checkpointpull.h is the client. Threads: the cluster thread. */
+/* Serves this node's snapshot to other nodes in chunks (link.proto,
+ * replication/checkpoint_source.h). checkpointpull.h is the client. Threads: the cluster
+ * thread. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>

@@ -10,8 +10,8 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/links.h"
-#include "cluster/transfer/filedesk.h"
-#include "cluster/transfer/fileshelf.h"
+#include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/filestore.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -28,11 +28,11 @@ struct filepull {
     struct filepull *next;
     struct filepull_hall *hall;
     struct filepull_waiter *waiters;
-    char id[FILESHELF_ID_SIZE];
+    char id[FILESTORE_ID_SIZE];
     uint64_t sources[FILEPULL_SOURCES_MAX];
     size_t source_count, source_at;
-    struct fileshelf_label label;
-    struct fileshelf_draft draft;
+    struct filestore_label label;
+    struct filestore_draft draft;
     uint64_t offset;
     struct strbuf piece;
     int rc; /* of the last store */
@@ -64,14 +64,14 @@ static void filepull_store(uv_work_t *work)
     struct filepull *p = (struct filepull *)work;
     p->rc = p->draft.is_open
                 ? 0
-                : fileshelf_create(p->hall->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
+                : filestore_create(p->hall->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
                                    &p->draft);
     if (p->rc == 0)
-        p->rc = fileshelf_write(&p->draft, p->offset, strbuf_span(&p->piece));
+        p->rc = filestore_write(&p->draft, p->offset, strbuf_span(&p->piece));
     if (p->rc == 0 && p->offset + p->piece.size == p->label.size)
-        p->rc = fileshelf_finish(&p->draft);
+        p->rc = filestore_finish(&p->draft);
     if (p->rc < 0)
-        fileshelf_drop(&p->draft);
+        filestore_drop(&p->draft);
 }
 
 static void filepull_stored(uv_work_t *work, int status)
@@ -88,7 +88,7 @@ static void filepull_stored(uv_work_t *work, int status)
 
 static void filepull_drop(uv_work_t *work)
 {
-    fileshelf_drop(&((struct filepull *)work)->draft);
+    filestore_drop(&((struct filepull *)work)->draft);
 }
 
 static void filepull_dropped(uv_work_t *work, int status)
@@ -104,12 +104,12 @@ static void filepull_dropped(uv_work_t *work, int status)
 /* A later piece must be of the same file. */
 static bool filepull_takes(struct filepull *p, const Link__FilePiece *piece)
 {
-    struct fileshelf_label label = {0};
-    if (!piece->label || filedesk_label(piece->label, &label) < 0 || piece->data.len == 0 ||
+    struct filestore_label label = {0};
+    if (!piece->label || fileservice_label(piece->label, &label) < 0 || piece->data.len == 0 ||
         p->offset + piece->data.len > label.size)
         return false;
     if (p->draft.is_open)
-        return label.size == p->label.size && fileshelf_is_same(&label, &p->label);
+        return label.size == p->label.size && filestore_is_same(&label, &p->label);
     p->label = label;
     return true;
 }
@@ -138,7 +138,7 @@ static void filepull_got(const struct nodecall_answer *answer, void *arg)
 static void filepull_ask(struct filepull *p)
 {
     Link__FileRequest request = LINK__FILE_REQUEST__INIT;
-    char id[FILESHELF_ID_SIZE + 1] = "";
+    char id[FILESTORE_ID_SIZE + 1] = "";
     if (p->source_at == p->source_count || !*p->hall->links) {
         filepull_end(p, ERR_NOT_FOUND);
         return;
@@ -146,7 +146,7 @@ static void filepull_ask(struct filepull *p)
     memcpy(id, p->id, sizeof(p->id));
     request.id = id;
     request.offset = p->offset;
-    links_call(*p->hall->links, p->sources[p->source_at], FILEDESK_READ, &request.base,
+    links_call(*p->hall->links, p->sources[p->source_at], FILESERVICE_READ, &request.base,
                FILEPULL_PIECE_MS, filepull_got, p);
 }
 
@@ -163,7 +163,7 @@ static struct filepull *filepull_find(const struct filepull_hall *hall, struct s
 int filepull_start(struct filepull_hall *hall, struct span id, const uint64_t *sources,
                    size_t source_count, filepull_done_fn done, void *arg)
 {
-    if (id.size != FILESHELF_ID_SIZE)
+    if (id.size != FILESTORE_ID_SIZE)
         return ERR_INVALID;
     struct filepull *p = filepull_find(hall, id);
     const bool is_new = !p;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fetches an uploaded file from another node into local storage (fileshelf.h), in chunks.
+/* Fetches an uploaded file from another node into local storage (filestore.h), in chunks.
  * Concurrent requests for one file share the transfer.
  *
  * Threads: the cluster thread. */

@@ -7,8 +7,8 @@
 
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
+#include "base/net/cidr.h"
 #include "base/net/listener.h"
-#include "base/net/network.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -52,7 +52,7 @@ struct httpd_connection {
     struct httpd_call *call;
     struct wheel_timer deadline;
     struct httpd_request origin; /* only the addresses are set */
-    uint8_t customer[NETWORK_ADDRESS_SIZE];
+    uint8_t customer[CIDR_ADDRESS_SIZE];
     bool is_sending; /* a reply has not been taken by the kernel yet */
     bool is_idle;    /* no byte of the next request has arrived */
 };
@@ -363,7 +363,7 @@ static void httpd_on_deadline(struct wheel_timer *timer, void *arg)
 /* Returns false if the address is at its limit. */
 static bool httpd_count_address(struct httpd *server, const uint8_t *customer)
 {
-    const struct span key = span_of(customer, NETWORK_ADDRESS_SIZE);
+    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
     const uint32_t max = server->config.connections_per_address_max;
     uint32_t *count = hashmap_find(&server->addresses, key);
     if (!count) {
@@ -378,7 +378,7 @@ static bool httpd_count_address(struct httpd *server, const uint8_t *customer)
 
 static void httpd_uncount_address(struct httpd *server, const uint8_t *customer)
 {
-    const struct span key = span_of(customer, NETWORK_ADDRESS_SIZE);
+    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
     uint32_t *count = hashmap_find(&server->addresses, key);
     if (--*count == 0)
         free(hashmap_remove(&server->addresses, key));
@@ -407,9 +407,9 @@ static void httpd_read_local_address(int fd, struct httpd_request *origin)
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     struct sockaddr_storage local = {0};
     socklen_t size = sizeof(local);
-    uint8_t bytes[NETWORK_ADDRESS_SIZE];
+    uint8_t bytes[CIDR_ADDRESS_SIZE];
     (void)getsockname(fd, (struct sockaddr *)&local, &size);
-    network_address(&local, bytes);
+    cidr_address(&local, bytes);
     const bool is_ipv4 = memcmp(bytes, mapped, sizeof(mapped)) == 0;
     (void)uv_inet_ntop(is_ipv4 ? AF_INET : AF_INET6, is_ipv4 ? bytes + sizeof(mapped) : bytes,
                        origin->local_address, sizeof(origin->local_address));
@@ -453,8 +453,8 @@ static void httpd_on_accept(int fd, const struct sockaddr_storage *peer, void *a
     struct httpd_connection *c = mem_zeroed(1, sizeof(*c));
     c->server = server;
     c->origin.peer = *peer;
-    network_address(peer, c->customer);
-    network_customer(c->customer);
+    cidr_address(peer, c->customer);
+    cidr_customer(c->customer);
     if (!httpd_count_address(server, c->customer))
         (void)close(fd);
     else if (httpd_connection_start(c, fd) == 0)

@@ -4,9 +4,9 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/util/mem.h"
+#include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
-#include "node/auth/decoy.h"
-#include "node/auth/guessing.h"
+#include "node/auth/fake_verifier.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -31,8 +31,8 @@ static void password_finish(struct auth_check *check, bool is_right)
 {
     struct auth_service *s = check->service;
     if (check->request.peer)
-        (is_right ? guessing_succeeded : guessing_failed)(s->shared->guessing, check->key,
-                                                          &check->peer, loop_now_ms(s->loop));
+        (is_right ? auth_penalty_succeeded : auth_penalty_failed)(
+            s->shared->guessing, check->key, &check->peer, loop_now_ms(s->loop));
     auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
                         "The user name or password is wrong");
 }
@@ -83,8 +83,8 @@ static void password_hash(struct auth_check *check)
         .service = s,
         .number = check->number};
     strbuf_add(&job->password, check->request.secret);
-    const int rc = decoy_make(replica_view(s->shared->replica), check->key,
-                              SCRAM_VERIFIER_SHA_256, &job->verifier);
+    const int rc = fake_verifier_make(replica_view(s->shared->replica), check->key,
+                                      SCRAM_VERIFIER_SHA_256, &job->verifier);
     if (stored)
         job->verifier = *stored;
     if (rc == 0 && pool_submit(s->shared->pool, &job->job) == 0)
@@ -145,12 +145,12 @@ static int password_throttle(struct auth_check *check, uint64_t *ret_delay_ms)
     const struct credentials *shared = check->service->shared;
     Store__SettingRow *row = NULL;
     if (read_setting(replica_view(shared->replica), "auth.trusted_networks", &row) >= 0)
-        (void)guessing_trust_list(shared->guessing, span_text(row ? row->value : ""));
+        (void)auth_penalty_trust_list(shared->guessing, span_text(row ? row->value : ""));
     if (row)
         store__setting_row__free_unpacked(row, NULL);
-    return guessing_ask_within(shared->guessing, check->key, &check->peer,
-                               loop_now_ms(check->service->loop), PASSWORD_DELAY_MAX_MS,
-                               ret_delay_ms);
+    return auth_penalty_ask_within(shared->guessing, check->key, &check->peer,
+                                   loop_now_ms(check->service->loop), PASSWORD_DELAY_MAX_MS,
+                                   ret_delay_ms);
 }
 
 void auth_password_begin(struct auth_check *check)

@@ -5,8 +5,8 @@
  * and LDAP authentication is on, else against the stored verifier. Tokens are verified locally
  * with the replicated keys, so they need neither a quorum nor the directory.
  *
- * Failed passwords are throttled by one table per node (guessing.h), whichever interface they
- * come through. Empty passwords and disabled users are always refused.
+ * Failed passwords are throttled by one table per node (auth_penalty.h), whichever interface
+ * they come through. Empty passwords and disabled users are always refused.
  *
  * Threads: one service per loop; call everything on that loop. The callback never runs inside
  * auth_service_check(). */

@@ -11,7 +11,7 @@
 struct credentials {
     struct replica *replica;
     struct pool *pool;
-    struct guessing *guessing;
+    struct auth_penalty *guessing;
     struct ldapauth *ldap;
     struct single_use_table *used;
     uint8_t plain_key[PLAIN_CACHE_KEY_SIZE];

@@ -10,9 +10,9 @@
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
-#include "node/auth/decoy.h"
-#include "node/auth/guessing.h"
+#include "node/auth/fake_verifier.h"
 #include "node/auth/single_use.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -57,7 +57,7 @@ int credentials_new(struct replica *replica, struct pool *pool,
     struct credentials *c = mem_zeroed(1, sizeof(*c));
     *c = (struct credentials){.replica = replica,
                               .pool = pool,
-                              .guessing = guessing_new(),
+                              .guessing = auth_penalty_new(),
                               .ldap = ldap,
                               .used = single_use_table_new()};
     entropy_fill(c->plain_key, sizeof(c->plain_key));
@@ -76,13 +76,13 @@ void credentials_free(struct credentials *c)
     if (!c)
         return;
     credentials_halt(c);
-    guessing_free(c->guessing);
+    auth_penalty_free(c->guessing);
     single_use_table_free(c->used);
     OPENSSL_cleanse(c, sizeof(*c));
     free(c);
 }
 
-struct guessing *credentials_throttle(struct credentials *c)
+struct auth_penalty *credentials_throttle(struct credentials *c)
 {
     return c->guessing;
 }
@@ -210,7 +210,7 @@ static enum sasl_exchange_action check_account(const struct credentials_check *c
     uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE];
     const struct scram_verifier *stored = auth_account_verifier(&account, x->kind);
     entropy_fill(nonce, sizeof(nonce));
-    if (decoy_make(view, check->user, x->kind, &fake) < 0)
+    if (fake_verifier_make(view, check->user, x->kind, &fake) < 0)
         verdict = SASL_EXCHANGE_UNAVAILABLE;
     return sasl_exchange_credentials(x, check->question, verdict, stored ? stored : &fake,
                                      nonce);

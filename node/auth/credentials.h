@@ -3,7 +3,7 @@
  * authentication service (auth_service.h); SCRAM and EXTERNAL are answered from the store.
  *
  * An unknown user, and one whose password is in an LDAP directory, gets a fake SCRAM verifier
- * that is the same on every node (decoy.h).
+ * that is the same on every node (fake_verifier.h).
  *
  * Threads: `struct credentials` is one per node, for any thread. A credentials_desk is the
  * context of one worker; call its functions on that worker's loop. */
@@ -17,7 +17,7 @@ struct auth_service;
 struct credentials;
 struct credentials_check;
 struct credentials_desk;
-struct guessing;
+struct auth_penalty;
 struct loop;
 struct pool;
 struct replica;
@@ -32,7 +32,7 @@ void credentials_halt(struct credentials *c);
 void credentials_free(struct credentials *c);
 
 /* The node's one table of failed logins. */
-struct guessing *credentials_throttle(struct credentials *c);
+struct auth_penalty *credentials_throttle(struct credentials *c);
 
 /* On the loop, or before it runs. */
 struct credentials_desk *credentials_desk_new(struct credentials *c, struct loop *loop);
@@ -49,7 +49,7 @@ void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange
 typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *arg);
 
 /* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
- * least delay_ms (guessing.h). x is borrowed until the answer or a cancel. */
+ * least delay_ms (auth_penalty.h). x is borrowed until the answer or a cancel. */
 struct credentials_check *credentials_serve(struct credentials_desk *desk,
                                             struct sasl_exchange *x,
                                             enum sasl_exchange_action need, uint64_t delay_ms,

@@ -8,10 +8,10 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/remote/abroad.h"
-#include "node/im/remote/gates.h"
-#include "node/im/session/farewell.h"
-#include "node/im/sync/copies.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_presence.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/sync/session_mirror.h"
 
 int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
@@ -23,10 +23,10 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     for (int i = 0; i < IM_WORKER_GAUGES; i++)
         w->gauges[i] = im_worker_gauge((enum im_worker_gauge)i);
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
-    marks_open(&w->marks, w);
+    sendmarks_open(&w->marks, w);
     progress_open(&w->progress, w);
-    outlet_open(&w->outlet, w);
-    inlet_open(&w->inlet, w);
+    live_send_open(&w->outlet, w);
+    live_receive_open(&w->inlet, w);
     trace_open(&w->trace);
     const int rc = feed_open(&w->feed, w);
     if (rc < 0) {
@@ -36,8 +36,8 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     }
     w->is_open = true;
     orphans_open(&w->orphans, w);
-    outage_open(&w->outage, w);
-    unreached_open(&w->unreached, w);
+    degraded_mode_open(&w->outage, w);
+    push_trigger_open(&w->unreached, w);
     return 0;
 }
 
@@ -63,22 +63,22 @@ static void im_worker_closed(struct message *m, void *owner)
     }
     w->is_open = false;
     wheel_cancel(loop_wheel(w->loop), &w->outbox_timer);
-    note_flush(w);
-    copies_done(w);
+    actor_msg_flush(w);
+    session_mirror_done(w);
     w->slimming = NULL;
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);)
         user_free(value);
     hashmap_done(&w->users);
     hashmap_done(&w->sessions);
-    marks_done(&w->marks);
+    sendmarks_done(&w->marks);
     progress_done(&w->progress);
-    recent_done(&w->recent);
+    recent_changes_done(&w->recent);
     hashmap_done(&w->rooms);
-    gates_stop(w);
-    abroad_done(w);
-    absence_log_done(&w->absences);
-    outlet_done(&w->outlet);
-    inlet_done(&w->inlet);
+    remote_domain_stop(w);
+    remote_presence_done(w);
+    room_catchup_log_done(&w->absences);
+    live_send_done(&w->outlet);
+    live_receive_done(&w->inlet);
     trace_done(w);
     free(w->outboxes);
     w->outboxes = NULL;
@@ -108,13 +108,14 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     w->is_closing = true;
     feed_close(&w->feed);
     orphans_close(&w->orphans);
-    outage_close(&w->outage);
-    unreached_close(&w->unreached);
+    degraded_mode_close(&w->outage);
+    push_trigger_close(&w->unreached);
     drain_close(&w->drain);
     progress_flush(&w->progress);
     for (struct session *s = im_worker_any_session(w); s; s = im_worker_any_session(w))
-        farewell_end(s, farewell_may_move(s) ? SESSION_END_ELSEWHERE : SESSION_END_SHUTDOWN);
-    farewell_give_up(w);
+        session_teardown_end(s, session_teardown_may_move(s) ? SESSION_END_ELSEWHERE
+                                                             : SESSION_END_SHUTDOWN);
+    session_teardown_give_up(w);
     progress_flush(&w->progress);
     im_worker_settled(w);
 }
@@ -124,7 +125,7 @@ void im_lifecycle_free(struct im *im)
     if (!im)
         return;
     for (unsigned i = 0; i < im->config.worker_count; i++) {
-        gates_done(im->workers[i]);
+        remote_domain_done(im->workers[i]);
         free(im->workers[i]);
     }
     free((void *)im->workers);

@@ -27,7 +27,7 @@ struct web_context {
     const struct node_config *node;
     struct replica *replica;
     struct cluster *cluster;    /* NULL: a node without links */
-    struct admin_server *admin; /* for admin_inquiry_ask() */
+    struct admin_server *admin; /* for admin_local_call_ask() */
     struct pool *pool;          /* for work that would hold up the loop */
     struct credentials *credentials;
     struct auth_service *auth;

@@ -2,7 +2,7 @@
 #include "node/web/web_server.h"
 
 #include "admin/core/node_config.h"
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/net/listener.h"
 #include "base/net/tlsctx.h"
@@ -11,8 +11,8 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_service.h"
-#include "node/errand.h"
-#include "node/node_watch.h"
+#include "node/loop_call.h"
+#include "node/node_monitor.h"
 #include "node/soap/axl/axl_routes.h"
 #include "node/soap/epas/epas_routes.h"
 #include "node/soap/oauth/oauth_routes.h"
@@ -56,7 +56,7 @@ struct web_server {
     struct web_thread threads[WEB_THREADS];
     size_t thread_count, closing_count;
     struct strbuf warning;
-    struct cell is_available; /* set by any thread, and never cleared */
+    struct atomic_cell is_available; /* set by any thread, and never cleared */
     bool is_closing;
     struct loop *home;
     void (*closed)(void *arg);
@@ -95,7 +95,7 @@ static const char *web_unavailable(void *arg)
     struct web_thread *thread = arg;
     struct replica_status status;
     Store__ClusterRow *cluster = NULL;
-    if (cell_get(&thread->server->is_available))
+    if (atomic_cell_get(&thread->server->is_available))
         return NULL;
     replica_status(thread->context.replica, &status);
     const bool has_cluster = read_cluster(replica_view(thread->context.replica), &cluster) == 1;
@@ -182,15 +182,15 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
 
 void web_server_set_available(struct web_server *server)
 {
-    cell_set(&server->is_available, 1);
+    atomic_cell_set(&server->is_available, 1);
 }
 
-void web_server_watch(struct web_server *server, struct node_watch *watch)
+void web_server_watch(struct web_server *server, struct node_monitor *watch)
 {
     for (size_t i = 0; i < server->thread_count; i++)
-        node_watch_add_loop(watch, server->threads[i].context.loop);
+        node_monitor_add_loop(watch, server->threads[i].context.loop);
     if (server->tls)
-        node_watch_add_context(watch, server->tls);
+        node_monitor_add_context(watch, server->tls);
 }
 
 int web_server_reload(struct web_server *server, struct strbuf *why)
@@ -221,7 +221,7 @@ static void web_close_services(void *arg)
             thread->services[i]->close(thread->mounts[i].context);
     loop_stop(thread->context.loop);
     if (thread->server->home)
-        errand_send(thread->server->home, web_thread_closed, thread->server);
+        loop_call_send(thread->server->home, web_thread_closed, thread->server);
 }
 
 /* The services close on a later turn: this may run inside the last handler's reply. */
@@ -229,7 +229,7 @@ static void web_port_closed(void *arg)
 {
     struct web_thread *thread = arg;
     if (--thread->closing_count == 0)
-        errand_send(thread->context.loop, web_close_services, thread);
+        loop_call_send(thread->context.loop, web_close_services, thread);
 }
 
 static void web_close_ports(void *arg)
@@ -250,7 +250,7 @@ void web_server_close(struct web_server *server, struct loop *home, void (*close
     server->arg = arg;
     server->closing_count = server->thread_count;
     for (size_t i = 0; i < server->thread_count; i++)
-        errand_send(server->threads[i].context.loop, web_close_ports, &server->threads[i]);
+        loop_call_send(server->threads[i].context.loop, web_close_ports, &server->threads[i]);
     if (server->thread_count == 0 && closed)
         closed(arg);
 }

@@ -7,7 +7,7 @@
 
 #include "node/soap/web_context.h"
 
-struct node_watch;
+struct node_monitor;
 struct web_server;
 
 /* Opens the listeners and starts the threads. context is copied; its loop and auth are ignored.
@@ -20,7 +20,7 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
 void web_server_set_available(struct web_server *server);
 
 /* Registers the loops and the TLS context for supervision. */
-void web_server_watch(struct web_server *server, struct node_watch *watch);
+void web_server_watch(struct web_server *server, struct node_monitor *watch);
 
 /* Reads the certificate again. On failure the old one stays in force. */
 int web_server_reload(struct web_server *server, struct strbuf *why);

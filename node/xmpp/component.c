@@ -7,17 +7,17 @@
 
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
-#include "base/sys/allowance.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
+#include "base/sys/token_bucket.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
-#include "node/im/remote/gates.h"
-#include "node/xmpp/core/line.h"
-#include "node/xmpp/session/component_front.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/session/component_session.h"
 #include "proto/auth/address.h"
 #include "proto/auth/component_proof.h"
 #include "proto/xml/xml_reader.h"
@@ -25,7 +25,7 @@
 #include "proto/xmpp/stream/stream_error.h"
 #include "proto/xmpp/stream/stream_header.h"
 #include "replication/read/read.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 
 enum {
     COMPONENT_ID_SIZE = 16,  /* random bytes of a stream's id */
@@ -47,11 +47,11 @@ struct component {
     struct component *next;
     struct bytestream *stream; /* NULL once it is closed */
     struct xml_reader *reader;
-    struct line *line; /* from the proof to the end */
+    struct stream_channel *line; /* from the proof to the end */
     char id[2 * COMPONENT_ID_SIZE + 1], proof[COMPONENT_PROOF_SIZE];
     char *domain; /* NULL until its header has named it */
     struct wheel_timer patience, later;
-    struct allowance allowance;
+    struct token_bucket allowance;
     struct xml_reader_event held; /* waits for room */
     bool has_header, is_held, is_paused, is_ahead;
     void (*ended)(void *arg);
@@ -86,7 +86,7 @@ static void component_closed(int rc, void *arg)
         log_info("component: disconnected", LOG_STR("domain", c->domain), LOG_RC(rc));
     c->stream = NULL;
     if (c->line)
-        line_gone(c->line, true);
+        stream_channel_gone(c->line, true);
     else
         component_free(c);
 }
@@ -157,10 +157,10 @@ static void component_released(void *arg)
     component_free(c);
 }
 
-static const struct line_lower component_lower = {.write = component_wrote,
-                                                  .pause = component_paused,
-                                                  .shut = component_shut,
-                                                  .released = component_released};
+static const struct stream_channel_lower component_lower = {.write = component_wrote,
+                                                            .pause = component_paused,
+                                                            .shut = component_shut,
+                                                            .released = component_released};
 
 /* ---- The proof -------------------------------------------------------------------------- */
 
@@ -169,7 +169,7 @@ static bool component_secret(const struct component *c, char ret_proof[COMPONENT
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     Store__SettingRow *row = NULL;
-    strbuf_printf(&name, REALM_SETTING "%s", c->domain);
+    strbuf_printf(&name, ROUTING_SETTING "%s", c->domain);
     if (read_setting(im_view(c->service->config.im), name.data, &row) < 1)
         return false;
     component_proof_make(span_text(c->id), span_text(row->value), ret_proof);
@@ -227,11 +227,11 @@ static void component_prove(struct component *c, const struct xml_reader_event *
         component_end(c, STREAM_ERROR_NOT_AUTHORIZED, NULL);
         return;
     }
-    struct line *line =
-        line_new(s->config.loop, &component_lower, c, im_loop_of(s->config.im, domain));
+    struct stream_channel *line = stream_channel_new(s->config.loop, &component_lower, c,
+                                                     im_loop_of(s->config.im, domain));
     bytestream_write(c->stream, SPAN("<handshake/>"));
-    if (component_front_start(s->config.im, line, domain) < 0) {
-        line_free(line);
+    if (component_session_start(s->config.im, line, domain) < 0) {
+        stream_channel_free(line);
         component_end(c, STREAM_ERROR_RESOURCE_CONSTRAINT, NULL);
         return;
     }
@@ -246,7 +246,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
 static void component_hand_up(struct component *c, const struct xml_reader_event *event)
 {
     struct loop *loop = c->service->config.loop;
-    c->is_held = line_stanza(c->line, event->arena, event->node) < 0;
+    c->is_held = stream_channel_stanza(c->line, event->arena, event->node) < 0;
     if (!c->is_held)
         return;
     c->held = *event;
@@ -282,7 +282,7 @@ static void component_received(struct span bytes, void *arg)
     xml_reader_feed(c->reader, bytes);
     component_read_on(c);
     const uint64_t wait_ms =
-        allowance_charge(&c->allowance, rate, COMPONENT_BURST_S * rate, bytes.size, now_ms);
+        token_bucket_charge(&c->allowance, rate, COMPONENT_BURST_S * rate, bytes.size, now_ms);
     if (wait_ms == 0 || !c->stream || bytestream_is_closing(c->stream))
         return;
     c->is_ahead = true;

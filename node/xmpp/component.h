@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* External component connections (XEP-0114, jabber:component:accept) of one worker. A component
- * authenticates with its domain's secret. Its stanzas then go over a stream channel (line.h) to
- * the worker of that domain (component_front.h).
+ * authenticates with its domain's secret. Its stanzas then go over a stream channel
+ * (stream_channel.h) to the worker of that domain (component_session.h).
  *
  * There is no TLS, so the listener is local unless node.yaml says otherwise.
  *

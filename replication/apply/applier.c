@@ -17,15 +17,15 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
-#include "replication/apply/user/apply_directory.h"
 #include "replication/apply/user/apply_item.h"
-#include "replication/apply/user/apply_note.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
+#include "replication/apply/user/apply_users.h"
 #include "replication/raft/command_level.h"
 #include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
@@ -235,15 +235,15 @@ static const Store__Origin *applier_origin(const Store__Command *c)
 static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
 {
     if (c->body_case == STORE__COMMAND__BODY_USER_PUT)
-        apply_directory_put(a, c->user_put);
+        apply_users_put(a, c->user_put);
     else if (c->body_case == STORE__COMMAND__BODY_USER_REMOVE)
-        apply_directory_remove(a, c->user_remove);
+        apply_users_remove(a, c->user_remove);
     else if (c->body_case == STORE__COMMAND__BODY_USER_NOTE)
-        apply_note_user(a, c->user_note);
+        apply_account_user(a, c->user_note);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
         apply_team_change(a, c->team_change);
     else
-        apply_directory_import(a, c->user_import);
+        apply_users_import(a, c->user_import);
 }
 
 static void applier_dispatch_roster(struct apply *a, const Store__Command *c)
@@ -321,7 +321,7 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
         apply_ticket_put(a, c->ticket_key_put);
         return;
-    case STORE__COMMAND__BODY_STATE_VERDICT: /* applyrun.c compares */
+    case STORE__COMMAND__BODY_STATE_VERDICT: /* commit_batch.c compares */
         return;
     default:
         break;
@@ -340,7 +340,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         applier_dispatch_directory(a, c);
         return;
     case STORE__COMMAND__BODY_ANNOUNCE:
-        apply_note_announce(a, c->announce);
+        apply_account_announce(a, c->announce);
         return;
     case STORE__COMMAND__BODY_SETTING_SET:
         apply_setting_set(a, c->setting_set);

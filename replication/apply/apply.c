@@ -348,7 +348,7 @@ bool apply_is_blocked(struct apply *a, struct span user, struct span address)
 
     /* XEP-0191, 2: as privacy lists match: user@domain/resource, user@domain,
      * domain/resource, domain. */
-    const struct span bare = apply_bare(address), domain = realm_domain(address);
+    const struct span bare = apply_bare(address), domain = routing_domain(address);
     if (apply_has_block(a, user, address) || apply_has_block(a, user, bare) ||
         apply_has_block(a, user, domain))
         return true;
@@ -397,23 +397,23 @@ struct span apply_default_domain(struct apply *a)
 
 bool apply_is_local(struct apply *a, struct span address)
 {
-    const struct span domain = realm_domain(address);
+    const struct span domain = routing_domain(address);
 
     /* The domain of a session's user is served; most commands need no read. */
-    if (a->session && span_equal(domain, realm_domain(span_text(a->session->user))))
+    if (a->session && span_equal(domain, routing_domain(span_text(a->session->user))))
         return true;
-    const int rc = realm_serves(a->view, apply_default_domain(a), domain);
+    const int rc = routing_serves(a->view, apply_default_domain(a), domain);
     if (rc < 0)
         apply_fail(a, rc);
     return rc == 1;
 }
 
-enum realm apply_realm(struct apply *a, struct span address)
+enum routing apply_realm(struct apply *a, struct span address)
 {
     if (apply_is_local(a, address))
-        return REALM_OURS;
-    const int rc = realm_of(a->view, apply_default_domain(a), address);
+        return ROUTING_OURS;
+    const int rc = routing_of(a->view, apply_default_domain(a), address);
     if (rc < 0)
         apply_fail(a, rc);
-    return rc < 0 ? REALM_ELSEWHERE : (enum realm)rc;
+    return rc < 0 ? ROUTING_ELSEWHERE : (enum routing)rc;
 }

@@ -14,7 +14,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 #include "replication/state/keyspace.h"
 
 struct statedb_batch;
@@ -132,4 +132,4 @@ bool apply_is_bare(struct span address);    /* non-empty, short enough, no resou
 bool apply_is_address(struct span address); /* the same, a resource is fine */
 struct span apply_default_domain(struct apply *a);
 bool apply_is_local(struct apply *a, struct span address); /* of a domain of the cluster */
-enum realm apply_realm(struct apply *a, struct span address);
+enum routing apply_realm(struct apply *a, struct span address);

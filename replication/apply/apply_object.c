@@ -4,7 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
-#include "replication/apply/user/apply_directory.h"
+#include "replication/apply/user/apply_users.h"
 #include "replication/read/read_object.h"
 
 /* Expired rows that one command deletes, besides one for each of its operations. */
@@ -132,7 +132,7 @@ static bool object_is_well_formed(const Store__ObjectOp *op)
     for (size_t i = 0; i < row->n_references; i++)
         if (!object_is_key(row->references[i]->key))
             return false;
-    return !is_user || apply_directory_is_account(op->key, op->account);
+    return !is_user || apply_users_is_account(op->key, op->account);
 }
 
 static bool object_is_referenced(struct apply *a, uint32_t kind, struct span key,
@@ -192,7 +192,7 @@ static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span 
     }
     if (op->account && !apply_is_local(a, key)) {
         refusal->reason = STORE__OBJECT_REFUSAL__REASON__WRONG_DOMAIN;
-        refusal->key = apply_text(a, realm_domain(key));
+        refusal->key = apply_text(a, routing_domain(key));
         return false;
     }
     return true;
@@ -249,7 +249,7 @@ static Store__Result__Outcome object_apply_op(struct apply *a, const Store__Obje
         object_link(a, op->kind, key, former, false);
     object_link(a, op->kind, span_text(op->key), &row, true);
     if (op->account)
-        apply_directory_account(a, op->key, op->account);
+        apply_users_account(a, op->key, op->account);
     return STORE__RESULT__OUTCOME__DONE;
 }
 
@@ -307,9 +307,9 @@ void apply_object_change(struct apply *a, const Store__ObjectChange *c)
 /* Returns false for a user of the default domain, which needs no object. */
 static bool object_at_domain_reference(struct apply *a, struct span user)
 {
-    if (span_equal(realm_domain(user), apply_default_domain(a)))
+    if (span_equal(routing_domain(user), apply_default_domain(a)))
         return false;
-    object_at(a, READ_OBJECT_REFERENCE, READ_OBJECT_DOMAIN, realm_domain(user));
+    object_at(a, READ_OBJECT_REFERENCE, READ_OBJECT_DOMAIN, routing_domain(user));
     read_object_key_add(&a->key, READ_OBJECT_USER, user);
     return true;
 }

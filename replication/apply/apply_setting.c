@@ -22,8 +22,8 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
         apply_put(a, KEYSPACE_SETTINGS, &row.base);
     else
         apply_delete(a, KEYSPACE_SETTINGS);
-    if (!c->value[0] && span_has_prefix(span_text(c->name), SPAN(REALM_SETTING)))
-        apply_message_taken(a, span_from(span_text(c->name), sizeof(REALM_SETTING) - 1),
+    if (!c->value[0] && span_has_prefix(span_text(c->name), SPAN(ROUTING_SETTING)))
+        apply_message_taken(a, span_from(span_text(c->name), sizeof(ROUTING_SETTING) - 1),
                             UINT64_MAX - 1); /* nobody will fetch it */
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;

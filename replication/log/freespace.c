@@ -27,12 +27,13 @@ uint64_t freespace_default_min(uint64_t size)
     return share > FLOOR_SIZE ? share : FLOOR_SIZE;
 }
 
-int freespace_check(const char *path, uint64_t min, struct cell *free, struct cell *size)
+int freespace_check(const char *path, uint64_t min, struct atomic_cell *free,
+                    struct atomic_cell *size)
 {
     struct freespace space = {0};
     if (freespace_read(path, &space) < 0)
         return ERR_STORAGE;
-    cell_set(free, space.free);
-    cell_set(size, space.size);
+    atomic_cell_set(free, space.free);
+    atomic_cell_set(size, space.size);
     return space.free < (min ? min : freespace_default_min(space.size)) ? ERR_NO_SPACE : 0;
 }

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 
 struct freespace {
     uint64_t free; /* bytes a process without privileges may still use */
@@ -21,4 +21,5 @@ uint64_t freespace_default_min(uint64_t size);
 
 /* Returns 0; ERR_NO_SPACE if less than min (0: the default) is free; ERR_STORAGE if the kernel
  * query fails. Stores the values read in free and size. */
-int freespace_check(const char *path, uint64_t min, struct cell *free, struct cell *size);
+int freespace_check(const char *path, uint64_t min, struct atomic_cell *free,
+                    struct atomic_cell *size);

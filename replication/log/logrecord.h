@@ -6,7 +6,7 @@
  *   snapshot   be32 group, 's'          be64 index, term, configuration index, first index
  *                                       of the log, highest stamp (us); be32 crc,
  *                                       configuration (membership.h)
- *   aside      be32 group, 'a'          be64 index of the staged state (stateplace.h),
+ *   aside      be32 group, 'a'          be64 index of the staged state (statedb_dir.h),
  *                                       be32 crc
  *   condemned  be32 group, 'c'          be64 index at which the state diverged
  *                                       (statecheck.h), be32 crc

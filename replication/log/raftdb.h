@@ -63,7 +63,7 @@ int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
 /* Writes the snapshot's description and drops the log below its first_index; synced. */
 int raftdb_compact(struct raftdb *db, const struct logrecord_snapshot *snapshot);
 
-/* Location of the state (stateplace.h): 0 for statedb/, else the index of the staged state. */
+/* Location of the state (statedb_dir.h): 0 for statedb/, else the index of the staged state. */
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
 /* Records that the state is in statedb/; synced. */
 int raftdb_clear_aside(struct raftdb *db);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/event/standback.h"
+#include "base/event/thread_nice.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -43,8 +43,8 @@ static void rocks_start_threads(void)
 {
     static bool has_flushes, has_compactions;
     rocksdb_env_t *env = rocksdb_create_default_env();
-    standback_start(&has_flushes, FLUSHES_STANDBACK, rocks_start_flushes, env);
-    standback_start(&has_compactions, COMPACTIONS_STANDBACK, rocks_start_compactions, env);
+    thread_nice_start(&has_flushes, FLUSHES_STANDBACK, rocks_start_flushes, env);
+    thread_nice_start(&has_compactions, COMPACTIONS_STANDBACK, rocks_start_compactions, env);
     rocksdb_env_destroy(env);
 }
 

@@ -5,7 +5,7 @@
  *
  * A waiting proposal was never sent and may be refused. One in flight may be in the log: it is
  * resent to each new leader with the same sequence number until it is applied, and takes effect
- * once (runfilter.h, applier.h). Plain data of one thread; zero it and set node. */
+ * once (proposal_dedupe.h, applier.h). Plain data of one thread; zero it and set node. */
 #pragma once
 
 #include "replication/raft/command.h"

@@ -5,7 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -118,7 +118,7 @@ static int feed_is_local(struct feed_merge *m, struct span bare)
         }
         m->has_domain = true;
     }
-    return realm_serves(m->view, strbuf_span(&m->domain), realm_domain(bare));
+    return routing_serves(m->view, strbuf_span(&m->domain), routing_domain(bare));
 }
 
 static void feed_show(struct feed_merge *m, uint64_t index, const Store__FeedRow *row,

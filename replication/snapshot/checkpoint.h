@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checkpoint: a Raft snapshot as the state's files at one log index plus a manifest
- * (Store__Checkpoint), for transfer to another node. arrival.h is the receiver.
+ * (Store__Checkpoint), for transfer to another node. checkpoint_receive.h is the receiver.
  *
  * Files are requested by position in the manifest, never by name, so nothing else can be read.
  * The checkpoint's id is the hash of the manifest: nodes with equal states have different

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Divergence detection. Equal logs give equal states unless memory, disk or software fails.
  * Every STATECHECK_EVERY entries each node records its state hash and reports it
- * (cluster/ha/verdict.h). If a majority agrees on another hash, that is committed to the log
+ * (cluster/ha/divergence.h). If a majority agrees on another hash, that is committed to the log
  * and the divergent node stops: its answers would be wrong, and a restart would not repair it.
  *
  * Plain data of one thread; zeroed is ready. */

@@ -40,8 +40,8 @@ static uint64_t hash_bytes(uint64_t hash, struct span bytes)
 
 int statedb_open(const char *path, bool may_create, struct statedb **ret_db, struct strbuf *why)
 {
-    struct statebase *base = NULL;
-    const int rc = statebase_open(path, may_create, &base, why);
+    struct statedb_disk *base = NULL;
+    const int rc = statedb_disk_open(path, may_create, &base, why);
     if (rc < 0)
         return rc;
     struct statedb *db = mem_zeroed(1, sizeof(*db));
@@ -51,7 +51,7 @@ int statedb_open(const char *path, bool may_create, struct statedb **ret_db, str
     db->batch.view.batch = &db->batch;
     rowcache_init(&db->cache, CACHE_SIZE);
     db->flushed = db->applied = base->applied;
-    cell_set(&db->index, db->applied.index);
+    atomic_cell_set(&db->index, db->applied.index);
     *ret_db = db;
     return 0;
 }
@@ -61,7 +61,7 @@ void statedb_close(struct statedb *db)
     if (!db)
         return;
     assert(!db->flush);
-    statebase_close(db->base);
+    statedb_disk_close(db->base);
     rowtable_done(&db->batch.rows);
     rowtable_done(&db->rows);
     rowtable_done(&db->sealed);
@@ -70,15 +70,15 @@ void statedb_close(struct statedb *db)
     free(db);
 }
 
-struct statebase *statedb_exchange(struct statedb *db, struct statebase *base)
+struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *base)
 {
-    assert(!db->batch.is_open && !db->flush && readers_are_gone(&base->readers));
-    struct statebase *former = db->base;
+    assert(!db->batch.is_open && !db->flush && reader_count_are_gone(&base->readers));
+    struct statedb_disk *former = db->base;
     struct rowtable rows = db->rows, sealed = db->sealed;
     rwlock_write(&db->lock);
     db->base = base;
     db->rows = db->sealed = (struct rowtable){0};
-    cell_set(&db->index, base->applied.index);
+    atomic_cell_set(&db->index, base->applied.index);
     rwlock_leave(&db->lock);
     db->flushed = db->applied = base->applied;
     rowtable_done(&rows);
@@ -95,7 +95,7 @@ const struct statedb_applied *statedb_get_applied(const struct statedb *db)
 
 uint64_t statedb_index(const struct statedb *db)
 {
-    return cell_get(&db->index);
+    return atomic_cell_get(&db->index);
 }
 
 const struct statedb_applied *statedb_get_flushed(const struct statedb *db)
@@ -119,12 +119,13 @@ int statedb_core_error(const struct statedb_view *view, char *error)
 }
 
 /* Adds the value to ret_value: 1, 0, or an error. */
-static int get_from_base(const struct statedb_view *view, const struct statebase *base,
+static int get_from_base(const struct statedb_view *view, const struct statedb_disk *base,
                          enum keyspace_cf cf, struct span key, struct strbuf *ret_value)
 {
     char *error = NULL;
-    rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
-        base->rocks.db, base->reading, statebase_family(base, cf), key.ptr, key.size, &error);
+    rocksdb_pinnableslice_t *found =
+        rocksdb_get_pinned_cf(base->rocks.db, base->reading, statedb_disk_family(base, cf),
+                              key.ptr, key.size, &error);
     if (error)
         return statedb_core_error(view, error);
     if (!found)
@@ -183,14 +184,14 @@ int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct spa
         row = rowtable_find(&db->sealed, cf, key, hash);
     const bool is_known = row || statedb_core_is_beyond(db, cf, key);
     int rc = row ? get_from_row(row, ret_value) : 0;
-    struct statebase *base = db->base;
+    struct statedb_disk *base = db->base;
     if (!is_known)
-        readers_enter(&base->readers);
+        reader_count_enter(&base->readers);
     rwlock_leave(&db->lock);
     if (is_known)
         return rc;
     rc = get_from_base(view, base, cf, key, ret_value);
-    readers_leave(&base->readers);
+    reader_count_leave(&base->readers);
     return rc;
 }
 
@@ -291,7 +292,7 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
         rowcache_forget_rows(&db->cache, &b->rows);
         rwlock_write(&db->lock);
         rowtable_take(&db->rows, &b->rows);
-        cell_set(&db->index, index);
+        atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);
         db->applied = applied;
     } else {
@@ -311,17 +312,17 @@ void statedb_batch_abandon(struct statedb_batch *b)
 
 /* ---- On disk -------------------------------------------------------------------------- */
 
-struct statebase *statedb_core_enter(const struct statedb *db)
+struct statedb_disk *statedb_core_enter(const struct statedb *db)
 {
     struct rwlock *lock = &((struct statedb *)(uintptr_t)db)->lock;
     rwlock_read(lock);
-    struct statebase *base = db->base;
-    readers_enter(&base->readers);
+    struct statedb_disk *base = db->base;
+    reader_count_enter(&base->readers);
     rwlock_leave(lock);
     return base;
 }
 
-static int make_checkpoint(const struct statebase *base, const char *path)
+static int make_checkpoint(const struct statedb_disk *base, const char *path)
 {
     char *error = NULL;
     rocksdb_checkpoint_t *checkpoint = rocksdb_checkpoint_object_create(base->rocks.db, &error);
@@ -334,15 +335,15 @@ static int make_checkpoint(const struct statebase *base, const char *path)
 
 int statedb_checkpoint(const struct statedb *db, const char *path)
 {
-    struct statebase *base = statedb_core_enter(db);
+    struct statedb_disk *base = statedb_core_enter(db);
     const int rc = make_checkpoint(base, path);
-    readers_leave(&base->readers);
+    reader_count_leave(&base->readers);
     return rc;
 }
 
 uint64_t statedb_size(const struct statedb *db)
 {
-    struct statebase *base = statedb_core_enter(db);
+    struct statedb_disk *base = statedb_core_enter(db);
     uint64_t total = 0;
     for (size_t i = 0; i < base->rocks.family_count; i++) {
         uint64_t size = 0;
@@ -350,6 +351,6 @@ uint64_t statedb_size(const struct statedb *db)
                                     "rocksdb.total-sst-files-size", &size) == 0)
             total += size;
     }
-    readers_leave(&base->readers);
+    reader_count_leave(&base->readers);
     return total;
 }

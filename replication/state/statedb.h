@@ -26,7 +26,7 @@
 #include "base/util/strbuf.h"
 #include "replication/state/keyspace.h"
 
-struct statebase;
+struct statedb_disk;
 struct statedb;
 struct statedb_batch;
 /* Where reads come from: the state as it is, or with the batch being filled on top. */
@@ -111,7 +111,7 @@ int statedb_checkpoint(const struct statedb *db, const char *path);
 /* Bytes on disk, an estimate. Any thread. */
 uint64_t statedb_size(const struct statedb *db);
 
-/* Atomically replaces the state with another node's (statebase.h). A running scan either
+/* Atomically replaces the state with another node's (statedb_disk.h). A running scan either
  * finishes on the old state or continues in the new one after its last row. No batch or flush
  * may be active. Returns the old database, which may be closed after its last reader. */
-struct statebase *statedb_exchange(struct statedb *db, struct statebase *base);
+struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *base);

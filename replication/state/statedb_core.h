@@ -8,13 +8,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/event/rwlock.h"
 #include "base/util/strbuf.h"
 #include "replication/state/rowcache.h"
 #include "replication/state/rowtable.h"
-#include "replication/state/statebase.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_disk.h"
 
 struct statedb_view {
     struct statedb *db;
@@ -41,10 +41,10 @@ struct statedb {
      * them, except for the row order. The index is read without the lock. A thread that reads
      * the base after unlocking must be registered as its reader. */
     struct rwlock lock;
-    struct cell index; /* of the last entry in rows */
+    struct atomic_cell index; /* of the last entry in rows */
     struct rowtable rows;
-    struct rowtable sealed; /* being flushed: older than rows, newer than the database */
-    struct statebase *base; /* the database */
+    struct rowtable sealed;    /* being flushed: older than rows, newer than the database */
+    struct statedb_disk *base; /* the database */
 
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */
@@ -63,4 +63,4 @@ static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspac
 int statedb_core_error(const struct statedb_view *view, char *error);
 
 /* Returns the current database and registers a reader, which must leave it. Any thread. */
-struct statebase *statedb_core_enter(const struct statedb *db);
+struct statedb_disk *statedb_core_enter(const struct statedb *db);

@@ -121,8 +121,8 @@ static void add_applied(rocksdb_writebatch_t *batch, const struct statedb_flush 
     strbuf_add_u64be(&row, f->applied.term);
     strbuf_add_u64be(&row, f->applied.configuration_index);
     strbuf_add_u64be(&row, f->applied.hash);
-    rocksdb_writebatch_put_cf(batch, f->db->base->rocks.families[0], STATEBASE_APPLIED_KEY,
-                              strlen(STATEBASE_APPLIED_KEY), row.data, row.size);
+    rocksdb_writebatch_put_cf(batch, f->db->base->rocks.families[0], STATEDB_DISK_APPLIED_KEY,
+                              strlen(STATEDB_DISK_APPLIED_KEY), row.data, row.size);
 }
 
 void statedb_flush_write(struct statedb_flush *f)
@@ -138,7 +138,7 @@ void statedb_flush_write(struct statedb_flush *f)
         const struct rowtable_row *row = f->rows[i].row;
         const struct rowtable_value *value = row->value;
         rocksdb_column_family_handle_t *family =
-            statebase_family(f->db->base, (enum keyspace_cf)row->family);
+            statedb_disk_family(f->db->base, (enum keyspace_cf)row->family);
         if (value) {
             rocksdb_writebatch_put_cf(batch, family, row->key, row->key_size, value->bytes,
                                       value->size);
@@ -213,9 +213,9 @@ void statedb_flush_forget(struct statedb *db)
 
 void statedb_flush_cool(const struct statedb *db)
 {
-    struct statebase *base = statedb_core_enter(db);
+    struct statedb_disk *base = statedb_core_enter(db);
     rocks_cool(&base->rocks);
-    readers_leave(&base->readers);
+    reader_count_leave(&base->readers);
 }
 
 int statedb_flush_all(struct statedb *db)

@@ -23,8 +23,8 @@ struct statedb_scan {
     struct strbuf bytes;
     struct scan_row rows[PIECE_ROWS_MAX];
     size_t row_count, row_next;
-    bool has_more;          /* memory has rows behind the piece */
-    struct statebase *base; /* read by it */
+    bool has_more;             /* memory has rows behind the piece */
+    struct statedb_disk *base; /* read by it */
     rocksdb_readoptions_t *reading;
     rocksdb_iterator_t *it; /* NULL: the database has nothing there */
     bool is_it_used;        /* its row was handed out */
@@ -149,7 +149,7 @@ static void scan_leave_database(struct statedb_scan *s)
     if (s->reading)
         rocksdb_readoptions_destroy(s->reading);
     if (s->base)
-        readers_leave(&s->base->readers);
+        reader_count_leave(&s->base->readers);
     s->base = NULL;
     s->it = NULL;
     s->reading = NULL;
@@ -170,9 +170,9 @@ static void scan_enter_database(struct statedb_scan *s)
     if (s->has_upper)
         rocksdb_readoptions_set_iterate_upper_bound(s->reading, upper.ptr, upper.size);
     s->base = db->base;
-    readers_enter(&s->base->readers);
+    reader_count_enter(&s->base->readers);
     s->it = rocksdb_create_iterator_cf(s->base->rocks.db, s->reading,
-                                       statebase_family(s->base, s->cf));
+                                       statedb_disk_family(s->base, s->cf));
     if (!s->is_reverse)
         rocksdb_iter_seek(s->it, lower.ptr, lower.size);
     else

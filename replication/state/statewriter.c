@@ -2,12 +2,12 @@
 #include "replication/state/statewriter.h"
 
 #include "base/event/loop.h"
-#include "base/event/standback.h"
+#include "base/event/thread_nice.h"
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
-#include "replication/state/quiet.h"
+#include "replication/state/idle_release.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 
@@ -22,7 +22,7 @@ struct statewriter {
     const struct raftdb *raftdb;
     statewriter_written_fn written;
     struct wheel_timer look;
-    struct quiet quiet;
+    struct idle_release quiet;
     struct statewriter_job *job; /* under way */
 };
 
@@ -94,7 +94,7 @@ static void flush_due(struct message *self, void *owner)
 {
     (void)owner;
     struct statewriter_job *job = (struct statewriter_job *)self;
-    standback_thread(WRITER_STANDBACK);
+    thread_nice_thread(WRITER_STANDBACK);
     if (job->flush)
         statedb_flush_write(job->flush);
     if (job->copy_path)
@@ -143,12 +143,12 @@ void statewriter_flush(struct statewriter *w)
 static void quiet_looked(struct wheel_timer *timer, void *arg)
 {
     struct statewriter *w = arg;
-    const enum quiet_action action =
-        quiet_step(&w->quiet, statedb_get_applied(w->statedb)->index);
-    wheel_set(loop_wheel(w->home), timer, loop_now_ms(w->home) + QUIET_LOOK_MS);
-    if (action == QUIET_FLUSH)
+    const enum idle_release_action action =
+        idle_release_step(&w->quiet, statedb_get_applied(w->statedb)->index);
+    wheel_set(loop_wheel(w->home), timer, loop_now_ms(w->home) + IDLE_RELEASE_LOOK_MS);
+    if (action == IDLE_RELEASE_FLUSH)
         statewriter_flush(w);
-    if (action != QUIET_COOL || w->job)
+    if (action != IDLE_RELEASE_COOL || w->job)
         return;
     statedb_flush_forget(w->statedb);
     statewriter_send(w, &(struct statewriter_job){.is_cooling = true});
@@ -177,7 +177,7 @@ int statewriter_open(struct statedb *statedb, const struct raftdb *raftdb, struc
         loop_free(w->loop);
         return rc;
     }
-    wheel_set(loop_wheel(home), &w->look, loop_now_ms(home) + QUIET_LOOK_MS);
+    wheel_set(loop_wheel(home), &w->look, loop_now_ms(home) + IDLE_RELEASE_LOOK_MS);
     *ret_writer = STEAL(w);
     return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The thread that writes state flushes, one at a time, in the background. When the store is
- * idle (quiet.h) it flushes the rest and releases the caches of both databases and free heap
- * memory.
+ * idle (idle_release.h) it flushes the rest and releases the caches of both databases and free
+ * heap memory.
  *
  * Threads: all calls on the home loop's thread, before or while it runs. */
 #pragma once

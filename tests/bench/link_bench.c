@@ -28,7 +28,7 @@ static size_t send_for(struct linkworld *w, int batch, uint64_t ms, size_t *sent
     const size_t before = receiver->got_count;
     while (monoclock_ms() < end_ms) {
         for (int i = 0; i < batch && *sent - receiver->got_count < UNDERWAY_MAX; i++, ++*sent)
-            assert_int_equal(links_send(w->nodes[0].links, 2, LINK_URGENT, PARCEL_STORE,
+            assert_int_equal(links_send(w->nodes[0].links, 2, LINK_URGENT, LINK_BATCH_STORE,
                                         span_of(bytes, sizeof(bytes))),
                              0);
         linkworld_turn(w);

@@ -113,7 +113,7 @@ static void bench_say(size_t batch)
     *p = (struct cluster_post){
         .home = end->node->loop, .wants_taken = true, .returned = bench_returned};
     for (size_t i = 0; i < batch; i++)
-        parcel_add(&p->parcel, PARCEL_LIVE, span_of(bytes, sizeof(bytes)));
+        link_batch_add(&p->parcel, LINK_BATCH_LIVE, span_of(bytes, sizeof(bytes)));
     pair.out_count++;
     livemesh_post(livelink_mesh(&end->live), p, loop_now_ms(end->node->loop));
 }

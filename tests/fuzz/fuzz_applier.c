@@ -4,7 +4,7 @@
  * input is taken as the body of a command itself. Afterwards counters tell what is there,
  * nobody sees whom he may not see, and every inbox row has its message, which the feed
  * shows. */
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "tests/support/store.h"
 
@@ -129,7 +129,7 @@ static void fuzz_team(struct program *p)
 static bool fuzz_is_held(const char *user)
 {
     Store__ArchivePolicy policy;
-    if (read_note_policy(store_view(&store), span_text(user), &policy) < 0)
+    if (read_account_policy(store_view(&store), span_text(user), &policy) < 0)
         abort();
     return policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
 }

@@ -30,7 +30,7 @@ foreach(call applier_apply consensus_core_step consensus_is_caught_up
         membership_is_one_step membership_set proposer_resend raftdb_batch_commit
         raftdb_batch_put raftdb_batch_truncate raftdb_close raftdb_write_vote readindex_agreed
         readindex_pop replicator_new replicator_written rocksdb_write rocksdb_writebatch_put_cf
-        runfilter_take statedb_flush_sync)
+        proposal_dedupe_take statedb_flush_sync)
     target_link_options(sim_lives PRIVATE LINKER:--wrap=${call})
 endforeach()
 add_test(NAME sim.lives COMMAND sim_lives --count 10 --twice)
@@ -44,8 +44,8 @@ add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/si
 target_compile_options(sim_services PRIVATE ${our_warnings})
 target_link_libraries(sim_services PRIVATE sim node)
 target_link_options(sim_services PRIVATE LINKER:--as-needed)
-foreach(call applier_apply apply_message_delivered marks_add read_feed live_is_older
-        outlet_tell_all passage_holds)
+foreach(call applier_apply apply_message_delivered sendmarks_add read_feed live_session_is_older
+        live_send_tell_all order_barrier_holds)
     target_link_options(sim_services PRIVATE LINKER:--wrap=${call})
 endforeach()
 add_test(NAME sim.services COMMAND sim_services --count 10 --twice)

@@ -9,10 +9,10 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/snapshot/arrival.h"
 #include "replication/snapshot/checkpoint.h"
-#include "replication/state/statebase.h"
+#include "replication/snapshot/checkpoint_receive.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 
 enum {
@@ -34,7 +34,7 @@ struct sim_fetch {
     struct sim_clock_event patience;
     size_t source, tries;
     uint64_t wanted, id; /* wanted 0: nothing */
-    struct arrival *arrival;
+    struct checkpoint_receive *arrival;
 
     /* Giving. */
     struct sim_clock_event expiry;
@@ -133,7 +133,7 @@ static void give_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct 
 static void give_up(struct sim_fetch *f)
 {
     sim_clock_cancel(f->config.clock, &f->patience);
-    arrival_close(f->arrival);
+    checkpoint_receive_close(f->arrival);
     f->arrival = NULL;
     f->wanted = 0;
 }
@@ -143,7 +143,7 @@ static void ask(struct sim_fetch *f)
     CLEANUP(strbuf_done) struct strbuf question = {0};
     uint32_t file = 0;
     uint64_t offset = 0;
-    if (f->arrival && arrival_next(f->arrival, &file, &offset)) {
+    if (f->arrival && checkpoint_receive_next(f->arrival, &file, &offset)) {
         strbuf_add_byte(&question, ASK_CHUNK);
         strbuf_add_u64be(&question, f->id);
         strbuf_add_u32be(&question, file);
@@ -169,18 +169,18 @@ static void patience_ends(struct sim_clock_event *event, void *arg)
 static void go_on(struct sim_fetch *f)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    struct statebase *base = NULL;
+    struct statedb_disk *base = NULL;
     uint32_t file = 0;
     uint64_t offset = 0;
     f->tries = 0;
-    if (arrival_next(f->arrival, &file, &offset)) {
+    if (checkpoint_receive_next(f->arrival, &file, &offset)) {
         ask(f);
         return;
     }
-    if (arrival_finish(f->arrival, &base, &why) == 0) {
-        if (f->config.is_witness && statebase_reduce(base) < 0)
+    if (checkpoint_receive_finish(f->arrival, &base, &why) == 0) {
+        if (f->config.is_witness && statedb_disk_reduce(base) < 0)
             abort(); /* no disk fails so soon */
-        Store__Checkpoint *about = arrival_take_checkpoint(f->arrival);
+        Store__Checkpoint *about = checkpoint_receive_take_checkpoint(f->arrival);
         replicator_fetched(f->replicator, about, base);
         ++*f->config.fetched_count;
     }
@@ -192,7 +192,7 @@ static void take_open(struct sim_fetch *f, struct span manifest)
     if (f->arrival || f->wanted == 0)
         return;
     f->id = checkpoint_id(manifest);
-    if (arrival_open(f->config.dir, manifest, 1, &f->arrival) == 0)
+    if (checkpoint_receive_open(f->config.dir, manifest, 1, &f->arrival) == 0)
         go_on(f);
 }
 
@@ -204,10 +204,11 @@ static void take_chunk(struct sim_fetch *f, struct cursor *c)
     const uint32_t crc = cursor_u32be(c);
     uint32_t next_file = 0;
     uint64_t next_offset = 0;
-    if (!f->arrival || id != f->id || !arrival_next(f->arrival, &next_file, &next_offset) ||
-        file != next_file || offset != next_offset)
+    if (!f->arrival || id != f->id ||
+        !checkpoint_receive_next(f->arrival, &next_file, &next_offset) || file != next_file ||
+        offset != next_offset)
         return; /* a copy, or late */
-    if (arrival_take(f->arrival, span_of(c->pos, cursor_left(c)), crc) == 0)
+    if (checkpoint_receive_take(f->arrival, span_of(c->pos, cursor_left(c)), crc) == 0)
         go_on(f);
 }
 

@@ -47,9 +47,9 @@ static void life_check_commit(struct sim_life *l, const struct sim_node *node)
 {
     const struct sim_life_machine *m = &l->machines[sim_node_number(node)];
     const struct replicator_shared *s = sim_node_shared(node);
-    const uint64_t term = cell_get(&s->term), commit = cell_get(&s->commit_index);
+    const uint64_t term = atomic_cell_get(&s->term), commit = atomic_cell_get(&s->commit_index);
     struct logrecord record = {.term = 0};
-    if (cell_get(&s->is_leader) && m->led_term == term && commit > m->led_from &&
+    if (atomic_cell_get(&s->is_leader) && m->led_term == term && commit > m->led_from &&
         raftdb_read(sim_node_log(node), commit, &l->entry, &record) == 0 && record.term != term)
         sim_history_broken(&l->history,
                            "node %" PRIu64 " leads term %" PRIu64 " and commits %" PRIu64
@@ -87,7 +87,7 @@ static void life_changed(struct sim_node *node, void *arg)
     struct sim_life *l = arg;
     const struct replicator_shared *s = sim_node_shared(node);
     struct sim_life_machine *m = &l->machines[sim_node_number(node)];
-    const uint64_t term = cell_get(&s->term);
+    const uint64_t term = atomic_cell_get(&s->term);
     if (term < m->term)
         sim_history_broken(&l->history,
                            "node %" PRIu64 " has forgotten term %" PRIu64 " and is in %" PRIu64,
@@ -95,11 +95,11 @@ static void life_changed(struct sim_node *node, void *arg)
     if (term > m->term && l->relapse.happens)
         sim_life_fault_elected(l, sim_node_number(node));
     m->term = term;
-    if (!cell_get(&s->is_leader))
+    if (!atomic_cell_get(&s->is_leader))
         return;
     sim_history_leader(&l->history, term, l->ids[sim_node_number(node)]);
     if (m->led_term != term)
-        m->led_from = cell_get(&s->commit_index);
+        m->led_from = atomic_cell_get(&s->commit_index);
     m->led_term = term;
 }
 
@@ -209,9 +209,10 @@ size_t sim_life_leader(const struct sim_life *l)
     for (size_t i = 0; i < l->machine_count; i++) {
         const struct sim_node *node = l->machines[i].node;
         const struct replicator_shared *s = sim_node_shared(node);
-        if (sim_node_is_running(node) && cell_get(&s->is_leader) && cell_get(&s->term) > term) {
+        if (sim_node_is_running(node) && atomic_cell_get(&s->is_leader) &&
+            atomic_cell_get(&s->term) > term) {
             leader = i;
-            term = cell_get(&s->term);
+            term = atomic_cell_get(&s->term);
         }
     }
     return leader;
@@ -262,7 +263,8 @@ static bool life_is_settled(const struct sim_life *l)
     const size_t leader = sim_life_leader(l);
     if (l->setup_done < SIM_LIFE_SETUPS || !sim_life_plan_is_settled(l))
         return false;
-    const uint64_t last = cell_get(&sim_node_shared(l->machines[leader].node)->last_index);
+    const uint64_t last =
+        atomic_cell_get(&sim_node_shared(l->machines[leader].node)->last_index);
     for (size_t i = 0; i < l->machine_count; i++)
         if (l->machines[i].open_count > 0 ||
             statedb_index(sim_node_state(l->machines[i].node)) != last)
@@ -278,8 +280,8 @@ static void life_tell_all(const struct sim_life *l)
         SIM_LIFE_TELL(l,
                       "n%" PRIu64 ": term %" PRIu64 ", leader %" PRIu64 ", commit %" PRIu64
                       ", last %" PRIu64 ", applied %" PRIu64 ", %zu open",
-                      l->ids[i], cell_get(&s->term), cell_get(&s->leader_id),
-                      cell_get(&s->commit_index), cell_get(&s->last_index),
+                      l->ids[i], atomic_cell_get(&s->term), atomic_cell_get(&s->leader_id),
+                      atomic_cell_get(&s->commit_index), atomic_cell_get(&s->last_index),
                       sim_node_is_running(m->node) ? statedb_index(sim_node_state(m->node)) : 0,
                       m->open_count);
     }

@@ -24,7 +24,7 @@ static const struct {
 
 static uint64_t last_index(const struct sim_life *l, size_t machine)
 {
-    return cell_get(&sim_node_shared(l->machines[machine].node)->last_index);
+    return atomic_cell_get(&sim_node_shared(l->machines[machine].node)->last_index);
 }
 
 /* What the leader knows of the others: who answers, since when, and who has all it has. */
@@ -55,7 +55,7 @@ static void plan_look(struct sim_life *l, size_t leader, const struct replica_gr
 static void plan_let_go(struct sim_life *l, size_t leader, const struct membership *members)
 {
     const struct sim_life_machine *m = &l->machines[leader];
-    const uint64_t term = cell_get(&sim_node_shared(m->node)->term);
+    const uint64_t term = atomic_cell_get(&sim_node_shared(m->node)->term);
     for (size_t i = 0; i < l->machine_count; i++) {
         if (!l->table[i].is_removed || i == leader)
             continue;
@@ -84,7 +84,7 @@ static void plan_check_vote(struct sim_life *l, size_t leader,
     if (i == l->machine_count)
         return;
     if (step->action == VOTERPLAN_ADD || step->action == VOTERPLAN_CATCH_UP)
-        l->wanted[i] = cell_get(&sim_node_shared(node)->commit_index);
+        l->wanted[i] = atomic_cell_get(&sim_node_shared(node)->commit_index);
     const struct membership_member *m =
         membership_find(replicator_membership(sim_node_replicator(node)), step->node);
     if (step->action == VOTERPLAN_PROMOTE && m && m->role == MEMBERSHIP_VOTER &&

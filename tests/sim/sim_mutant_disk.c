@@ -4,7 +4,7 @@
 
 #include "replication/log/raftdb.h"
 #include "replication/replicator.h"
-#include "replication/state/statebase.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 #include "tests/sim/sim_mutant.h"
 #include "tests/sim/sim_rocksdb.h"
@@ -140,7 +140,7 @@ void __wrap_rocksdb_writebatch_put_cf(rocksdb_writebatch_t *batch,
     if (sim_mutant_is(SIM_MUTANT_LOST_RESULTS) && key_size == RESULT_KEY_SIZE)
         return;
     if (sim_mutant_is(SIM_MUTANT_SPLIT_FLUSH) &&
-        span_is(span_of(key, key_size), STATEBASE_APPLIED_KEY))
+        span_is(span_of(key, key_size), STATEDB_DISK_APPLIED_KEY))
         batch = applied = rocksdb_writebatch_create();
     __real_rocksdb_writebatch_put_cf(batch, family, key, key_size, value, value_size);
 }

@@ -3,9 +3,9 @@
 #include "base/util/err.h"
 #include "replication/apply/applier.h"
 #include "replication/raft/consensus.h"
+#include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
 #include "replication/raft/readindex.h"
-#include "replication/raft/runfilter.h"
 #include "replication/replicator.h"
 #include "tests/sim/sim_mutant.h"
 
@@ -49,14 +49,14 @@ int __wrap_replicator_new(const struct replica_config *config,
                                  ret_replicator, why);
 }
 
-bool __real_runfilter_take(struct runfilter *f, uint64_t term,
-                           const struct command_header *header);
-bool __wrap_runfilter_take(struct runfilter *f, uint64_t term,
-                           const struct command_header *header);
-bool __wrap_runfilter_take(struct runfilter *f, uint64_t term,
-                           const struct command_header *header)
+bool __real_proposal_dedupe_take(struct proposal_dedupe *f, uint64_t term,
+                                 const struct command_header *header);
+bool __wrap_proposal_dedupe_take(struct proposal_dedupe *f, uint64_t term,
+                                 const struct command_header *header);
+bool __wrap_proposal_dedupe_take(struct proposal_dedupe *f, uint64_t term,
+                                 const struct command_header *header)
 {
-    return sim_mutant_is(SIM_MUTANT_GAPS) || __real_runfilter_take(f, term, header);
+    return sim_mutant_is(SIM_MUTANT_GAPS) || __real_proposal_dedupe_take(f, term, header);
 }
 
 int __real_applier_apply(struct statedb_batch *batch, uint64_t index,

@@ -10,10 +10,10 @@
 #include "replication/log/logwriter.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/readindex.h"
-#include "replication/state/statebase.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_dir.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
-#include "replication/state/stateplace.h"
 #include "tests/sim/sim_fetch.h"
 #include "tests/sim/sim_rocksdb.h"
 
@@ -177,11 +177,11 @@ static void sim_outrun(void *arg)
     (void)arg;
 }
 
-static void sim_retire(struct statebase *base, void *arg)
+static void sim_retire(struct statedb_disk *base, void *arg)
 {
     (void)arg;
     (void)dirtree_remove(base->path);
-    statebase_close(base);
+    statedb_disk_close(base);
 }
 
 static void sim_send(uint64_t to, struct span message, void *arg)
@@ -262,7 +262,7 @@ static int sim_open(struct sim_node *n, struct strbuf *why)
                                       .may_create = true};
     int rc = raftdb_open(&log, &n->raftdb, why);
     if (rc == 0)
-        rc = stateplace_settle(n->config.dir, n->raftdb, why);
+        rc = statedb_dir_settle(n->config.dir, n->raftdb, why);
     return rc < 0 ? rc : statedb_open(n->state_path, true, &n->statedb, why);
 }
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/admin_inquiry.h"
+#include "admin/admin_local_call.h"
 #include "admin/admin_server.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
@@ -93,11 +93,11 @@ static inline int adminbench_close(void **state)
 /* ---- Calls ------------------------------------------------------------------------------ */
 
 struct adminbench_call {
-    struct admin_inquiry inquiry; /* must stay first */
+    struct admin_local_call inquiry; /* must stay first */
     bool is_answered;
 };
 
-static inline void adminbench_answered(struct admin_inquiry *q, void *owner)
+static inline void adminbench_answered(struct admin_local_call *q, void *owner)
 {
     (void)owner;
     ((struct adminbench_call *)(void *)q)->is_answered = true;
@@ -116,17 +116,17 @@ static inline enum rpc_status adminbench_take(const struct adminbench *b, enum r
                                                .answered = adminbench_answered}};
     char path[100];
     (void)snprintf(path, sizeof(path), "/presenced.admin.v1.%s", method);
-    admin_inquiry_fill(&call.inquiry, path, request);
-    assert_int_equal(admin_inquiry_ask(&call.inquiry, b->server), 0);
+    admin_local_call_fill(&call.inquiry, path, request);
+    assert_int_equal(admin_local_call_ask(&call.inquiry, b->server), 0);
     while (!call.is_answered) {
         (void)uv_run(loop_uv(b->home), UV_RUN_NOWAIT);
         if (monoclock_ms() > deadline_ms)
             fail_msg("%s is not answered", method);
     }
-    const void *answer = type ? admin_inquiry_take(&call.inquiry, type, arena) : NULL;
+    const void *answer = type ? admin_local_call_take(&call.inquiry, type, arena) : NULL;
     if (type)
         memcpy(ret_answer, &answer, sizeof(void *));
-    admin_inquiry_done(&call.inquiry);
+    admin_local_call_done(&call.inquiry);
     return call.inquiry.status;
 }
 

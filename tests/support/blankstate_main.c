@@ -3,17 +3,17 @@
 #include <stdio.h>
 
 #include "base/sys/dirtree.h"
-#include "replication/state/statebase.h"
+#include "replication/state/statedb_disk.h"
 
 int main(int argc, char **argv)
 {
-    struct statebase *base = NULL;
+    struct statedb_disk *base = NULL;
     struct strbuf why = {0};
     if (argc != 2 || dirtree_remove(argv[1]) < 0 ||
-        statebase_open(argv[1], true, &base, &why) < 0) {
+        statedb_disk_open(argv[1], true, &base, &why) < 0) {
         (void)fprintf(stderr, "blankstate: %s\n", why.data ? why.data : "which directory?");
         return 1;
     }
-    statebase_close(base);
+    statedb_disk_close(base);
     return 0;
 }

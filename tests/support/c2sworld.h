@@ -15,13 +15,13 @@
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
+#include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
-#include "node/auth/guessing.h"
-#include "node/auth/newcomers.h"
-#include "node/auth/token_desk.h"
+#include "node/auth/fast_token.h"
+#include "node/auth/register_limit.h"
 #include "node/xmpp/c2s/c2s.h"
-#include "node/xmpp/c2s/detour.h"
+#include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "proto/auth/verifier_record.h"
@@ -52,11 +52,11 @@ static struct xmpp_metrics metrics;
 static struct pool *pool;
 static struct credentials *credentials;
 static struct credentials_desk *desk;
-static struct token_desk *tokens;
-static struct guessing *guessing;
-static struct signpost signpost; /* of no nodes, until a test has some */
-static struct detour detour;
-static struct newcomers newcomers;
+static struct fast_token *tokens;
+static struct auth_penalty *guessing;
+static struct redirect signpost; /* of no nodes, until a test has some */
+static struct redirect_guard detour;
+static struct register_limit newcomers;
 static struct testcert certificate;
 static struct tlsctx *tls, *doors[C2S_DOORS];
 static struct bosh_hall *hall;
@@ -123,8 +123,8 @@ static inline int c2s_setup(void **state)
     assert_int_equal(pool_new(1, 8, &pool), 0);
     assert_int_equal(credentials_new(world.replica, pool, &credentials), 0);
     desk = credentials_desk_new(credentials, world.loops[0]);
-    tokens = token_desk_new(world.replica, world.loops[0]);
-    guessing = guessing_new();
+    tokens = fast_token_new(world.replica, world.loops[0]);
+    guessing = auth_penalty_new();
     testcert_make(&certificate, IMWORLD_DOMAIN, 3600);
     const struct tlsctx_config config = {.cert_file = certificate.cert_file,
                                          .key_file = certificate.key_file,
@@ -151,7 +151,7 @@ static inline int c2s_setup(void **state)
                                    .detour = &detour,
                                    .newcomers = &newcomers,
                                    .limits = limits};
-    signpost = (struct signpost){.count = 0};
+    signpost = (struct redirect){.count = 0};
     service = c2s_service_open(&c2s);
     door = C2S_DOOR_STARTTLS;
     is_closed = false;
@@ -170,9 +170,9 @@ static inline int c2s_teardown(void **state)
     c2s_service_close(service, c2s_test_closed, NULL);
     IMWORLD_UNTIL(&world, is_closed);
     imworld_remove(&world);
-    guessing_free(guessing);
+    auth_penalty_free(guessing);
     credentials_desk_free(desk);
-    token_desk_free(tokens);
+    fast_token_free(tokens);
     credentials_free(credentials);
     pool_free(pool);
     tlsctx_free(tls);

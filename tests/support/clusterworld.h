@@ -311,6 +311,6 @@ static inline size_t clusterworld_voters(const struct clusterworld *w, size_t at
         count += nodes->nodes[i].is_voter && !nodes->nodes[i].is_removed &&
                  nodes->nodes[i].silent_ms < UINT64_MAX;
     if (nodes)
-        published_unref(&nodes->value);
+        shared_ref_unref(&nodes->value);
     return count;
 }

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "cluster/cluster.h"
-#include "cluster/link/parcel.h"
-#include "node/im/core/live.h"
+#include "cluster/link/link_batch.h"
+#include "node/im/core/live_session.h"
 #include "node/im/sync/im_peer.h"
 #include "tests/support/imworld.h"
 
@@ -50,13 +50,13 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
     bool is_taken = false;
     for (int i = 0; i < IMCLUSTER_NODES; i++) {
         struct imworld *to = &c->nodes[i];
-        enum parcel_channel channel = PARCEL_LIVE;
+        enum link_batch_channel channel = LINK_BATCH_LIVE;
         struct span note;
         if (to == w || c->is_dead[i] || c->is_dead[w->node_id - 1] || !to->im ||
             c->is_deaf[i][w->node_id - 1] || (post->to && post->to != to->node_id))
             continue;
         struct cursor in = cursor_of(post->parcel.data, post->parcel.size);
-        while (parcel_next(&in, &channel, &note) == 1)
+        while (link_batch_next(&in, &channel, &note) == 1)
             im_peer_said(to->im, w->node_id, note);
         is_taken = true;
     }
@@ -206,22 +206,22 @@ static inline void imcluster_hear_of(struct imworld *w, const char *user, const 
                                      int priority)
 {
     struct strbuf note = {0};
-    struct live l = {.id = "provisional",
-                     .node_id = 2,
-                     .node_epoch = 1,
-                     .version = 1,
-                     .presence_n = 1,
-                     .bound_index = replica_applied(w->replica),
-                     .is_available = true,
-                     .has_client = true};
-    live_set_address(&l, span_text(user), span_text(resource));
+    struct live_session l = {.id = "provisional",
+                             .node_id = 2,
+                             .node_epoch = 1,
+                             .version = 1,
+                             .presence_n = 1,
+                             .bound_index = replica_applied(w->replica),
+                             .is_available = true,
+                             .has_client = true};
+    live_session_set_address(&l, span_text(user), span_text(resource));
     l.shown = presence_new(&(struct presence){.kind = PRESENCE_AVAILABLE,
                                               .priority = priority,
                                               .from = span_text(l.address),
                                               .body = SPAN("")});
-    live_pack(&l, NULL, (struct live_after){0}, &note);
+    live_session_pack(&l, NULL, (struct live_session_after){0}, &note);
     im_peer_said(w->im, l.node_id, strbuf_span(&note));
-    live_done(&l);
+    live_session_done(&l);
     strbuf_done(&note);
 }
 

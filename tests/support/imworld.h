@@ -20,7 +20,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "node/im/core/front.h"
+#include "node/im/core/frontend.h"
 #include "node/im/core/im.h"
 #include "node/im/core/session_state.h"
 #include "node/im/im_lifecycle.h"
@@ -290,10 +290,10 @@ static inline void imworld_remove(struct imworld *w)
 
 /* ---- A recording front ---------------------------------------------------------------- */
 
-static inline void imclient_describe(void *arg, struct front_description *about)
+static inline void imclient_describe(void *arg, struct frontend_description *about)
 {
     (void)arg;
-    *about = (struct front_description){"test", "127.0.0.1:1", "", ""};
+    *about = (struct frontend_description){"test", "127.0.0.1:1", "", ""};
 }
 
 static inline void imclient_render_packet(void *arg, const struct packet *p,
@@ -382,7 +382,7 @@ static inline void imclient_ended(void *arg, enum session_end why)
     c->session = NULL;
 }
 
-static const struct front imclient_front = {
+static const struct frontend imclient_front = {
     .describe = imclient_describe,
     .render_packet = imclient_render_packet,
     .render_presence = imclient_render_presence,

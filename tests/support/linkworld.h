@@ -88,7 +88,7 @@ static const struct rpc_method linkworld_methods[] = {
 };
 static const struct rpc_table linkworld_table = {linkworld_methods, 2};
 
-static inline void linkworld_received(uint64_t from, enum parcel_channel channel,
+static inline void linkworld_received(uint64_t from, enum link_batch_channel channel,
                                       struct span message, void *arg)
 {
     struct linkworld_node *n = arg;
@@ -99,8 +99,8 @@ static inline void linkworld_received(uint64_t from, enum parcel_channel channel
     n->got_count++;
     n->got_size += message.size;
     if (message.size < 100)
-        strbuf_printf(&n->got, "%u%s%.*s;", (unsigned)from, channel == PARCEL_STORE ? ":" : "~",
-                      SPAN_ARG(message));
+        strbuf_printf(&n->got, "%u%s%.*s;", (unsigned)from,
+                      channel == LINK_BATCH_STORE ? ":" : "~", SPAN_ARG(message));
 }
 
 static inline void linkworld_changed(uint64_t peer, bool is_up, int rc, const char *why,

@@ -9,7 +9,7 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/parcel.h"
+#include "cluster/link/link_batch.h"
 #include "cluster/live/livemesh.h"
 #include "tests/support/unit.h"
 
@@ -289,7 +289,7 @@ static inline void liveworld_post(struct liveworld_node *n, uint64_t to, bool wa
     struct cluster_post *post = mem_zeroed(1, sizeof(*post));
     post->to = to;
     post->wants_taken = wants_taken;
-    parcel_add(&post->parcel, PARCEL_LIVE, message);
+    link_batch_add(&post->parcel, LINK_BATCH_LIVE, message);
     livemesh_post(&n->mesh, post, n->world->now_ms);
 }
 

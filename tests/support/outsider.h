@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Somebody who serves a domain outside, through a gate (node/im/remote/gates.h). It writes down
- * what it is handed, one line a stanza:
+/* Somebody who serves a domain outside, through a gate (node/im/remote/remote_domain.h). It
+ * writes down what it is handed, one line a stanza:
  *
  *     M alice@d.example/a hello                        a message or request; behind it a
  * reason, when it comes back P alice@d.example/a x@gate.test available        presence, and
@@ -8,8 +8,8 @@
 #pragma once
 
 #include "node/im/core/im_worker.h"
-#include "node/im/remote/abroad.h"
-#include "node/im/remote/gates.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_presence.h"
 #include "tests/support/imcluster.h"
 
 #define GATE    "gate.test"
@@ -57,12 +57,12 @@ static inline void outsider_open(struct outsider *o, struct imworld *w)
                                             .replaced = outsider_replaced};
     *o = (struct outsider){.w = w};
     strbuf_add_byte(&o->heard, '\n');
-    o->gate = gates_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);
+    o->gate = remote_domain_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);
 }
 
 static inline void outsider_close(struct outsider *o)
 {
-    gates_close(o->gate);
+    remote_domain_close(o->gate);
     strbuf_done(&o->heard);
     *o = (struct outsider){0};
 }
@@ -103,7 +103,7 @@ static inline void outsider_say(const struct outsider *o, enum packet_class clas
                                                    .from = SPAN(CONTACT),
                                                    .to = span_text(to),
                                                    .body = span_text(text)});
-    gates_send(o->gate, p);
+    remote_domain_send(o->gate, p);
     packet_unref(p);
 }
 
@@ -115,14 +115,14 @@ static inline void outsider_show(const struct outsider *o, enum presence_kind ki
     if (!presence_is_subscription(&fields))
         fields.from = SPAN(CONTACT "/phone");
     struct presence *p = presence_new(&fields);
-    gates_send_presence(o->gate, p);
+    remote_domain_send_presence(o->gate, p);
     presence_unref(p);
 }
 
 /* The administrator lets the domain connect. */
 static inline void outsider_allow(struct imworld *w)
 {
-    imworld_set(w, REALM_SETTING GATE, "secret");
+    imworld_set(w, ROUTING_SETTING GATE, "secret");
 }
 
 /* Waits until the client's worker knows that the domain can be reached. */

@@ -17,9 +17,9 @@
 #include "replication/raft/readindex.h"
 #include "replication/replicator.h"
 #include "replication/snapshot/checkpoint.h"
-#include "replication/state/statebase.h"
 #include "replication/state/statecheck.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 #include "tests/support/tempdir.h"
 #include "tests/support/unit.h"
@@ -138,10 +138,10 @@ static inline void w_fetch(uint64_t index, uint64_t from, void *arg)
     ((struct node *)arg)->wanted_index = index;
 }
 
-static inline void w_retire(struct statebase *base, void *arg)
+static inline void w_retire(struct statedb_disk *base, void *arg)
 {
     (void)arg;
-    statebase_close(base);
+    statedb_disk_close(base);
 }
 
 static inline void w_outrun(void *arg)
@@ -337,7 +337,7 @@ static inline void world_pass(struct world *w, uint64_t ms)
 
 static inline bool is_up(const struct node *n)
 {
-    return n->replicator && cell_get(&n->shared.is_ready);
+    return n->replicator && atomic_cell_get(&n->shared.is_ready);
 }
 
 static inline struct node *leader_of(struct world *w)
@@ -345,7 +345,7 @@ static inline struct node *leader_of(struct world *w)
     struct node *leader = NULL;
     for (size_t i = 0; i < NODES_MAX; i++)
         if (w->nodes[i].replicator && !w->nodes[i].is_cut_off &&
-            cell_get(&w->nodes[i].shared.is_leader))
+            atomic_cell_get(&w->nodes[i].shared.is_leader))
             leader = &w->nodes[i];
     assert_non_null(leader);
     return leader;

@@ -20,7 +20,7 @@
 #include "replication/raft/command_level.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -380,7 +380,7 @@ static inline void store_component(struct store *s, const char *domain)
 {
     Store__SettingSet c = STORE__SETTING_SET__INIT;
     char name[160];
-    (void)snprintf(name, sizeof(name), REALM_SETTING "%s", domain);
+    (void)snprintf(name, sizeof(name), ROUTING_SETTING "%s", domain);
     c.name = name;
     c.value = store_text(s, "secret");
     if (store_apply(s, STORE_COMMAND(SETTING_SET, setting_set, &c)).outcome !=

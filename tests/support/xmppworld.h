@@ -4,9 +4,9 @@
  * is sent as text. */
 #pragma once
 
-#include "node/xmpp/core/line.h"
+#include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_metrics.h"
-#include "node/xmpp/session/xmpp_front.h"
+#include "node/xmpp/session/xmpp_session.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 #include "tests/support/imworld.h"
@@ -16,7 +16,7 @@ static struct pool *xmppclient_pool; /* a test that changes passwords makes one 
 
 struct xmppclient {
     struct imworld *w;
-    struct line *line;
+    struct stream_channel *line;
     char user[64];
     struct strbuf wire; /* all that was written, stanzas behind each other */
     size_t read;        /* bytes of it that the test has looked at */
@@ -24,7 +24,7 @@ struct xmppclient {
     uint32_t h;
     char address[128];
     char enabled[512]; /* by Bind 2 */
-    enum line_answer_kind answer;
+    enum stream_channel_answer_kind answer;
     int condition;
     unsigned answer_count;
     bool has_h, is_shut, is_released;
@@ -32,7 +32,7 @@ struct xmppclient {
     unsigned pause_count;
 };
 
-static inline void xmppclient_answered(void *arg, const struct line_answer *answer)
+static inline void xmppclient_answered(void *arg, const struct stream_channel_answer *answer)
 {
     struct xmppclient *c = arg;
     c->answer = answer->kind;
@@ -73,11 +73,11 @@ static inline void xmppclient_released(void *arg)
     c->line = NULL;
 }
 
-static const struct line_lower xmppclient_lower = {.answered = xmppclient_answered,
-                                                   .write = xmppclient_written,
-                                                   .pause = xmppclient_paused,
-                                                   .shut = xmppclient_shut,
-                                                   .released = xmppclient_released};
+static const struct stream_channel_lower xmppclient_lower = {.answered = xmppclient_answered,
+                                                             .write = xmppclient_written,
+                                                             .pause = xmppclient_paused,
+                                                             .shut = xmppclient_shut,
+                                                             .released = xmppclient_released};
 
 /* A signed-in connection without a session. */
 static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, const char *user)
@@ -87,20 +87,21 @@ static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, cons
         xmpp_metrics_init(&metrics);
     *c = (struct xmppclient){.w = w};
     (void)snprintf(c->user, sizeof(c->user), "%s@" IMWORLD_DOMAIN, user);
-    const struct xmpp_front_client client = {.user = span_text(c->user),
-                                             .lang = SPAN("en"),
-                                             .address = SPAN("127.0.0.1:1"),
-                                             .tls = SPAN("TLSv1.3"),
-                                             .metrics = &metrics,
-                                             .pool = xmppclient_pool};
-    c->line = line_new(w->loops[0], &xmppclient_lower, c, im_loop_of(w->im, client.user));
-    assert_int_equal(xmpp_front_start(w->im, c->line, &client), 0);
+    const struct xmpp_session_client client = {.user = span_text(c->user),
+                                               .lang = SPAN("en"),
+                                               .address = SPAN("127.0.0.1:1"),
+                                               .tls = SPAN("TLSv1.3"),
+                                               .metrics = &metrics,
+                                               .pool = xmppclient_pool};
+    c->line =
+        stream_channel_new(w->loops[0], &xmppclient_lower, c, im_loop_of(w->im, client.user));
+    assert_int_equal(xmpp_session_start(w->im, c->line, &client), 0);
 }
 
 static inline void xmppclient_bind(struct xmppclient *c, const char *resource)
 {
     const unsigned before = c->answer_count;
-    line_bind(c->line, span_text(resource), 0);
+    stream_channel_bind(c->line, span_text(resource), 0);
     IMWORLD_UNTIL(c->w, c->answer_count > before);
 }
 
@@ -109,10 +110,10 @@ static inline void xmppclient_send(struct xmppclient *c, const char *text)
 {
     struct arena arena = {0};
     struct xml_node *node = xml_text_parse(&arena, text);
-    int rc = line_stanza(c->line, &arena, node);
+    int rc = stream_channel_stanza(c->line, &arena, node);
     while (rc == ERR_FULL) {
         imworld_turn(c->w);
-        rc = line_stanza(c->line, &arena, node);
+        rc = stream_channel_stanza(c->line, &arena, node);
     }
     assert_int_equal(rc, 0);
 }
@@ -157,7 +158,7 @@ static inline void xmppclient_sign_in(struct xmppclient *c, struct imworld *w, c
 {
     xmppclient_open(c, w, user);
     xmppclient_bind(c, resource);
-    assert_int_equal(c->answer, LINE_BOUND);
+    assert_int_equal(c->answer, STREAM_CHANNEL_BOUND);
     xmppclient_send(c, "<presence/>");
     xmppclient_settle(c);
     xmppclient_forget(c);
@@ -167,7 +168,7 @@ static inline void xmppclient_sign_in(struct xmppclient *c, struct imworld *w, c
 static inline void xmppclient_leave(struct xmppclient *c, bool is_orderly)
 {
     if (c->line) {
-        line_gone(c->line, is_orderly);
+        stream_channel_gone(c->line, is_orderly);
         IMWORLD_UNTIL(c->w, c->is_released);
     }
 }

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/sys/dirtree.h"
-#include "base/sys/sealing.h"
+#include "base/sys/file_cipher.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -20,7 +20,7 @@ struct cli_backupfile {
     char *path;
     struct strbuf beside; /* where it is written; empty: it is in its place, or being read */
     FILE *file;
-    struct sealing *sealing;
+    struct file_cipher *sealing;
     struct strbuf sealed, plain; /* bytes on their way */
     Presenced__Admin__V1__Backup *about;
     uint64_t left; /* bytes of the files that are to come */
@@ -63,7 +63,7 @@ void cli_backupfile_close(struct cli_backupfile *f)
         (void)fclose(f->file);
     if (f->beside.size > 0)
         (void)unlink(f->beside.data);
-    sealing_free(f->sealing);
+    file_cipher_free(f->sealing);
     if (f->about)
         presenced__admin__v1__backup__free_unpacked(f->about, NULL);
     strbuf_done(&f->beside);
@@ -111,14 +111,14 @@ int cli_backupfile_create(const char *path, struct span passphrase,
     f->file = fdopen(fd, "w");
     if (!f->file)
         return file_failed(path);
-    f->sealing = sealing_new(passphrase, SEALING_COST, &f->sealed);
+    f->sealing = file_cipher_new(passphrase, FILE_CIPHER_COST, &f->sealed);
     *ret_file = STEAL(f);
     return CLI_EXIT_OK;
 }
 
 int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last)
 {
-    sealing_add(f->sealing, piece, is_last, &f->sealed);
+    file_cipher_add(f->sealing, piece, is_last, &f->sealed);
     return file_write_sealed(f);
 }
 
@@ -169,7 +169,7 @@ static int file_next_piece(struct cli_backupfile *f)
     int rc = 0;
     do {
         struct cursor in = cursor_of(f->sealed.data, f->sealed.size);
-        rc = sealing_next(f->sealing, &in, &f->plain);
+        rc = file_cipher_next(f->sealing, &in, &f->plain);
         strbuf_consume(&f->sealed, f->sealed.size - cursor_left(&in));
     } while (rc == 0 && file_read_more(f));
     if (ferror(f->file))
@@ -180,7 +180,7 @@ static int file_next_piece(struct cli_backupfile *f)
 /* Nothing may follow the last piece. */
 static bool file_is_over(struct cli_backupfile *f)
 {
-    return sealing_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);
+    return file_cipher_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);
 }
 
 static int file_read_about(struct cli_backupfile *f)
@@ -203,13 +203,13 @@ int cli_backupfile_open(const char *path, struct span passphrase,
     f->file = fopen(path, "re");
     if (!f->file)
         return file_failed(path); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
-    while (f->sealed.size < SEALING_HEAD_SIZE && file_read_more(f)) {
+    while (f->sealed.size < FILE_CIPHER_HEAD_SIZE && file_read_more(f)) {
     }
-    const int rc = sealing_open(
-        passphrase, span_first(strbuf_span(&f->sealed), SEALING_HEAD_SIZE), &f->sealing);
+    const int rc = file_cipher_open(
+        passphrase, span_first(strbuf_span(&f->sealed), FILE_CIPHER_HEAD_SIZE), &f->sealing);
     if (rc < 0)
         return file_is_refused(f, rc);
-    strbuf_consume(&f->sealed, SEALING_HEAD_SIZE);
+    strbuf_consume(&f->sealed, FILE_CIPHER_HEAD_SIZE);
     const int exit_code = file_read_about(f);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;

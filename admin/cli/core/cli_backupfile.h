@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Encrypted backup file (base/sys/sealing.h), streamed in chunks so that it is never fully in
- * memory. The first chunk is a Presenced__Admin__V1__Backup, followed by the concatenated
+/* Encrypted backup file (base/sys/file_cipher.h), streamed in chunks so that it is never fully
+ * in memory. The first chunk is a Presenced__Admin__V1__Backup, followed by the concatenated
  * contents of its files and an empty final chunk.
  *
  * Functions print their own errors and return an exit code, CLI_EXIT_OK on success. */

@@ -115,18 +115,18 @@ struct span im_resource(struct span address)
 
 bool im_is_local(const struct im *im, struct span address)
 {
-    return realm_serves(im_view(im), im_domain(im), realm_domain(address)) == 1;
+    return routing_serves(im_view(im), im_domain(im), routing_domain(address)) == 1;
 }
 
-enum realm im_realm(const struct im *im, struct span address)
+enum routing im_realm(const struct im *im, struct span address)
 {
-    const int rc = realm_of(im_view(im), im_domain(im), address);
-    return rc < 0 ? REALM_ELSEWHERE : (enum realm)rc;
+    const int rc = routing_of(im_view(im), im_domain(im), address);
+    return rc < 0 ? ROUTING_ELSEWHERE : (enum routing)rc;
 }
 
 struct span im_actor(const struct im *im, struct span address)
 {
-    return im_is_local(im, address) ? im_bare(address) : realm_domain(address);
+    return im_is_local(im, address) ? im_bare(address) : routing_domain(address);
 }
 
 void im_counts(const struct im *im, struct im_counts *ret_counts)

@@ -16,7 +16,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "node/im/session/session.h"
-#include "replication/read/realm.h"
+#include "replication/read/routing.h"
 
 struct cluster_post;
 struct im;
@@ -37,10 +37,10 @@ struct im_settings {
     uint32_t item_nodes_max;    /* PEP nodes per user: 256 */
     uint32_t items_max;         /* items per PEP node: 1,000 */
     uint64_t items_size_max;    /* published bytes per user: 16 MiB */
-    uint32_t unreached_ms;      /* see unreached.h: 10,000 */
+    uint32_t unreached_ms;      /* see push_trigger.h: 10,000 */
     uint32_t silence_ms;        /* idle time before a client is pinged: 600,000 */
     uint32_t answer_ms;         /* timeout for a client's acknowledgement: 60,000 */
-    uint32_t unread_stanzas;    /* queued per client, see outbound.h: 5,000 */
+    uint32_t unread_stanzas;    /* queued per client, see outbound_queue.h: 5,000 */
     uint64_t unread_max;        /* queued bytes per client: 4 MiB */
     bool has_messages;          /* users may send messages: true */
     bool has_offline;           /* store messages for offline users: true */
@@ -88,7 +88,7 @@ const struct statedb_view *im_view(const struct im *im); /* for reads, any threa
 struct span im_domain(const struct im *im); /* default domain; base of room and upload names */
 /* Whether the JID belongs to a domain of the cluster, and otherwise what serves it. */
 bool im_is_local(const struct im *im, struct span address);
-enum realm im_realm(const struct im *im, struct span address);
+enum routing im_realm(const struct im *im, struct span address);
 /* The key that selects a JID's worker: the bare JID if it is local, otherwise its domain. */
 struct span im_actor(const struct im *im, struct span address);
 /* Parts of a normalized JID. */

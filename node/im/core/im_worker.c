@@ -110,7 +110,7 @@ void im_worker_settled(struct im_worker *w)
 
 bool im_worker_reaches(const struct im_worker *w, struct span address)
 {
-    return im_is_local(w->im, address) || hashmap_find(&w->abroad, realm_domain(address));
+    return im_is_local(w->im, address) || hashmap_find(&w->abroad, routing_domain(address));
 }
 
 bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)
@@ -130,7 +130,7 @@ uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64
     if (node == config->node_id)
         return epoch < config->node_epoch ? 1 : 0;
     for (size_t i = 0; i < w->inlet.peer_count; i++) {
-        const struct inlet_peer *peer = &w->inlet.peers[i];
+        const struct live_receive_peer *peer = &w->inlet.peers[i];
         if (peer->node == node)
             return epoch < peer->epoch ? peer->former_lost_ms : peer->lost_ms;
     }

@@ -9,20 +9,20 @@
 
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
+#include "node/im/core/actor_msg.h"
 #include "node/im/core/im.h"
-#include "node/im/core/note.h"
-#include "node/im/core/recent.h"
-#include "node/im/message/outage.h"
+#include "node/im/core/recent_changes.h"
+#include "node/im/message/degraded_mode.h"
+#include "node/im/message/push_trigger.h"
 #include "node/im/message/trace.h"
-#include "node/im/message/unreached.h"
-#include "node/im/room/absence.h"
+#include "node/im/room/room_catchup.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
-#include "node/im/stream/marks.h"
 #include "node/im/stream/progress.h"
+#include "node/im/stream/sendmarks.h"
 #include "node/im/sync/feed.h"
-#include "node/im/sync/inlet.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/sync/live_receive.h"
+#include "node/im/sync/live_send.h"
 
 struct metric;
 
@@ -43,29 +43,29 @@ struct im_worker {
     struct im_settings settings;
     struct hashmap users;    /* bare JID to struct user */
     struct hashmap sessions; /* id to struct session, while it can be resumed */
-    struct hashmap copies;   /* id to struct live: mirrors of other nodes' sessions */
-    struct hashmap gates;    /* domain to struct gate_place (gates.h) */
-    struct hashmap abroad;   /* reachable remote domains (abroad.h) */
+    struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
+    struct hashmap gates;    /* domain to struct gate_place (remote_domain.h) */
+    struct hashmap abroad;   /* reachable remote domains (remote_presence.h) */
     struct feed feed;
-    struct marks marks;
+    struct sendmarks marks;
     struct progress progress;
     struct orphans orphans;
-    struct outage outage;
+    struct degraded_mode outage;
     struct drain drain;
-    struct outlet outlet;
-    struct inlet inlet;
+    struct live_send outlet;
+    struct live_receive inlet;
     struct session *leaving; /* ended sessions whose input is not all in the log yet */
     size_t peer_count;       /* nodes that receive this worker's notes */
     struct user *slimming;   /* users with caches to evict, linked by slim_next */
     struct message slim;
-    struct note_outbox *outboxes; /* indexed by worker */
+    struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
     size_t pending; /* proposals in flight, and objects that wait for them */
     struct metric *gauges[IM_WORKER_GAUGES];
-    struct recent recent;
-    struct unreached unreached;
-    struct hashmap rooms; /* JID to struct attendance_room, for rooms with local occupants */
-    struct absence_log absences;
+    struct recent_changes recent;
+    struct push_trigger unreached;
+    struct hashmap rooms; /* JID to struct occupancy_room, for rooms with local occupants */
+    struct room_catchup_log absences;
     struct trace trace;
     bool is_open, is_closing, is_closed, is_slim_asked;
     bool is_alone; /* no other node of the cluster serves users */

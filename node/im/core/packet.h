@@ -24,10 +24,10 @@ enum packet_kind {
     PACKET_SET = 6,         /* write request */
     PACKET_REPLY = 7,       /* reply to a request */
     PACKET_REPLY_FAULT = 8, /* error reply to a request */
-    /* PEP event (eventing.h), never stored. The body is a packed Store__FeedRow whose body is
+    /* PEP event (pep_notify.h), never stored. The body is a packed Store__FeedRow whose body is
      * the item's payload. */
     PACKET_EVENT = 9,
-    /* Room event (attendance.h), never stored. The body is a packed Store__FeedRow. */
+    /* Room event (occupancy.h), never stored. The body is a packed Store__FeedRow. */
     PACKET_ROOM = 10,
     /* See announcement.h; never stored. The body is a packed Store__Announce. */
     PACKET_ANNOUNCEMENT = 11,
@@ -123,6 +123,6 @@ static inline bool packet_is_message(const struct packet *p)
     return p->kind <= PACKET_FAULT;
 }
 
-/* Maps a reason received from another node to the static string of front.h. Unknown reasons
+/* Maps a reason received from another node to the static string of frontend.h. Unknown reasons
  * become "service-unavailable". */
 const char *packet_reason(const char *word);

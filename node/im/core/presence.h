@@ -20,7 +20,7 @@ enum presence_kind {
     PRESENCE_CANCEL, /* unsubscribe */
     PRESENCE_DENY,   /* unsubscribed */
     PRESENCE_FAULT,  /* error reply to one of the above */
-    PRESENCE_PROBE,  /* probe from or to a remote domain (gates.h) */
+    PRESENCE_PROBE,  /* probe from or to a remote domain (remote_domain.h) */
 };
 enum { PRESENCE_KINDS = PRESENCE_PROBE + 1 };
 
@@ -32,7 +32,7 @@ struct presence {
     struct span to;   /* SPAN_NONE: broadcast */
     struct span id, lang;
     struct span body;   /* opaque payload */
-    const char *reason; /* server-generated FAULT: static string, see front.h */
+    const char *reason; /* server-generated FAULT: static string, see frontend.h */
     uint64_t stamp_us;  /* wall clock at receipt from the client; 0 if unknown */
 };
 

@@ -9,19 +9,19 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
-#include "node/im/core/front.h"
-#include "node/im/core/live.h"
-#include "node/im/message/early.h"
-#include "node/im/presence/eventing.h"
+#include "node/im/core/frontend.h"
+#include "node/im/core/live_session.h"
+#include "node/im/message/early_delivery.h"
+#include "node/im/presence/pep_notify.h"
 #include "node/im/session/session.h"
-#include "node/im/stream/inbound.h"
-#include "node/im/stream/outbound.h"
-#include "node/im/stream/passage.h"
-#include "node/im/stream/reach.h"
+#include "node/im/stream/fanout_limit.h"
+#include "node/im/stream/inbound_seq.h"
+#include "node/im/stream/order_barrier.h"
+#include "node/im/stream/outbound_queue.h"
 #include "replication/raft/proposal.h"
 
-struct attendance;
-struct work;
+struct occupancy;
+struct pending_op;
 struct user;
 
 struct session {
@@ -29,28 +29,28 @@ struct session {
     struct user *user;                             /* outlives the session */
     struct session *next;                          /* in the user's list */
     struct session *leaving_next, **leaving_where; /* in the worker's list of ended sessions */
-    struct live live;                              /* the part that other nodes mirror */
+    struct live_session live;                      /* the part that other nodes mirror */
 
-    const struct front *front; /* NULL while detached */
+    const struct frontend *front; /* NULL while detached */
     void *arg;
     uint64_t front_ms; /* loop time when this front end attached */
 
     /* From the client. */
-    struct inbound inbound;
-    struct work *works, *works_tail; /* pending operations, ordered by n */
-    struct passage_log said;
+    struct inbound_seq inbound;
+    struct pending_op *works, *works_tail; /* pending operations, ordered by n */
+    struct order_barrier_log said;
     uint64_t safe_told;
     /* advertised resume window; a shorter setting does not reduce it */
     uint32_t window_told_ms;
-    struct reach reach;
+    struct fanout_limit reach;
 
     /* To the client. */
-    struct outbound outbound;
-    struct early early;
-    struct eventing eventing;
-    struct attendance *attendances; /* its room occupancies */
-    uint64_t flushed_to;            /* inbox rows up to here were flushed; 0: not flushed */
-    uint64_t queried_to;            /* it may have seen archive rows up to here; 0: no query */
+    struct outbound_queue outbound;
+    struct early_delivery early;
+    struct pep_notify eventing;
+    struct occupancy *attendances; /* its room occupancies */
+    uint64_t flushed_to;           /* inbox rows up to here were flushed; 0: not flushed */
+    uint64_t queried_to;           /* it may have seen archive rows up to here; 0: no query */
 
     /* Progress not yet written to the store. */
     struct session *progress_next;
@@ -76,6 +76,7 @@ struct session {
     bool is_doomed;
     bool is_orderly; /* closed by its client, so the last count is final */
     bool is_fenced;  /* the store rejects its commands */
-    bool is_dropped; /* ending, and input not in the log is discarded: see intake_drop() */
+    bool is_dropped; /* ending, and input not in the log is discarded: see session_input_drop()
+                      */
     bool is_farewell_sent;
 };

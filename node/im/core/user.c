@@ -169,7 +169,7 @@ bool user_blocks(struct user *u, struct span address)
         return false;
     /* XEP-0191: user@domain/resource, user@domain, domain/resource, domain. */
     const struct span bare = im_bare(address);
-    const struct span domain = realm_domain(address);
+    const struct span domain = routing_domain(address);
     const size_t behind = (size_t)(domain.ptr - address.ptr);
     return hashmap_find(&u->blocks, address) || hashmap_find(&u->blocks, bare) ||
            hashmap_find(&u->blocks, span_from(address, behind)) ||
@@ -268,25 +268,25 @@ void user_free(struct user *u)
     free(u);
 }
 
-void user_add_live(struct user *u, struct live *l)
+void user_add_live(struct user *u, struct live_session *l)
 {
     l->next = u->lives;
     u->lives = l;
 }
 
-void user_remove_live(struct user *u, struct live *l)
+void user_remove_live(struct user *u, struct live_session *l)
 {
-    struct live **link = &u->lives;
+    struct live_session **link = &u->lives;
     while (*link != l)
         link = &(*link)->next;
     *link = l->next;
     l->next = NULL;
 }
 
-struct live *user_live(const struct user *u, struct span resource)
+struct live_session *user_live(const struct user *u, struct span resource)
 {
-    struct live *found = NULL;
-    for (struct live *l = u->lives; l; l = l->next)
+    struct live_session *found = NULL;
+    for (struct live_session *l = u->lives; l; l = l->next)
         if (span_equal(l->resource, resource) && (!found || found->is_replaced))
             found = l;
     return found;

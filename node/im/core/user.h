@@ -20,7 +20,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
-struct live;
+struct live_session;
 struct session;
 struct session_request;
 
@@ -41,11 +41,11 @@ struct user {
     char *name;               /* bare JID */
     struct session *sessions; /* served here */
     size_t session_count;
-    struct live *lives;               /* records of all its sessions in the cluster */
-    struct hashmap roster;            /* contact to struct user_contact */
-    struct hashmap blocks;            /* set of blocked JIDs */
-    struct hashmap rows;              /* index, 8 bytes, to struct user_row */
-    struct hashmap seen_abroad;       /* remote full JIDs that local clients see: abroad.h */
+    struct live_session *lives; /* records of all its sessions in the cluster */
+    struct hashmap roster;      /* contact to struct user_contact */
+    struct hashmap blocks;      /* set of blocked JIDs */
+    struct hashmap rows;        /* index, 8 bytes, to struct user_row */
+    struct hashmap seen_abroad; /* remote full JIDs that local clients see: remote_presence.h */
     struct session_request *requests; /* binds and resumes in progress */
     size_t pending;                   /* outstanding answers that need this struct */
     struct message reap;
@@ -73,11 +73,11 @@ struct span user_name(const struct user *u);
 void user_add_session(struct user *u, struct session *s);
 void user_remove_session(struct user *u, struct session *s);
 /* Adds or removes the mirror of a session on another node. */
-void user_add_live(struct user *u, struct live *l);
-void user_remove_live(struct user *u, struct live *l);
+void user_add_live(struct user *u, struct live_session *l);
+void user_remove_live(struct user *u, struct live_session *l);
 /* Finds a resource's session on any node. One that is being replaced has the lowest
  * priority. */
-struct live *user_live(const struct user *u, struct span resource);
+struct live_session *user_live(const struct user *u, struct span resource);
 
 /* The subscription state of a contact; all false if it is not in the roster. */
 struct user_contact user_contact(struct user *u, struct span contact);

@@ -5,9 +5,9 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/stream/output.h"
+#include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 
 static struct packet *announcement_packet(const struct im_worker *w,
                                           const Store__Announce *said)
@@ -31,7 +31,7 @@ void announcement_tell(struct im_worker *w, const Store__Announce *said)
         const struct user *u = value;
         for (struct session *s = u->sessions; s; s = s->next)
             if (s->live.is_available && !s->is_ending)
-                output_packet(s, p, PACKET_WRAP_NONE, false, false);
+                session_output_packet(s, p, PACKET_WRAP_NONE, false, false);
     }
     packet_unref(p);
 }
@@ -40,11 +40,11 @@ static void announcement_greet_with(struct session *s, Store__Announce__Kind kin
                                     uint64_t away_since_us)
 {
     Store__AnnouncementRow *row = NULL;
-    if (read_note_announcement(im_view(s->worker->im), kind, &row) != 1)
+    if (read_account_announcement(im_view(s->worker->im), kind, &row) != 1)
         return;
     if (row->stamp_us > away_since_us) {
         struct packet *p = announcement_packet(s->worker, row->announce);
-        output_packet(s, p, PACKET_WRAP_NONE, false, false);
+        session_output_packet(s, p, PACKET_WRAP_NONE, false, false);
         packet_unref(p);
     }
     store__announcement_row__free_unpacked(row, NULL);
@@ -55,7 +55,7 @@ static void announcement_greet_with(struct session *s, Store__Announce__Kind kin
 void announcement_greet(struct session *s)
 {
     Store__UserRow *row = NULL;
-    for (const struct live *l = s->user->lives; l; l = l->next)
+    for (const struct live_session *l = s->user->lives; l; l = l->next)
         if (l != &s->live && l->is_available)
             return;
     if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1)

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "node/im/core/im_worker.h"
-#include "node/im/core/live.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/stream/output.h"
-#include "node/im/sync/inlet.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_receive.h"
+#include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
 
 enum { PLACES_MAX = 256 }; /* above any sessions_max */
@@ -83,13 +83,13 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
 
 /* Hands one copy of a live packet to a session, wherever it is served. False: it cannot be
  * reached. */
-static bool delivery_pass(struct im_worker *w, const struct live *to, struct packet *p,
+static bool delivery_pass(struct im_worker *w, const struct live_session *to, struct packet *p,
                           enum packet_wrap wrap, uint64_t after_index)
 {
     if (to->session)
-        output_packet(to->session, p, wrap, false, false);
+        session_output_packet(to->session, p, wrap, false, false);
     return to->session || (im_worker_has_peer(w, to->node_id, to->node_epoch) &&
-                           outlet_packet(w, to, p, wrap, after_index) == 0);
+                           live_send_packet(w, to, p, wrap, after_index) == 0);
 }
 
 /* What is handed out, beside the packet. */
@@ -116,12 +116,12 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
 {
     static const enum packet_wrap wraps[] = {
         [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
-    struct live *lives[PLACES_MAX];
+    struct live_session *lives[PLACES_MAX];
     struct delivery_place places[PLACES_MAX] = {0};
     enum delivery_share shares[PLACES_MAX];
     const struct span resource = im_resource(p->to);
     size_t count = 0;
-    for (struct live *l = u->lives; l && count < PLACES_MAX; l = l->next) {
+    for (struct live_session *l = u->lives; l && count < PLACES_MAX; l = l->next) {
         if (l->is_replaced)
             continue;
         lives[count] = l;
@@ -140,7 +140,7 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
         if (s || !job->is_row)
             trace_add(u->worker, delivery_trace(shares[i], p, s), p, lives[i]->resource);
         if (job->is_row && s)
-            output_packet(s, p, wraps[shares[i]], job->is_delayed, true);
+            session_output_packet(s, p, wraps[shares[i]], job->is_delayed, true);
         else if (!job->is_row &&
                  !delivery_pass(u->worker, lives[i], p, wraps[shares[i]], job->after_index) &&
                  packet_is_request(p))
@@ -156,22 +156,22 @@ void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
 {
     if (p->kind == PACKET_FAULT || p->kind == PACKET_REPLY || p->kind == PACKET_REPLY_FAULT)
         return; /* nothing ever answers an error */
-    struct note *n = note_new(NOTE_BOUNCE);
-    note_add_user(n, im_bare(p->from));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_BOUNCE);
+    actor_msg_add_user(n, im_bare(p->from));
     n->packet = packet_ref(p);
     n->reason = reason;
-    note_send(w, n);
+    actor_msg_send(w, n);
 }
 
 void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
                       const char *reason)
 {
     const struct user *u = user_find(w, user);
-    const struct live *l = u ? user_live(u, im_resource(p->from)) : NULL;
+    const struct live_session *l = u ? user_live(u, im_resource(p->from)) : NULL;
     if (l && l->session)
-        output_bounce(l->session, p, reason, 0);
+        session_output_bounce(l->session, p, reason, 0);
     else if (l)
-        outlet_bounce(w, l, p, reason);
+        live_send_bounce(w, l, p, reason);
 }
 
 /* Nobody by that name is told apart from somebody who is away only by what an unknown
@@ -190,7 +190,7 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
 {
     struct user *u = user_find(w, user);
     const bool is_blocked = u && user_blocks(u, p->from);
-    if (early_is(p)) { /* what becomes of it the log will say */
+    if (early_delivery_is(p)) { /* what becomes of it the log will say */
         if (u && !is_blocked)
             delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});
         return;
@@ -226,20 +226,20 @@ void delivery_carbon_to(struct session *s, struct span sender_id, struct packet 
 {
     if (p->is_carbon_sent && !p->is_private && s->live.has_carbons &&
         !span_equal(im_bare(p->to), s->live.bare) && !span_equal(session_info_id(s), sender_id))
-        output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
+        session_output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
 }
 
 void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
 {
     if (!p->is_carbon_sent || p->is_private)
         return;
-    for (const struct live *l = u->lives; l; l = l->next) {
+    for (const struct live_session *l = u->lives; l; l = l->next) {
         if (!l->has_carbons || span_equal(span_of(l->id, SESSION_ID_SIZE), sender_id))
             continue;
         if (p->index == 0)
             (void)delivery_pass(u->worker, l, p, PACKET_WRAP_CARBON_SENT, 0);
         else if (l->session)
-            output_packet(l->session, p, PACKET_WRAP_CARBON_SENT, false, false);
+            session_output_packet(l->session, p, PACKET_WRAP_CARBON_SENT, false, false);
     }
 }
 

@@ -7,8 +7,8 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
-#include "node/im/stream/output.h"
 #include "node/im/stream/progress.h"
+#include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 
 struct inbox_walk {
@@ -38,7 +38,7 @@ static bool inbox_is_held(const struct session *wants, uint64_t index)
         return false;
     for (const struct session *s = wants->user->sessions; s; s = s->next)
         if ((s == wants || s->front) && !s->is_ending &&
-            outbound_has_message(&s->outbound, index))
+            outbound_queue_has_message(&s->outbound, index))
             return true;
     return false;
 }
@@ -63,7 +63,7 @@ static bool inbox_flush_row(uint64_t index, const Store__InboxRow *row, void *ar
         progress_confirm(walk->session, index, false);
         return true;
     }
-    output_inbox(walk->session, index);
+    session_output_inbox(walk->session, index);
     return true;
 }
 
@@ -85,8 +85,8 @@ static bool inbox_spread_row(uint64_t index, const Store__InboxRow *row, void *a
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE || user_row(walk->user, index))
         return true;
     for (struct session *s = walk->user->sessions; s; s = s->next)
-        if (live_takes_messages(&s->live))
-            output_inbox(s, index);
+        if (live_session_takes_messages(&s->live))
+            session_output_inbox(s, index);
     return true;
 }
 
@@ -95,7 +95,8 @@ void inbox_spread(struct user *u)
     struct inbox_walk walk = {u, NULL, u->worker->feed.position};
     bool is_anybody_there = false;
     for (const struct session *s = u->sessions; s; s = s->next)
-        is_anybody_there = is_anybody_there || (live_takes_messages(&s->live) && !s->is_ending);
+        is_anybody_there =
+            is_anybody_there || (live_session_takes_messages(&s->live) && !s->is_ending);
     if (!is_anybody_there)
         return;
     const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_spread_row, &walk);

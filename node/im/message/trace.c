@@ -13,7 +13,7 @@
 #include "base/util/utf8.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/sync/live_send.h"
 
 static void trace_copy(char *room, size_t size, struct span text)
 {
@@ -161,7 +161,7 @@ static void trace_say(struct im_worker *w, uint64_t to, struct span user, Live__
     Live__Note note = LIVE__NOTE__INIT;
     note.body_case = LIVE__NOTE__BODY_TRACE;
     note.trace = trace;
-    outlet_say(w, to, user, &note);
+    live_send_say(w, to, user, &note);
 }
 
 static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note *note)

@@ -6,22 +6,22 @@
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/live.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/announcement.h"
 #include "node/im/message/inbox.h"
-#include "node/im/remote/abroad.h"
-#include "node/im/stream/held.h"
-#include "node/im/stream/output.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/remote/remote_presence.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
 
 /* ---- Sending -------------------------------------------------------------------------- */
 
 /* Presence of the session; p NULL: unavailable without a word. */
-static struct presence *availability_made(const struct live *l, const struct presence *p,
-                                          struct span to)
+static struct presence *availability_made(const struct live_session *l,
+                                          const struct presence *p, struct span to)
 {
     struct presence fields = p ? *p : (struct presence){.kind = PRESENCE_UNAVAILABLE};
     fields.from = span_text(l->address);
@@ -32,25 +32,25 @@ static struct presence *availability_made(const struct live *l, const struct pre
 }
 
 /* To somebody who is served here, if he is: each node serves its own. */
-static void availability_send(struct user *u, const struct live *l, struct span to,
+static void availability_send(struct user *u, const struct live_session *l, struct span to,
                               const struct presence *p, uint64_t after_index, bool is_directed)
 {
     struct im_worker *w = u->worker;
     if (!im_worker_reaches(w, to))
         return;
-    struct note *n = note_new(NOTE_PRESENCE);
-    note_add_user(n, im_bare(to));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(n, im_bare(to));
     n->presence = availability_made(l, p, is_directed ? to : SPAN_NONE);
     n->after_index = after_index > l->last_put ? after_index : l->last_put;
     n->is_directed = is_directed;
-    note_send(w, n);
+    actor_msg_send(w, n);
 }
 
 struct availability_fan {
     struct user *user;
-    struct live *live;
+    struct live_session *live;
     uint64_t n;
-    struct note_fan fan;
+    struct actor_msg_fan fan;
 };
 
 static void availability_fan_out(struct span contact, struct user_contact c, void *arg)
@@ -62,38 +62,39 @@ static void availability_fan_out(struct span contact, struct user_contact c, voi
         span_equal(contact, a->live->bare))
         return;
     if (s)
-        held_outdate(s, contact);
-    if (s && held_is_behind(s, contact)) {
-        struct note *note = note_new(NOTE_PRESENCE);
-        note_add_user(note, contact);
+        hold_queue_outdate(s, contact);
+    if (s && hold_queue_is_behind(s, contact)) {
+        struct actor_msg *note = actor_msg_new(ACTOR_MSG_PRESENCE);
+        actor_msg_add_user(note, contact);
         note->presence = presence_ref(a->fan.presence);
-        held_put(s, a->n, note);
+        hold_queue_put(s, a->n, note);
     } else {
-        note_fan_add(&a->fan, contact);
+        actor_msg_fan_add(&a->fan, contact);
     }
 }
 
 /* To everybody here who is subscribed and to the user's own resources. Where a message of this
  * session to a contact is not committed yet, the presence waits behind it (M2). */
-static void availability_broadcast(struct user *u, struct live *l, uint64_t n,
+static void availability_broadcast(struct user *u, struct live_session *l, uint64_t n,
                                    struct presence *p)
 {
     struct availability_fan a = {.user = u,
                                  .live = l,
                                  .n = n,
                                  .fan = {.from = u->worker,
-                                         .kind = NOTE_PRESENCE,
+                                         .kind = ACTOR_MSG_PRESENCE,
                                          .presence = p,
                                          .after_index = l->last_put}};
-    note_fan_open(&a.fan);
+    actor_msg_fan_open(&a.fan);
     user_each_contact(u, availability_fan_out, &a);
-    note_fan_add(&a.fan, l->bare);
-    note_fan_close(&a.fan);
+    actor_msg_fan_add(&a.fan, l->bare);
+    actor_msg_fan_close(&a.fan);
     if (l->session)
-        reach_add(l->session, user_contact_count(u));
+        fanout_limit_add(l->session, user_contact_count(u));
 }
 
-static void availability_undirect(struct user *u, struct live *l, const struct presence *p)
+static void availability_undirect(struct user *u, struct live_session *l,
+                                  const struct presence *p)
 {
     struct hashmap directed = l->directed;
     l->directed = (struct hashmap){0};
@@ -111,25 +112,25 @@ static void availability_undirect(struct user *u, struct live *l, const struct p
 
 /* Another session of the same address that is shown: it is, while the log is yet to say that
  * one of the two has ended. What contacts see is the newer one's. */
-static bool availability_has_heir(const struct user *u, const struct live *l)
+static bool availability_has_heir(const struct user *u, const struct live_session *l)
 {
-    for (const struct live *other = u->lives; other; other = other->next)
+    for (const struct live_session *other = u->lives; other; other = other->next)
         if (other != l && other->shown && span_equal(other->resource, l->resource) &&
-            (live_is_newer(other, l) || !l->is_available))
+            (live_session_is_newer(other, l) || !l->is_available))
             return true;
     return false;
 }
 
-static void availability_hide_others(struct user *u, const struct live *l)
+static void availability_hide_others(struct user *u, const struct live_session *l)
 {
-    for (struct live *other = u->lives; other; other = other->next)
+    for (struct live_session *other = u->lives; other; other = other->next)
         if (other != l && other->shown && span_equal(other->resource, l->resource))
             other->is_hidden = true;
 }
 
 void availability_reveal(struct user *u)
 {
-    for (struct live *l = u->lives; l; l = l->next)
+    for (struct live_session *l = u->lives; l; l = l->next)
         if (l->is_hidden && l->shown && !availability_has_heir(u, l)) {
             l->is_hidden = false;
             availability_hide_others(u, l);
@@ -141,7 +142,7 @@ void availability_reveal(struct user *u)
 
 struct availability_arrival {
     struct session *session;
-    struct note_fan probes;
+    struct actor_msg_fan probes;
 };
 
 static bool availability_arrive(struct span contact, const Store__RosterRow *row, void *arg)
@@ -156,24 +157,24 @@ static bool availability_arrive(struct span contact, const Store__RosterRow *row
             .body = span_of(row->pending_body.data ? (const char *)row->pending_body.data : "",
                             row->pending_body.len)};
         struct presence *ask = presence_new(&fields);
-        output_presence(s, ask);
+        session_output_presence(s, ask);
         presence_unref(ask);
     }
     if (!im_worker_reaches(s->worker, contact) || user_blocks(s->user, contact) ||
         span_equal(contact, s->live.bare))
         return true;
     if (row->is_to)
-        note_fan_add(&a->probes, contact);
+        actor_msg_fan_add(&a->probes, contact);
     if (row->is_pending_out && !im_is_local(s->worker->im, contact))
-        abroad_ask_again(s->worker, s->live.bare, contact);
+        remote_presence_ask_again(s->worker, s->live.bare, contact);
     return true;
 }
 
 static void availability_ask_contact(struct span contact, struct user_contact c, void *arg)
 {
-    struct note_fan *probes = arg;
+    struct actor_msg_fan *probes = arg;
     if (c.is_to)
-        note_fan_add(probes, contact);
+        actor_msg_fan_add(probes, contact);
 }
 
 void availability_ask_since(struct session *s, uint64_t since_ms)
@@ -181,14 +182,14 @@ void availability_ask_since(struct session *s, uint64_t since_ms)
     const struct presence fields = {.kind = PRESENCE_AVAILABLE,
                                     .from = session_info_address(s)};
     struct presence *asker = presence_new(&fields);
-    struct note_fan probes = {.from = s->worker,
-                              .kind = NOTE_PROBE,
-                              .presence = asker,
-                              .since_ms = since_ms ? since_ms : 1};
-    note_fan_open(&probes);
+    struct actor_msg_fan probes = {.from = s->worker,
+                                   .kind = ACTOR_MSG_PROBE,
+                                   .presence = asker,
+                                   .since_ms = since_ms ? since_ms : 1};
+    actor_msg_fan_open(&probes);
     user_each_contact(s->user, availability_ask_contact, &probes);
-    note_fan_add(&probes, s->live.bare);
-    note_fan_close(&probes);
+    actor_msg_fan_add(&probes, s->live.bare);
+    actor_msg_fan_close(&probes);
     presence_unref(asker);
 }
 
@@ -199,19 +200,19 @@ static void availability_arrived(struct session *s)
                                     .from = session_info_address(s)};
     struct presence *asker = presence_new(&fields);
     struct availability_arrival arrival = {
-        s, {.from = s->worker, .kind = NOTE_PROBE, .presence = asker}};
-    for (const struct live *other = s->user->lives; other; other = other->next)
+        s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = asker}};
+    for (const struct live_session *other = s->user->lives; other; other = other->next)
         if (other != &s->live && other->shown && !availability_has_heir(s->user, other))
-            output_presence(s, other->shown);
-    note_fan_open(&arrival.probes);
+            session_output_presence(s, other->shown);
+    actor_msg_fan_open(&arrival.probes);
     read_roster(im_view(s->worker->im), s->live.bare, availability_arrive, &arrival);
-    note_fan_close(&arrival.probes);
+    actor_msg_fan_close(&arrival.probes);
     presence_unref(asker);
 }
 
 /* Shows another presence of it (takes over the reference), or none: then `left` is how it
  * leaves; NULL: without a word. */
-static void availability_show(struct user *u, struct live *l, uint64_t n,
+static void availability_show(struct user *u, struct live_session *l, uint64_t n,
                               struct presence *shown, const struct presence *left)
 {
     struct presence *former = l->shown;
@@ -226,7 +227,7 @@ static void availability_show(struct user *u, struct live *l, uint64_t n,
         availability_hide_others(u, l);
         availability_broadcast(u, l, n, shown);
     } else if (former || hashmap_count(&l->directed)) {
-        recent_left(&u->worker->recent, span_text(l->address), l->changed_ms);
+        recent_changes_left(&u->worker->recent, span_text(l->address), l->changed_ms);
         struct presence *gone = availability_made(l, left, SPAN_NONE);
         availability_broadcast(u, l, n, gone);
         availability_undirect(u, l, gone);
@@ -237,7 +238,7 @@ static void availability_show(struct user *u, struct live *l, uint64_t n,
 
 void availability_set(struct session *s, uint64_t n, struct presence *p)
 {
-    struct live *l = &s->live;
+    struct live_session *l = &s->live;
     const bool is_first = !l->is_available, is_new = l->presence_n == 0;
     if (n <= l->presence_n)
         return; /* the client says again what another node had heard */
@@ -254,27 +255,27 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
     } else {
         availability_show(s->user, l, n, NULL, p);
     }
-    if (!live_takes_messages(l))
+    if (!live_session_takes_messages(l))
         s->flushed_to = 0; /* what comes from here on waits for the next sign-in */
-    outlet_tell(s, n, l->is_available ? NULL : p);
+    live_send_tell(s, n, l->is_available ? NULL : p);
 }
 
 void availability_show_again(struct session *s, struct span body)
 {
-    struct live *l = &s->live;
+    struct live_session *l = &s->live;
     if (!l->is_available || s->is_ending)
         return;
     struct presence fields = *l->shown;
     fields.body = body;
     fields.stamp_us = 0; /* of now */
     availability_show(s->user, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
 }
 
 void availability_direct(struct session *s, uint64_t n, struct presence *p)
 {
     const struct span to = p->to;
-    const bool is_there = im_realm(s->worker->im, to) != REALM_ELSEWHERE;
+    const bool is_there = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
     if (!is_there || p->kind == PRESENCE_FAULT || user_blocks(s->user, to)) {
         const bool is_quiet = p->kind != PRESENCE_AVAILABLE;
         const struct presence fault = {
@@ -285,29 +286,29 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p)
             .reason = user_blocks(s->user, to) ? "blocked" : "remote-server-not-found"};
         struct presence *made = presence_new(&fault);
         if (!is_quiet)
-            output_presence(s, made);
+            session_output_presence(s, made);
         presence_unref(made);
         return;
     }
     const bool is_available = p->kind == PRESENCE_AVAILABLE;
-    if (is_available && hashmap_count(&s->live.directed) >= LIVE_DIRECTED_MAX)
+    if (is_available && hashmap_count(&s->live.directed) >= LIVE_SESSION_DIRECTED_MAX)
         return;
-    live_direct(&s->live, to, is_available);
-    struct note *note = note_new(NOTE_PRESENCE);
-    note_add_user(note, im_bare(to));
+    live_session_direct(&s->live, to, is_available);
+    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(note, im_bare(to));
     note->presence = availability_made(&s->live, p, to);
     note->is_directed = true;
-    outlet_tell_directed(s, n, note->presence);
-    held_put(s, n, note);
+    live_send_tell_directed(s, n, note->presence);
+    hold_queue_put(s, n, note);
 }
 
-void availability_gone(struct user *u, struct live *l)
+void availability_gone(struct user *u, struct live_session *l)
 {
     l->is_available = false;
     availability_show(u, l, 0, NULL, NULL);
 }
 
-void availability_copied(struct user *u, struct live *l, struct presence *told)
+void availability_copied(struct user *u, struct live_session *l, struct presence *told)
 {
     struct presence *shown = told && told->kind == PRESENCE_AVAILABLE ? told : NULL;
     const bool is_same = shown && l->shown && shown->stamp_us == l->shown->stamp_us &&
@@ -317,9 +318,10 @@ void availability_copied(struct user *u, struct live *l, struct presence *told)
         availability_show(u, l, 0, shown ? presence_ref(shown) : NULL, told);
 }
 
-void availability_copied_directed(struct user *u, struct live *l, const struct presence *p)
+void availability_copied_directed(struct user *u, struct live_session *l,
+                                  const struct presence *p)
 {
-    live_direct(l, p->to, p->kind == PRESENCE_AVAILABLE);
+    live_session_direct(l, p->to, p->kind == PRESENCE_AVAILABLE);
     availability_send(u, l, p->to, p, 0, true);
 }
 
@@ -338,12 +340,12 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
         return;
     const struct span resource = im_resource(p->to);
     if (!im_is_local(w->im, bare))
-        abroad_seen(u, p);
+        remote_presence_seen(u, p);
     for (struct session *s = u->sessions; s; s = s->next) {
         const bool is_meant = span_is_none(resource) ? s->live.is_available
                                                      : span_equal(resource, s->live.resource);
         if (is_meant)
-            output_presence(s, p);
+            session_output_presence(s, p);
     }
 }
 
@@ -356,25 +358,25 @@ struct availability_question {
 static void availability_answer_left(struct span address, void *arg)
 {
     const struct availability_question *q = arg;
-    for (const struct live *l = q->user->lives; l; l = l->next)
+    for (const struct live_session *l = q->user->lives; l; l = l->next)
         if (l->shown && span_equal(l->resource, im_resource(address)))
             return; /* it has come back */
     const struct presence gone = {.kind = PRESENCE_UNAVAILABLE, .from = address, .to = q->from};
-    struct note *n = note_new(NOTE_PRESENCE);
-    note_add_user(n, im_bare(q->from));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(n, im_bare(q->from));
     n->presence = presence_new(&gone);
     n->is_directed = true;
-    note_send(q->worker, n);
+    actor_msg_send(q->worker, n);
 }
 
 /* RFC 6121, 4.3.2: somebody abroad takes himself for a subscriber, of nobody perhaps. */
 static void availability_turn_away(struct im_worker *w, struct span user, struct span from)
 {
     const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
-    struct note *n = note_new(NOTE_PRESENCE);
-    note_add_user(n, no.to);
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(n, no.to);
     n->presence = presence_new(&no);
-    note_send(w, n);
+    actor_msg_send(w, n);
 }
 
 void availability_probed(struct im_worker *w, struct span user, struct span from,
@@ -388,12 +390,13 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     const bool is_self = span_equal(im_bare(from), user);
     const bool may_see = is_self || user_contact(u, im_bare(from)).is_from;
     if (may_see && !user_blocks(u, from)) {
-        for (const struct live *l = u->lives; l; l = l->next)
+        for (const struct live_session *l = u->lives; l; l = l->next)
             if (l->shown && l->changed_ms >= since_ms &&
                 (since_ms || !span_is(from, l->address)) && !availability_has_heir(u, l))
                 availability_send(u, l, from, l->shown, 0, true);
         if (since_ms)
-            recent_each_left(&w->recent, user, since_ms, availability_answer_left, (void *)&q);
+            recent_changes_each_left(&w->recent, user, since_ms, availability_answer_left,
+                                     (void *)&q);
     } else if (is_abroad && !may_see) {
         availability_turn_away(w, user, from);
     }
@@ -406,14 +409,14 @@ void availability_granted(struct user *u, struct span contact, uint64_t index)
 {
     if (user_blocks(u, contact))
         return;
-    for (const struct live *l = u->lives; l; l = l->next)
+    for (const struct live_session *l = u->lives; l; l = l->next)
         if (l->shown && !availability_has_heir(u, l))
             availability_send(u, l, contact, l->shown, index, true);
 }
 
 void availability_revoked(struct user *u, struct span contact, uint64_t index)
 {
-    for (const struct live *l = u->lives; l; l = l->next)
+    for (const struct live_session *l = u->lives; l; l = l->next)
         if (l->shown)
             availability_send(u, l, contact, NULL, index, true);
 }
@@ -448,7 +451,7 @@ static void availability_block_one(struct user *u, struct span entry, uint64_t i
     struct span to;
     void *value = NULL;
     user_each_contact(u, availability_hide, &change);
-    for (struct live *l = u->lives; l; l = l->next)
+    for (struct live_session *l = u->lives; l; l = l->next)
         for (size_t position = 0; hashmap_next(&l->directed, &position, &to, &value);)
             if ((span_equal(entry, to) || availability_covers(entry, im_bare(to))) &&
                 user_blocks(u, to))
@@ -462,10 +465,10 @@ void availability_ask(struct user *u, struct span contact)
             continue;
         const struct presence fields = {.kind = PRESENCE_AVAILABLE,
                                         .from = session_info_address(s)};
-        struct note *n = note_new(NOTE_PROBE);
-        note_add_user(n, contact);
+        struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
+        actor_msg_add_user(n, contact);
         n->presence = presence_new(&fields);
-        note_send(u->worker, n);
+        actor_msg_send(u->worker, n);
     }
 }
 
@@ -503,6 +506,6 @@ void availability_subscription_to(struct session *s, const Store__FeedRow *row)
 {
     struct presence *p = presence_of_row(row, s->live.bare);
     if (p)
-        output_presence(s, p);
+        session_output_presence(s, p);
     presence_unref(p);
 }

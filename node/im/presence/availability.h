@@ -15,7 +15,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
-struct live;
+struct live_session;
 struct session;
 struct user;
 
@@ -27,7 +27,7 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p);
 
 /* The session has ended or cannot be resumed: each local watcher gets unavailable presence
  * exactly once. */
-void availability_gone(struct user *u, struct live *l);
+void availability_gone(struct user *u, struct live_session *l);
 
 /* Broadcasts presence that another session with the same full JID no longer hides. Call after
  * sessions of the user have ended or the log has decided which is newer. */
@@ -35,8 +35,9 @@ void availability_reveal(struct user *u);
 
 /* Applies the presence that another node reports for one of its sessions: available,
  * unavailable or NULL. Unchanged presence is not sent again. */
-void availability_copied(struct user *u, struct live *l, struct presence *told);
-void availability_copied_directed(struct user *u, struct live *l, const struct presence *p);
+void availability_copied(struct user *u, struct live_session *l, struct presence *told);
+void availability_copied_directed(struct user *u, struct live_session *l,
+                                  const struct presence *p);
 
 /* Delivers another entity's presence to a user. */
 void availability_received(struct im_worker *w, struct span user, struct presence *p,

@@ -8,7 +8,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/live.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "replication/read/read.h"
@@ -50,7 +50,7 @@ static void lastseen_answer(struct message *m, void *owner)
 
 static bool lastseen_is_there(const struct user *u)
 {
-    for (const struct live *l = u ? u->lives : NULL; l; l = l->next)
+    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
         if (l->shown)
             return true;
     return false;

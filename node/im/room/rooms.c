@@ -5,15 +5,15 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "node/im/core/actor_msg.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/note.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
-#include "node/im/room/attendance.h"
-#include "node/im/stream/held.h"
-#include "node/im/stream/intake.h"
-#include "node/im/stream/work.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_input.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/read/read_room.h"
 
@@ -25,7 +25,7 @@ void rooms_service(const struct im *im, struct strbuf *out)
 
 bool rooms_is(const struct im *im, struct span address)
 {
-    const struct span domain = realm_domain(address);
+    const struct span domain = routing_domain(address);
     const struct span service = SPAN(READ_ROOM_SERVICE);
     return span_has_prefix(domain, service) &&
            span_equal(span_from(domain, service.size), im_domain(im));
@@ -56,7 +56,7 @@ void rooms_reach(struct session *s, struct span room, size_t times)
         count += row->occupant_count;
         store__room_row__free_unpacked(row, NULL);
     }
-    reach_add(s, times * count);
+    fanout_limit_add(s, times * count);
 }
 
 void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
@@ -83,7 +83,7 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     }
     command->room_enter = enter;
     rooms_reach(s, entry->room, 1);
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void rooms_leave(struct session *s, uint64_t n, struct span room, struct span body,
@@ -97,7 +97,7 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
     command->room_leave = leave;
     if (room.size)
         rooms_reach(s, room, 1);
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change,
@@ -110,7 +110,7 @@ void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change
     store__room_change__pack(change, (uint8_t *)strbuf_reserve(&packed, size));
     packed.size = size;
     command->room_change = store__room_change__unpack(NULL, size, (const uint8_t *)packed.data);
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 /* ---- From occupant to occupant ---------------------------------------------------------- */
@@ -133,17 +133,17 @@ static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
     fields.room = im_bare(q->packet->to);
     fields.nick = q->nick;
     fields.origin_id = q->packet->to;
-    struct note *note = note_new(NOTE_PACKET);
-    note_add_user(note, im_bare(fields.to));
+    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(note, im_bare(fields.to));
     note->packet = packet_new(&fields);
-    held_put(q->session, q->n, note);
+    hold_queue_put(q->session, q->n, note);
     q->count++;
     return !packet_is_request(q->packet);
 }
 
 int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
 {
-    const struct attendance *at = attendance_find(s, im_bare(p->to));
+    const struct occupancy *at = occupancy_find(s, im_bare(p->to));
     if (!at)
         return ERR_DENIED;
     struct rooms_question q = {.session = s, .n = n, .packet = p, .nick = span_text(at->nick)};
@@ -151,8 +151,8 @@ int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
                                        im_resource(p->to), rooms_pass, &q);
     if (rc < 0 || q.count == 0)
         return rc < 0 ? rc : ERR_NOT_FOUND;
-    work_finish(s, n);
-    intake_moved(s);
+    pending_op_finish(s, n);
+    session_input_moved(s);
     return 0;
 }
 
@@ -160,13 +160,13 @@ int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
 
 struct span rooms_nick(const struct session *s, struct span room)
 {
-    const struct attendance *at = attendance_find(s, room);
+    const struct occupancy *at = occupancy_find(s, room);
     return at ? span_text(at->nick) : SPAN_NONE;
 }
 
 bool rooms_has_any(const struct session *s)
 {
-    const struct work *work = s->works;
+    const struct pending_op *work = s->works;
     while (work &&
            !(work->command && work->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
         work = work->next;
@@ -176,7 +176,7 @@ bool rooms_has_any(const struct session *s)
 const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,
                                 Store__RoomRow **ret_own)
 {
-    const struct attendance_room *here = attendance_find_room(w, room);
+    const struct occupancy_room *here = occupancy_find_room(w, room);
     *ret_own = NULL;
     if (here && here->row)
         return here->row;

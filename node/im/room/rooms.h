@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Client operations on multi-user chat rooms (XEP-0045). Rooms are replicated state
  * (replication/apply/chat/apply_room.h): every node applies room events in the same order and
- * notifies its own clients from the feed (attendance.h). These functions only propose; the
+ * notifies its own clients from the feed (occupancy.h). These functions only propose; the
  * caller's client sees the effect through the feed, like all other occupants.
  *
  * A room is named by its bare JID and an occupant by room/nick, both normalized. Send messages
@@ -50,7 +50,7 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
 void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change,
                   struct span ticket, session_done_fn done);
 
-/* Charges the fan-out limit (reach.h) for `times` stanzas to every occupant. */
+/* Charges the fan-out limit (fanout_limit.h) for `times` stanzas to every occupant. */
 void rooms_reach(struct session *s, struct span room, size_t times);
 
 /* Routes a transient request or reply between occupants; p->to is room/nick. Returns 0 if the

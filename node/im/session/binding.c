@@ -16,11 +16,11 @@
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
 #include "node/im/session/claim.h"
-#include "node/im/session/farewell.h"
-#include "node/im/stream/intake.h"
-#include "node/im/stream/output.h"
-#include "node/im/sync/copies.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
+#include "node/im/sync/session_mirror.h"
 #include "replication/replica.h"
 
 enum { MADE_RESOURCE_SIZE = 8 };
@@ -32,7 +32,7 @@ static void binding_grace_over(struct wheel_timer *t, void *arg)
     if (s->live.is_available)
         return;
     availability_gone(s->user, &s->live);
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
     inbox_spread(s->user);
 }
 
@@ -45,7 +45,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->user->pending++;
     w->pending++;
     memcpy(s->live.id, r->id, SESSION_ID_SIZE);
-    live_set_address(&s->live, user_name(r->user), span_text(r->resource));
+    live_session_set_address(&s->live, user_name(r->user), span_text(r->resource));
     s->live.session = s;
     s->live.epoch = row->epoch;
     s->live.node_id = row->node_id;
@@ -61,18 +61,18 @@ static struct session *binding_session(struct session_request *r, const Store__S
 }
 
 /* A newer session has the resource: contacts see no gap (M14). */
-static void binding_succeed(struct session *s, struct live *former)
+static void binding_succeed(struct session *s, struct live_session *former)
 {
     struct im_worker *w = s->worker;
-    live_inherit(&s->live, former);
+    live_session_inherit(&s->live, former);
     if (former->session)
-        farewell_replaced(former->session, s);
+        session_teardown_replaced(former->session, s);
     else
-        copies_drop(w, former);
+        session_mirror_drop(w, former);
     if (s->live.shown) {
         s->timer.expired = binding_grace_over;
         s->timer.arg = s;
-        wheel_set(loop_wheel(w->loop), &s->timer, im_worker_now_ms(w) + LIVE_HEIR_MS);
+        wheel_set(loop_wheel(w->loop), &s->timer, im_worker_now_ms(w) + LIVE_SESSION_HEIR_MS);
     }
 }
 
@@ -94,8 +94,8 @@ static void binding_add(struct session *s)
 /* Who has given up takes nothing from a client that is there: unless the log has put the claim
  * in its place already, which it does not say of one that is newer, or that it does not know
  * yet. */
-static bool binding_takes_over(const struct session_request *r, const struct live *former,
-                               const Store__SessionRow *row)
+static bool binding_takes_over(const struct session_request *r,
+                               const struct live_session *former, const Store__SessionRow *row)
 {
     return !r->is_cancelled || !former->has_client ||
            !(former->session || former->epoch == 0 || former->bound_index > row->claim_index);
@@ -112,7 +112,7 @@ static void binding_bound(struct session_request *r)
         return;
     }
     struct session *s = binding_session(r, row);
-    struct live *former = user_live(r->user, s->live.resource);
+    struct live_session *former = user_live(r->user, s->live.resource);
     if (former && binding_takes_over(r, former, row))
         binding_succeed(s, former);
     /* Everything up to the claim is behind us before the session is shown anything. */
@@ -124,12 +124,12 @@ static void binding_bound(struct session_request *r)
         /* The worker has ended all others; nobody has heard of this one yet. */
         s->front = NULL;
         im_worker_count(w, IM_WORKER_DETACHED, 1);
-        farewell_end(s, SESSION_END_SHUTDOWN);
+        session_teardown_end(s, SESSION_END_SHUTDOWN);
         claim_answer_bind(r, ERR_CLOSED, NULL);
         return;
     }
     log_debug("im: session bound", LOG_SPAN("address", session_info_address(s)));
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
     claim_answer_bind(r, 0, s);
 }
 
@@ -140,7 +140,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
 {
     struct im_worker *w = s->worker;
     user_remove_live(s->user, &s->live); /* so that the former one is found */
-    struct live *former = user_live(s->user, s->live.resource);
+    struct live_session *former = user_live(s->user, s->live.resource);
     user_add_live(s->user, &s->live);
     s->live.epoch = row->epoch;
     s->live.bound_index = row->claim_index;
@@ -151,14 +151,14 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     availability_reveal(s->user);
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
-    outbound_ask_again(&s->outbound);
-    if (live_takes_messages(&s->live) && !s->flushed_to)
+    outbound_queue_ask_again(&s->outbound);
+    if (live_session_takes_messages(&s->live) && !s->flushed_to)
         inbox_flush(s);
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
     progress_flush_session(s);
-    output_pump(s);
-    intake_pump(s);
-    intake_moved(s);
+    session_output_pump(s);
+    session_input_pump(s);
+    session_input_moved(s);
 }
 
 static void binding_confirmed(struct session_request *r)
@@ -168,7 +168,7 @@ static void binding_confirmed(struct session_request *r)
     s->claim_count--;
     s->is_resuming = false;
     if (!row)
-        farewell_fence(s); /* the user was removed, say */
+        session_teardown_fence(s); /* the user was removed, say */
     else if (s->is_ending)
         s->live.epoch = row->epoch;
     else
@@ -177,7 +177,7 @@ static void binding_confirmed(struct session_request *r)
         store__session_row__free_unpacked(row, NULL);
     claim_free(r);
     if (s->is_ending)
-        farewell_settle(s);
+        session_teardown_settle(s);
 }
 
 static void binding_tired(struct wheel_timer *t, void *arg)
@@ -185,7 +185,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     struct session_request *r = arg;
     struct im_worker *w = r->worker;
     if (!w->outage.is_on || w->is_closing || r->is_cancelled) {
-        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + OUTAGE_LOOK_MS);
+        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + DEGRADED_MODE_LOOK_MS);
         return;
     }
     const struct im_config *config = &w->im->config;
@@ -199,7 +199,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     r->session = s;
     r->claimed = binding_confirmed;
     binding_add(s);
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
     log_info("im: session bound in degraded mode, without the store",
              LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);
@@ -208,7 +208,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
 /* ---- Bind ----------------------------------------------------------------------------- */
 
 void binding_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct front *front, void *arg, session_bound_fn bound,
+                  const struct frontend *front, void *arg, session_bound_fn bound,
                   struct session_request **ret_request)
 {
     struct session_request *r = claim_new(w, wish->user, front, arg);
@@ -241,7 +241,8 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
     r->seen_index = w->feed.position;
     r->claimed = binding_bound;
     r->patience = (struct wheel_timer){.expired = binding_tired, .arg = r};
-    wheel_set(loop_wheel(w->loop), &r->patience, im_worker_now_ms(w) + OUTAGE_PATIENCE_MS);
+    wheel_set(loop_wheel(w->loop), &r->patience,
+              im_worker_now_ms(w) + DEGRADED_MODE_PATIENCE_MS);
     claim_send(r);
 }
 

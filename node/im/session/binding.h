@@ -16,6 +16,6 @@ struct user;
 
 /* Implement session_bind() and session_request_cancel(). */
 void binding_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct front *front, void *arg, session_bound_fn bound,
+                  const struct frontend *front, void *arg, session_bound_fn bound,
                   struct session_request **ret_request);
 void binding_cancel(struct session_request *r);

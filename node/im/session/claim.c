@@ -10,7 +10,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/session/farewell.h"
+#include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -21,7 +21,7 @@ enum {
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
-                                  const struct front *front, void *arg)
+                                  const struct frontend *front, void *arg)
 {
     struct session_request *r = mem_zeroed(1, sizeof(*r));
     r->worker = w;
@@ -51,7 +51,7 @@ void claim_free(struct session_request *r)
     }
     wheel_cancel(loop_wheel(w->loop), &r->retry);
     wheel_cancel(loop_wheel(w->loop), &r->patience);
-    inlet_forget(&w->inlet, &r->echo);
+    live_receive_forget(&w->inlet, &r->echo);
     proposal_release(&r->proposal);
     takeover_sent_done(&r->sent);
     free(r->user_name);
@@ -71,7 +71,7 @@ void claim_answer_bind(struct session_request *r, int rc, struct session *s)
     if (!is_cancelled)
         bound(arg, rc, s);
     else if (s)
-        farewell_close(s);
+        session_teardown_close(s);
 }
 
 void claim_answer_resume(struct session_request *r, enum session_resumed outcome,

@@ -14,7 +14,7 @@
 #include "base/event/wheel.h"
 #include "node/im/session/session.h"
 #include "node/im/session/takeover.h"
-#include "node/im/sync/inlet.h"
+#include "node/im/sync/live_receive.h"
 #include "replication/raft/proposal.h"
 #include "replication/raft/readindex.h"
 
@@ -30,7 +30,7 @@ struct session_request {
     struct session *session; /* being resumed here, or bound provisionally */
     char id[SESSION_ID_SIZE];
     char *resource;
-    const struct front *front;
+    const struct frontend *front;
     void *arg;
     session_bound_fn bound;
     session_resumed_fn resumed;
@@ -41,9 +41,9 @@ struct session_request {
     uint64_t seen_index; /* bind: newer sessions of the resource are not replaced */
     uint64_t failed_h;
     unsigned tries, look_count;
-    struct wheel_timer patience; /* bind: wait while there is no leader */
-    struct inlet_echo echo;      /* ensures local state is no older than the request */
-    struct takeover_sent sent;   /* for a session that another node served */
+    struct wheel_timer patience;   /* bind: wait while there is no leader */
+    struct live_receive_echo echo; /* ensures local state is no older than the request */
+    struct takeover_sent sent;     /* for a session that another node served */
     int rc;
     enum session_resumed outcome;
     struct wheel_timer retry;
@@ -54,7 +54,7 @@ struct session_request {
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
-                                  const struct front *front, void *arg);
+                                  const struct frontend *front, void *arg);
 void claim_attach_user(struct session_request *r, struct user *u);
 void claim_free(struct session_request *r);
 

@@ -5,7 +5,7 @@
 #include "base/sys/log.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
-#include "node/im/session/farewell.h"
+#include "node/im/session/session_teardown.h"
 
 static void drain_later(struct drain *d)
 {
@@ -37,7 +37,7 @@ static void drain_due(struct wheel_timer *t, void *arg)
         if (drain_is_due(d, value))
             chosen[count++] = value;
     for (size_t i = 0; i < count; i++)
-        farewell_hand_over(chosen[i]);
+        session_teardown_hand_over(chosen[i]);
 }
 
 void drain_open(struct drain *d, struct im_worker *w)

@@ -8,7 +8,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/sync/copies.h"
+#include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -168,7 +168,7 @@ static void orphans_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
     struct orphans *o = arg;
-    copies_sweep(o->worker, false);
+    session_mirror_sweep(o->worker, false);
     if (o->worker->index == 0)
         orphans_next(o);
     else

@@ -12,12 +12,12 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/claim.h"
-#include "node/im/session/farewell.h"
+#include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
-#include "node/im/stream/intake.h"
-#include "node/im/stream/output.h"
-#include "node/im/sync/copies.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
+#include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -34,8 +34,8 @@ void resumption_complete(struct session *s)
     struct session_request *r = s->resume;
     s->resume = NULL;
     if (r->is_cancelled) {
-        outlet_tell(s, 0, NULL); /* it is here all the same */
-        farewell_wait(s);
+        live_send_tell(s, 0, NULL); /* it is here all the same */
+        session_teardown_wait(s);
         claim_free(r);
         return;
     }
@@ -44,15 +44,15 @@ void resumption_complete(struct session *s)
     s->front_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
     s->live.has_client = true;
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
     im_worker_count(s->worker, IM_WORKER_DETACHED, -1);
     s->is_window_closed = false;
     s->safe_told = session_info_safe(s);
-    outbound_set_active(&s->outbound, true); /* XEP-0352: not restored */
+    outbound_queue_set_active(&s->outbound, true); /* XEP-0352: not restored */
     claim_answer_resume(r, SESSION_RESUMED, s, s->safe_told);
     if (s->front) {
-        outbound_thaw(&s->outbound);
-        output_pump(s);
+        outbound_queue_thaw(&s->outbound);
+        session_output_pump(s);
     }
 }
 
@@ -66,9 +66,9 @@ void resumption_failed(struct session *s)
 /* The claim held: the marks up to h left the inbox with it, later ones are forgotten. */
 static void resumption_renumber(struct session *s, uint64_t h)
 {
-    struct outbound_item *items = outbound_resume(&s->outbound, h);
+    struct outbound_queue_item *items = outbound_queue_resume(&s->outbound, h);
     while (items) {
-        struct outbound_item *item = items;
+        struct outbound_queue_item *item = items;
         items = item->next;
         if (item->message) {
             user_row_confirm(s->user, item->message);
@@ -77,8 +77,8 @@ static void resumption_renumber(struct session *s, uint64_t h)
             else
                 progress_confirm(s, item->message, false);
         }
-        early_confirmed(s, item);
-        outbound_item_free(item);
+        early_delivery_confirmed(s, item);
+        outbound_queue_item_free(item);
     }
     s->acked_stored = h;
 }
@@ -96,16 +96,16 @@ static void resumption_claimed(struct session_request *r)
         if (row)
             store__session_row__free_unpacked(row, NULL);
         claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
-        farewell_settle(s);
+        session_teardown_settle(s);
         return;
     }
     if (!row) {
         if (r->proposal.rc < 0) {
             claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
-            farewell_wait(s);
+            session_teardown_wait(s);
             return;
         }
-        farewell_moved(s); /* it has gone on elsewhere, or is over */
+        session_teardown_moved(s); /* it has gone on elsewhere, or is over */
         claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         return;
     }
@@ -114,10 +114,10 @@ static void resumption_claimed(struct session_request *r)
     store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
-    farewell_wait(s);
-    intake_pump(s);
+    session_teardown_wait(s);
+    session_input_pump(s);
     progress_flush_session(s);
-    intake_moved(s);
+    session_input_moved(s);
 }
 
 /* ---- Takeover ------------------------------------------------------------------------- */
@@ -159,8 +159,8 @@ static void resumption_taken_over(struct session_request *r)
     }
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
-    inlet_hear_of(&w->inlet, id);
-    struct live *copy = copies_take(w, id);
+    live_receive_hear_of(&w->inlet, id);
+    struct live_session *copy = session_mirror_take(w, id);
     if (!copy) {
         r->epoch = row->epoch;
         store__session_row__free_unpacked(row, NULL);
@@ -173,7 +173,7 @@ static void resumption_taken_over(struct session_request *r)
     takeover_catch_up(s, row, &r->sent, since_ms);
     store__session_row__free_unpacked(row, NULL);
     s->resume = r;
-    farewell_wait(s);
+    session_teardown_wait(s);
     resumption_complete(s);
 }
 
@@ -193,8 +193,8 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     free(r->resource);
     r->resource = mem_text(row->resource, strlen(row->resource));
     r->claimed = resumption_taken_over;
-    inlet_forget(&r->worker->inlet, &r->echo);
-    inlet_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
+    live_receive_forget(&r->worker->inlet, &r->echo);
+    live_receive_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
     claim_send(r);
 }
 
@@ -206,7 +206,7 @@ static void resumption_ended(struct session_request *r)
         return;
     }
     const bool is_known = result->session != NULL;
-    const uint64_t h = is_known ? inbound_stored_h(result->session->safe) : r->failed_h;
+    const uint64_t h = is_known ? inbound_seq_stored_h(result->session->safe) : r->failed_h;
     claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, h);
 }
 
@@ -219,7 +219,7 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.has_client_h = true;
     end.client_h = resumption_full_h(row->client_h, r->client_h);
     end.is_resume_failed = true;
-    r->failed_h = inbound_stored_h(row->safe);
+    r->failed_h = inbound_seq_stored_h(row->safe);
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_SESSION_END;
     command.session_end = &end;
@@ -251,7 +251,7 @@ static void resumption_elsewhere(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     const struct span id = span_of(r->id, SESSION_ID_SIZE);
-    const struct live *copy = hashmap_find(&w->copies, id);
+    const struct live_session *copy = hashmap_find(&w->copies, id);
     Store__SessionRow *row = NULL;
     const int rc = read_session(im_view(w->im), id, &row);
     const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
@@ -283,9 +283,9 @@ static void resumption_here(struct session_request *r, struct session *s)
     if (!r->user)
         claim_attach_user(r, s->user);
     if (s->front) {
-        const struct front *former = s->front;
+        const struct frontend *former = s->front;
         void *former_arg = s->arg;
-        farewell_detach(s);
+        session_teardown_detach(s);
         former->ended(former_arg, SESSION_END_RESUMED);
     }
     wheel_cancel(loop_wheel(r->worker->loop), &s->timer);
@@ -315,14 +315,14 @@ static void resumption_look(struct session_request *r)
         return;
     }
     if (s && resumption_has_moved(s)) {
-        farewell_moved(s);
+        session_teardown_moved(s);
         s = NULL;
     }
     if (!s) {
         resumption_elsewhere(r);
         return;
     }
-    r->h = outbound_full_count(&s->outbound, r->client_h);
+    r->h = outbound_queue_full_count(&s->outbound, r->client_h);
     if (!span_is(s->live.bare, r->user_name) || !s->is_resumable) {
         r->outcome = SESSION_RESUME_UNKNOWN;
     } else if (s->is_resuming || s->resume) {
@@ -365,7 +365,7 @@ static void resumption_inform(struct session_request *r)
 }
 
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
-                      uint32_t client_h, const struct front *front, void *arg,
+                      uint32_t client_h, const struct frontend *front, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request)
 {
     struct session_request *r = claim_new(w, user, front, arg);

@@ -12,25 +12,25 @@
 #include "node/im/presence/availability.h"
 #include "node/im/room/rooms.h"
 #include "node/im/session/binding.h"
-#include "node/im/session/farewell.h"
 #include "node/im/session/resumption.h"
-#include "node/im/stream/intake.h"
-#include "node/im/stream/output.h"
-#include "node/im/stream/work.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
 #include "replication/replica.h"
 
 /* ---- Life ----------------------------------------------------------------------------- */
 
 void session_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct front *front, void *arg, session_bound_fn bound,
+                  const struct frontend *front, void *arg, session_bound_fn bound,
                   struct session_request **ret_request)
 {
     binding_bind(w, wish, front, arg, bound, ret_request);
 }
 
 void session_resume(struct im_worker *w, struct span user, struct span session_id,
-                    uint32_t client_h, const struct front *front, void *arg,
+                    uint32_t client_h, const struct frontend *front, void *arg,
                     session_resumed_fn resumed, struct session_request **ret_request)
 {
     resumption_start(w, user, session_id, client_h, front, arg, resumed, ret_request);
@@ -43,12 +43,12 @@ void session_request_cancel(struct session_request *r)
 
 void session_detach(struct session *s)
 {
-    farewell_detach(s);
+    session_teardown_detach(s);
 }
 
 void session_close(struct session *s)
 {
-    farewell_close(s);
+    session_teardown_close(s);
 }
 
 /* ---- What it is ----------------------------------------------------------------------- */
@@ -77,21 +77,21 @@ struct im_worker *session_worker(const struct session *s)
 
 uint64_t session_count(struct session *s)
 {
-    return inbound_count(&s->inbound);
+    return inbound_seq_count(&s->inbound);
 }
 
 void session_handled(struct session *s, uint64_t n)
 {
-    inbound_finish(&s->inbound, n);
-    intake_pump(s);
-    intake_moved(s);
+    inbound_seq_finish(&s->inbound, n);
+    session_input_pump(s);
+    session_input_moved(s);
 }
 
 void session_send(struct session *s, uint64_t n, struct packet *p)
 {
     if (p->kind == PACKET_GROUPCHAT && p->room.size)
         rooms_reach(s, p->room, 1);
-    intake_packet(s, n, p);
+    session_input_packet(s, n, p);
 }
 
 void session_presence(struct session *s, uint64_t n, struct presence *p)
@@ -104,14 +104,14 @@ void session_presence(struct session *s, uint64_t n, struct presence *p)
         rooms_leave(s, n, SPAN_NONE, p->body, SPAN_NONE, NULL);
         return;
     }
-    if (!work_is_there(s, n))
-        inbound_finish(&s->inbound, n);
-    intake_moved(s);
+    if (!pending_op_is_there(s, n))
+        inbound_seq_finish(&s->inbound, n);
+    session_input_moved(s);
 }
 
 void session_subscribe(struct session *s, uint64_t n, struct presence *p)
 {
-    intake_subscription(s, n, p);
+    session_input_subscription(s, n, p);
 }
 
 static char **session_texts(const struct span *texts, size_t count)
@@ -143,7 +143,7 @@ void session_roster_set(struct session *s, uint64_t n, const struct session_rost
     set->items_max = s->worker->settings.roster_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_ROSTER_SET);
     command->roster_set = set;
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_roster_remove(struct session *s, uint64_t n, struct span contact,
@@ -155,7 +155,7 @@ void session_roster_remove(struct session *s, uint64_t n, struct span contact,
     remove->contact = im_command_text(contact);
     Store__Command *command = session_command(STORE__COMMAND__BODY_ROSTER_REMOVE);
     command->roster_remove = remove;
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_block(struct session *s, uint64_t n, const struct session_block_change *change,
@@ -172,8 +172,8 @@ void session_block(struct session *s, uint64_t n, const struct session_block_cha
     set->items_max = s->worker->settings.blocked_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_BLOCK_SET);
     command->block_set = set;
-    reach_add(s, user_contact_count(s->user)); /* each may vanish, or come back */
-    intake_command(s, n, command, ticket, done);
+    fanout_limit_add(s, user_contact_count(s->user)); /* each may vanish, or come back */
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_archive_prefs(struct session *s, uint64_t n, const Store__ArchivePrefs *prefs,
@@ -189,7 +189,7 @@ void session_archive_prefs(struct session *s, uint64_t n, const Store__ArchivePr
     free(packed);
     Store__Command *command = session_command(STORE__COMMAND__BODY_ARCHIVE_PREFS_SET);
     command->archive_prefs_set = set;
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_grant_upload(struct session *s, uint64_t n, uint64_t size, uint64_t day_max,
@@ -202,7 +202,7 @@ void session_grant_upload(struct session *s, uint64_t n, uint64_t size, uint64_t
     grant->day_max = day_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
     command->upload_grant = grant;
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_change_items(struct session *s, uint64_t n, const Store__ItemsChange *change,
@@ -222,8 +222,8 @@ void session_change_items(struct session *s, uint64_t n, const Store__ItemsChang
     copy->size_max = settings->items_size_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_ITEMS_CHANGE);
     command->items_change = copy;
-    reach_add(s, copy->n_steps * user_contact_count(s->user));
-    intake_command(s, n, command, ticket, done);
+    fanout_limit_add(s, copy->n_steps * user_contact_count(s->user));
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_subscribe_items(struct session *s, uint64_t n, struct span owner, struct span node,
@@ -237,12 +237,12 @@ void session_subscribe_items(struct session *s, uint64_t n, struct span owner, s
     subscribe->is_cancelled = is_cancelled;
     Store__Command *command = session_command(STORE__COMMAND__BODY_ITEM_SUBSCRIBE);
     command->item_subscribe = subscribe;
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 void session_defer(struct session *s, uint64_t n)
 {
-    inbound_defer(&s->inbound, n);
+    inbound_seq_defer(&s->inbound, n);
 }
 
 void session_put_user(struct session *s, uint64_t n, const Store__UserPut *put,
@@ -254,22 +254,22 @@ void session_put_user(struct session *s, uint64_t n, const Store__UserPut *put,
     Store__Command *command = session_command(STORE__COMMAND__BODY_USER_PUT);
     command->user_put = store__user_put__unpack(NULL, size, packed);
     free(packed);
-    intake_command(s, n, command, ticket, done);
+    session_input_command(s, n, command, ticket, done);
 }
 
 /* ---- To the client -------------------------------------------------------------------- */
 
 void session_write(struct session *s, struct span wire)
 {
-    output_wire(s, wire);
+    session_output_wire(s, wire);
 }
 
 void session_enable_acks(struct session *s, bool is_resumable)
 {
     if (s->outbound.has_acks || s->is_ending)
         return;
-    inbound_enable(&s->inbound);
-    outbound_enable(&s->outbound, is_resumable);
+    inbound_seq_enable(&s->inbound);
+    outbound_queue_enable(&s->outbound, is_resumable);
     s->is_resumable = is_resumable;
     s->window_told_ms = s->worker->settings.resume_window_ms;
     s->safe_told = 0;
@@ -286,12 +286,12 @@ int session_acked(struct session *s, uint32_t h)
 {
     if (!s->outbound.has_acks)
         return ERR_PROTOCOL;
-    const uint64_t seq = outbound_full_count(&s->outbound, h);
+    const uint64_t seq = outbound_queue_full_count(&s->outbound, h);
     if (seq == UINT64_MAX)
         return h - (uint32_t)s->outbound.acked_seq > UINT32_MAX / 2 ? 0 : ERR_PROTOCOL;
-    output_confirmed(s, outbound_confirm(&s->outbound, seq));
+    session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
     progress_touch(s);
-    output_pump(s);
+    session_output_pump(s);
     return 0;
 }
 
@@ -299,8 +299,8 @@ void session_delivered(struct session *s, uint64_t seq)
 {
     if (s->outbound.has_acks || s->is_ending)
         return;
-    output_confirmed(s, outbound_confirm(&s->outbound, seq));
-    output_pump(s);
+    session_output_confirmed(s, outbound_queue_confirm(&s->outbound, seq));
+    session_output_pump(s);
 }
 
 size_t session_unacked(const struct session *s)
@@ -313,20 +313,20 @@ size_t session_unacked(const struct session *s)
 void session_set_carbons(struct session *s, bool is_on)
 {
     s->live.has_carbons = is_on;
-    outlet_tell(s, 0, NULL);
+    live_send_tell(s, 0, NULL);
 }
 
 void session_set_active(struct session *s, bool is_active)
 {
-    outbound_set_active(&s->outbound, is_active);
-    output_pump(s);
+    outbound_queue_set_active(&s->outbound, is_active);
+    session_output_pump(s);
 }
 
 void session_want_roster(struct session *s)
 {
     if (!s->live.wants_roster) {
         s->live.wants_roster = true;
-        outlet_tell(s, 0, NULL);
+        live_send_tell(s, 0, NULL);
     }
 }
 
@@ -334,18 +334,18 @@ void session_want_blocks(struct session *s)
 {
     if (!s->live.wants_blocks) {
         s->live.wants_blocks = true;
-        outlet_tell(s, 0, NULL);
+        live_send_tell(s, 0, NULL);
     }
 }
 
 void session_await_wishes(struct session *s)
 {
-    eventing_ask(s);
+    pep_notify_ask(s);
 }
 
 void session_wish(struct session *s, struct span nodes)
 {
-    eventing_wish(s, nodes);
+    pep_notify_wish(s, nodes);
 }
 
 const struct presence *session_shown(const struct session *s)

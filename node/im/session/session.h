@@ -21,7 +21,7 @@
 #include "node/im/core/session_info.h"
 #include "presenced/store/v1/store.pb-c.h"
 
-struct front;
+struct frontend;
 struct im_worker;
 struct packet;
 struct presence;
@@ -57,7 +57,7 @@ struct session_wish {
 /* Binds a resource. bound() is called asynchronously once the claim is applied here. Until
  * then, ret_request can be used to cancel. */
 void session_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct front *front, void *arg, session_bound_fn bound,
+                  const struct frontend *front, void *arg, session_bound_fn bound,
                   struct session_request **ret_request);
 
 enum session_resumed {
@@ -73,7 +73,7 @@ typedef void (*session_resumed_fn)(void *arg, enum session_resumed outcome, stru
 /* Resumes a session by id, with client_h as sent by the client. resumed() is called
  * asynchronously. A stream that is still open is first ended with SESSION_END_RESUMED. */
 void session_resume(struct im_worker *w, struct span user, struct span session_id,
-                    uint32_t client_h, const struct front *front, void *arg,
+                    uint32_t client_h, const struct frontend *front, void *arg,
                     session_resumed_fn resumed, struct session_request **ret_request);
 
 /* Cancels a request; its callback is not called. A session that was bound meanwhile is closed,
@@ -182,7 +182,7 @@ void session_set_carbons(struct session *s, bool is_on);
 void session_set_active(struct session *s, bool is_active); /* XEP-0352 */
 void session_want_roster(struct session *s);                /* push roster changes to it */
 void session_want_blocks(struct session *s);                /* push block list changes to it */
-/* +notify interests (node/im/presence/eventing.h). Events are queued from
+/* +notify interests (node/im/presence/pep_notify.h). Events are queued from
  * session_await_wishes() until session_wish(). nodes: NUL-terminated node names; empty for
  * none. */
 void session_await_wishes(struct session *s);

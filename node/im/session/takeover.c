@@ -8,14 +8,14 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/live.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
-#include "node/im/presence/eventing.h"
-#include "node/im/room/absence.h"
-#include "node/im/stream/output.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/room/room_catchup.h"
+#include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 
@@ -23,7 +23,7 @@
  * before that may not have arrived. */
 enum { TAKEOVER_GRACE_MS = 30000 };
 
-struct session *takeover_session(struct user *u, struct live *copy,
+struct session *takeover_session(struct user *u, struct live_session *copy,
                                  const Store__SessionRow *row)
 {
     struct im_worker *w = u->worker;
@@ -40,12 +40,12 @@ struct session *takeover_session(struct user *u, struct live *copy,
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    inbound_restore(&s->inbound, row->safe, row->durable_n);
-    outbound_restore(&s->outbound, row->client_h);
+    inbound_seq_restore(&s->inbound, row->safe, row->durable_n);
+    outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;
     s->is_resumable = s->is_resumable_stored = true;
-    s->flushed_to = live_takes_messages(&s->live) ? row->position : 0;
+    s->flushed_to = live_session_takes_messages(&s->live) ? row->position : 0;
     u->pending++;
     w->pending++;
     user_add_session(u, s);
@@ -55,7 +55,7 @@ struct session *takeover_session(struct user *u, struct live *copy,
     return s;
 }
 
-uint64_t takeover_since(const struct user *u, const struct live *copy)
+uint64_t takeover_since(const struct user *u, const struct live_session *copy)
 {
     const struct im_worker *w = u->worker;
     uint64_t ms = im_worker_peer_lost_ms(w, copy->node_id, copy->node_epoch);
@@ -115,9 +115,9 @@ struct takeover_walk {
     struct session *session;
     const struct takeover_sent *sent;
     uint64_t position, limit;
-    uint64_t claimed_position; /* up to it the client was shown what its user sent */
-    bool is_behind;            /* rows behind the position are wanted, too */
-    struct absence absence;    /* what was said in rooms: all of it in the order of the log */
+    uint64_t claimed_position;   /* up to it the client was shown what its user sent */
+    bool is_behind;              /* rows behind the position are wanted, too */
+    struct room_catchup absence; /* what was said in rooms: all of it in the order of the log */
 };
 
 /* What never got out of the inbox: messages from before the position, refusals. */
@@ -133,15 +133,16 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
         return false;
     if (is_bounce ? !is_mine || walk->is_behind : index > walk->position && !walk->is_behind)
         return true;
-    if (takeover_was_to_get(walk->sent, index) && outbound_has_message(&s->outbound, index))
+    if (takeover_was_to_get(walk->sent, index) &&
+        outbound_queue_has_message(&s->outbound, index))
         return true; /* takeover_overtaken() */
     if (read_message(im_view(s->worker->im), index, &message) < 1)
         return true;
-    absence_show(&walk->absence, index);
+    room_catchup_show(&walk->absence, index);
     struct packet *p = packet_of_row(message, index);
     store__message_row__free_unpacked(message, NULL);
     if (is_bounce)
-        output_bounce(s, p, delivery_refusal(row->reason), index);
+        session_output_bounce(s, p, delivery_refusal(row->reason), index);
     else
         delivery_stored_to(s, p);
     packet_unref(p);
@@ -155,7 +156,7 @@ static bool takeover_feed_row(uint64_t index, const Store__FeedRow *row,
     struct session *s = walk->session;
     if (index > walk->limit)
         return false;
-    absence_show(&walk->absence, index);
+    room_catchup_show(&walk->absence, index);
     if (!message)
         return true;
     struct packet *p = packet_of_row(message, index);
@@ -196,7 +197,7 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
                                  .position = sent->position,
                                  .limit = s->worker->feed.position,
                                  .claimed_position = row->position};
-    absence_open(&walk.absence, s, sent, changes_after);
+    room_catchup_open(&walk.absence, s, sent, changes_after);
     int rc = takeover_overtaken(&walk, row->bind_index);
     if (rc == 0)
         rc = read_inbox(view, s->live.bare, 0, takeover_inbox_row, &walk);
@@ -206,7 +207,7 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
         walk.is_behind = true;
         rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
     }
-    absence_close(&walk.absence);
+    room_catchup_close(&walk.absence);
     if (rc < 0)
         log_error("im: messages of a session cannot be read", LOG_SPAN("user", s->live.bare),
                   LOG_RC(rc));
@@ -238,9 +239,9 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
     if (!span_is(s->live.bare, row->user))
         return true;
     if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)
-        output_roster(s, span_text(row->contact), index);
+        session_output_roster(s, span_text(row->contact), index);
     else if (row->kind == STORE__FEED_ROW__KIND__BLOCK && s->live.wants_blocks)
-        output_block_change(s, row);
+        session_output_block_change(s, row);
     else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION && s->live.is_available &&
              takeover_is_open(s, row))
         availability_subscription_to(s, row);
@@ -252,7 +253,7 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
 static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t since_ms)
 {
     const struct im_worker *w = s->worker;
-    const uint64_t known = recent_index(&w->recent, since_ms);
+    const uint64_t known = recent_changes_index(&w->recent, since_ms);
     const uint64_t after = known > bind_index ? known : bind_index;
     struct takeover_walk walk = {.session = s, .limit = w->feed.position};
     if (s->user->changed_index <= after)
@@ -266,11 +267,11 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms)
 {
-    const uint64_t changes_after = recent_index(&s->worker->recent, since_ms);
+    const uint64_t changes_after = recent_changes_index(&s->worker->recent, since_ms);
     takeover_messages(s, row, sent, changes_after);
     takeover_changes(s, row->bind_index, since_ms);
-    absence_changes(s, changes_after);
+    room_catchup_changes(s, changes_after);
     if (s->live.is_available)
         availability_ask_since(s, since_ms);
-    eventing_take_over(s, row->bind_index, since_ms);
+    pep_notify_take_over(s, row->bind_index, since_ms);
 }

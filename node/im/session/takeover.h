@@ -17,13 +17,13 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
-struct live;
+struct live_session;
 struct session;
 struct user;
 
 /* Creates a detached, frozen session from its mirror and takes ownership of `copy`. row: the
  * session row after the claim. */
-struct session *takeover_session(struct user *u, struct live *copy,
+struct session *takeover_session(struct user *u, struct live_session *copy,
                                  const Store__SessionRow *row);
 
 /* The messages sent to the client, read from the store before the claim. The claim deletes the
@@ -44,7 +44,7 @@ void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms);
 
 /* The time from which the client of a mirrored session may have missed updates. */
-uint64_t takeover_since(const struct user *u, const struct live *copy);
+uint64_t takeover_since(const struct user *u, const struct live_session *copy);
 
 /* Whether the send marks show that the client has a message, so that it is not resent. */
 static inline bool takeover_has(const struct takeover_sent *sent, uint64_t message)

@@ -12,7 +12,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/stream/intake.h"
+#include "node/im/stream/session_input.h"
 #include "replication/replica.h"
 
 /* One session's part of a batch. */
@@ -68,7 +68,7 @@ static size_t progress_hold_rows(struct session *s)
         i++;
     if (i == s->confirmed_count || !s->outbound.has_marks)
         return 0;
-    const uint64_t oldest = outbound_oldest_message(&s->outbound);
+    const uint64_t oldest = outbound_queue_oldest_message(&s->outbound);
     for (; oldest && i < s->confirmed_count; i++) {
         const uint64_t row = s->confirmed[i];
         if (!(row & 1) && row >> 1 > oldest) {
@@ -155,7 +155,7 @@ static void progress_applied(struct im_worker *w, const struct progress_part *pa
     if (!s || part->safe <= s->safe_applied)
         return;
     s->safe_applied = part->safe;
-    intake_moved(s);
+    session_input_moved(s);
 }
 
 /* What a fenced or ended session could not tell any more another of its user tells. */

@@ -13,14 +13,14 @@
 #include "node/im/message/announcement.h"
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
-#include "node/im/presence/eventing.h"
-#include "node/im/remote/gates.h"
-#include "node/im/room/absence.h"
-#include "node/im/room/attendance.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/room/room_catchup.h"
 #include "node/im/session/binding.h"
-#include "node/im/session/farewell.h"
-#include "node/im/stream/output.h"
-#include "node/im/sync/copies.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 #include "replication/replica.h"
@@ -54,7 +54,7 @@ static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *r
     } else {
         struct session *s = feed_session(u->worker, row);
         if (s && s->user == u)
-            output_bounce(s, p, delivery_refusal(row->reason), index);
+            session_output_bounce(s, p, delivery_refusal(row->reason), index);
     }
 }
 
@@ -65,9 +65,9 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
     user_refresh_contact(u, contact);
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_roster)
-            output_roster(s, contact, index);
+            session_output_roster(s, contact, index);
     if (!could_see && user_contact(u, contact).is_to)
-        eventing_befriended(u, contact);
+        pep_notify_befriended(u, contact);
 }
 
 static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row)
@@ -75,7 +75,7 @@ static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row
     user_refresh_blocks(u);
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.wants_blocks)
-            output_block_change(s, row);
+            session_output_block_change(s, row);
     availability_blocked(u, row, index);
 }
 
@@ -86,15 +86,15 @@ static void feed_session_over(struct im_worker *w, const Store__FeedRow *row)
     struct session *s = feed_session(w, row);
     const bool is_replaced = row->kind == STORE__FEED_ROW__KIND__SESSION_REPLACED;
     if (!s) {
-        copies_over(w, feed_session_id(row), is_replaced);
+        session_mirror_over(w, feed_session_id(row), is_replaced);
         return;
     }
     s->is_fenced = true;
     if (is_replaced && user_is_binding(s->user, s->live.resource))
         return;
     if (is_replaced)
-        copies_keep(s, true);
-    farewell_end(s, is_replaced ? SESSION_END_REPLACED : SESSION_END_REVOKED);
+        session_mirror_keep(s, true);
+    session_teardown_end(s, is_replaced ? SESSION_END_REPLACED : SESSION_END_REVOKED);
 }
 
 static void feed_user_over(struct user *u, const Store__FeedRow *row)
@@ -107,10 +107,10 @@ static void feed_user_over(struct user *u, const Store__FeedRow *row)
         if (!is_removed && span_equal(session_info_id(s), feed_session_id(row)))
             continue; /* its own change of password */
         s->is_fenced = s->is_fenced || is_removed;
-        farewell_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);
+        session_teardown_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);
     }
     if (is_removed)
-        copies_end_user(u);
+        session_mirror_end_user(u);
 }
 
 static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *row,
@@ -190,12 +190,12 @@ static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedR
 {
     struct im_worker *w = walk->worker;
     if (row->kind != STORE__FEED_ROW__KIND__ROOM_MESSAGE) {
-        attendance_row(w, index, row);
+        occupancy_row(w, index, row);
         return;
     }
-    const struct attendance_room *room = attendance_find_room(w, span_text(row->user));
+    const struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
     if (room && message)
-        attendance_said(room, message, feed_walk_packet(walk, index, message));
+        occupancy_said(room, message, feed_walk_packet(walk, index, message));
 }
 
 static bool feed_row(uint64_t index, const Store__FeedRow *row,
@@ -228,7 +228,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__ITEM) {
-        eventing_changed(w, index, row);
+        pep_notify_changed(w, index, row);
         return true;
     }
     if (row->kind >= STORE__FEED_ROW__KIND__ROOM_MESSAGE &&
@@ -239,11 +239,11 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE ||
          row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION) &&
         !im_is_local(w->im, span_text(row->user))) {
-        gates_row(w, index, row, message);
+        remote_domain_row(w, index, row, message);
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__MESSAGE)
-        unreached_stored(&w->unreached, index, span_text(row->user), message);
+        push_trigger_stored(&w->unreached, index, span_text(row->user), message);
     struct user *u = user_find(w, span_text(row->user));
     if (u)
         feed_user_row(u, index, row, feed_walk_packet(walk, index, message));
@@ -286,11 +286,11 @@ static void feed_resync(struct im_worker *w, uint64_t index)
         user_refresh(u);
         read_inbox(im_view(w->im), user_name(u), w->feed.position, feed_catch_up_row, u);
     }
-    absence_resync(w);
+    room_catchup_resync(w);
     im_worker_load_settings(w);
     im_worker_load_nodes(w);
     w->feed.position = index;
-    copies_sweep(w, true);
+    session_mirror_sweep(w, true);
 }
 
 /* Returns false when the turn's measure was full before the limit. */
@@ -298,7 +298,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
 {
     if (w->feed.is_following || w->feed.position >= limit)
         return true;
-    inlet_make_way(&w->inlet, limit);
+    live_receive_make_way(&w->inlet, limit);
     if (w->feed.position >= limit) /* it has led there */
         return true;
     w->feed.is_following = true;
@@ -316,7 +316,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
     else
         w->feed.position = walk.is_cut ? walk.last : limit;
     w->feed.is_following = false;
-    recent_note(&w->recent, w->feed.position, im_worker_now_ms(w));
+    recent_changes_note(&w->recent, w->feed.position, im_worker_now_ms(w));
     return !walk.is_cut;
 }
 
@@ -349,7 +349,7 @@ static void feed_turn(struct message *m, void *owner)
     if (!feed_read(w, applied, true))
         feed_ask(f);
     else
-        inlet_advance(&w->inlet);
+        live_receive_advance(&w->inlet);
 }
 
 static void feed_turn_discard(struct message *m)

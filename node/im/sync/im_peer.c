@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/sync/im_peer.h"
 
-#include "node/im/sync/inlet.h"
+#include "node/im/sync/live_receive.h"
 
 void im_peer_opened(struct im *im, uint64_t node, uint64_t epoch)
 {
-    inlet_peer_opened(im, node, epoch);
+    live_receive_peer_opened(im, node, epoch);
 }
 
 void im_peer_lost(struct im *im, uint64_t node)
 {
-    inlet_peer_lost(im, node);
+    live_receive_peer_lost(im, node);
 }
 
 void im_peer_said(struct im *im, uint64_t from, struct span note)
 {
-    inlet_said(im, from, note);
+    live_receive_said(im, from, note);
 }

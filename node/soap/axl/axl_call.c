@@ -112,7 +112,7 @@ static void axl_send(struct axl_call *call, int status)
     httpd_reply(call->request, status, soap_envelope_content_type(call->envelope.version),
                 xml_builder_finish(&call->out));
     xml_builder_done(&call->out);
-    admin_inquiry_done(&call->inquiry);
+    admin_local_call_done(&call->inquiry);
     arena_done(&call->reply_arena);
     free(call);
 }
@@ -213,12 +213,12 @@ static void axl_fail_with_status(struct axl_call *call, enum rpc_status status,
     }
 }
 
-static void axl_answered(struct admin_inquiry *q, void *owner)
+static void axl_answered(struct admin_local_call *q, void *owner)
 {
     struct axl_call *call = (struct axl_call *)q;
     (void)owner;
     arena_reset(&call->reply_arena);
-    const void *reply = admin_inquiry_take(q, call->reply_type, &call->reply_arena);
+    const void *reply = admin_local_call_take(q, call->reply_type, &call->reply_arena);
     if (reply)
         call->then(call, reply);
     else if (q->status == RPC_STATUS_OK)
@@ -228,7 +228,7 @@ static void axl_answered(struct admin_inquiry *q, void *owner)
 }
 
 /* The loop stops only after the last request was replied to. */
-static void axl_dropped(struct admin_inquiry *q)
+static void axl_dropped(struct admin_local_call *q)
 {
     (void)q;
     abort();
@@ -239,14 +239,14 @@ void axl_call_ask(struct axl_call *call, const char *service, const char *method
                   axl_call_then_fn then)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
-    struct admin_inquiry *q = &call->inquiry;
+    struct admin_local_call *q = &call->inquiry;
     strbuf_printf(&path, "/presenced.admin.v1.%s/%s", service, method);
     q->home = call->context->loop;
     q->answered = axl_answered;
     q->dropped = axl_dropped;
     call->reply_type = reply_type;
     call->then = then;
-    admin_inquiry_fill(q, arena_text(call->arena, strbuf_span(&path)), request);
-    if (admin_inquiry_ask(q, call->context->admin) < 0)
+    admin_local_call_fill(q, arena_text(call->arena, strbuf_span(&path)), request);
+    if (admin_local_call_ask(q, call->context->admin) < 0)
         axl_call_refuse(call, 503, "the node is busy or stopping; try again");
 }

@@ -5,7 +5,7 @@
  * functions, which free it. Threads: the services loop. */
 #pragma once
 
-#include "admin/admin_inquiry.h"
+#include "admin/admin_local_call.h"
 #include "node/soap/web_context.h"
 #include "proto/soap/soap_envelope.h"
 
@@ -30,7 +30,7 @@ struct statedb_view;
 typedef void (*axl_call_then_fn)(struct axl_call *call, const void *reply);
 
 struct axl_call {
-    struct admin_inquiry inquiry; /* must stay first; holds the caller's name and role */
+    struct admin_local_call inquiry; /* must stay first; holds the caller's name and role */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *sql_pool;

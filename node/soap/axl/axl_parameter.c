@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <strings.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "node/soap/axl/axl_record.h"
@@ -46,10 +46,10 @@ static const char *axl_duration_text(const Presenced__Admin__V1__Setting *settin
                                      const struct settings_key *key, uint64_t unit_ms,
                                      struct arena *arena)
 {
-    struct admin_settings values;
+    struct cluster_settings values;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     uint64_t ms = 0;
-    if (settings_set(&admin_settings_table, &values, span_text(setting->name),
+    if (settings_set(&cluster_settings_table, &values, span_text(setting->name),
                      span_text(setting->value), &why) < 0)
         return setting->value;
     memcpy(&ms, (const char *)&values + key->offset, sizeof(ms));
@@ -60,7 +60,7 @@ static struct xml_node *axl_parameter_record(const Presenced__Admin__V1__Setting
                                              struct arena *arena)
 {
     const struct settings_key *key =
-        settings_find(&admin_settings_table, span_text(setting->name));
+        settings_find(&cluster_settings_table, span_text(setting->name));
     const struct axl_parameter parameter = axl_parameter_of(setting->name);
     const char *value = setting->value, *type = "string";
     if (key->type == SETTINGS_TYPE_BOOL) {
@@ -94,8 +94,8 @@ static const struct settings_key *axl_find_setting(struct axl_call *call)
     const bool is_enterprise =
         (!service[0] || strcasecmp(service, AXL_ENTERPRISE_SERVICE) == 0) &&
         (!node[0] || strcasecmp(node, AXL_ENTERPRISE_NODE) == 0);
-    for (size_t i = 0; is_enterprise && i < admin_settings_table.key_count; i++) {
-        const struct settings_key *key = &admin_settings_table.keys[i];
+    for (size_t i = 0; is_enterprise && i < cluster_settings_table.key_count; i++) {
+        const struct settings_key *key = &cluster_settings_table.keys[i];
         if (strcasecmp(target, axl_parameter_of(key->name).name) == 0 ||
             axl_call_is_target(target, key->name, axl_parameter_uuid(call->arena, key->name)))
             return key;

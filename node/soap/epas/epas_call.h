@@ -2,7 +2,7 @@
 /* One EPASSoap request, from its envelope to its reply. Threads: the web services' loop. */
 #pragma once
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "node/auth/auth_token.h"
 #include "node/soap/web_context.h"
 #include "proto/soap/soap_envelope.h"
@@ -25,7 +25,7 @@ struct epas_call {
     struct web_context *web;
     const struct statedb_view *view;
     struct arena *arena;
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct soap_envelope envelope;
     struct auth_token session; /* verified, if the operation needs one */
     const char *user;          /* session.account.name */

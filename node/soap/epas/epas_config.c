@@ -7,7 +7,7 @@
 #include "admin/directory/directory_domain.h"
 #include "base/util/decimal.h"
 #include "cluster/cluster.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
 #include "node/soap/epas/epas_preferences.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"
@@ -25,11 +25,11 @@ static void config_add_property(struct epas_call *call, const char *name, struct
 /* ---- The user's servers ----------------------------------------------------------------- */
 
 struct config_servers {
-    const struct signpost_node *nodes[CONFIG_SERVERS_MAX];
+    const struct redirect_node *nodes[CONFIG_SERVERS_MAX];
     size_t count;
 };
 
-static void config_add_server(struct config_servers *servers, const struct signpost_node *node)
+static void config_add_server(struct config_servers *servers, const struct redirect_node *node)
 {
     for (size_t i = 0; i < servers->count; i++)
         if (servers->nodes[i] == node)
@@ -50,24 +50,24 @@ static bool config_is_linked(const struct cluster_nodes *known, uint64_t id)
 /* The user's home node and its backup, then the others; nodes that serve now come first. */
 static struct config_servers config_choose_servers(struct epas_call *call)
 {
-    struct signpost *signpost = arena_zeroed(call->arena, sizeof(*signpost));
-    const struct signpost_node *ranked[2 + PLACEMENT_NODES_MAX], *serving[PLACEMENT_NODES_MAX];
+    struct redirect *signpost = arena_zeroed(call->arena, sizeof(*signpost));
+    const struct redirect_node *ranked[2 + PLACEMENT_NODES_MAX], *serving[PLACEMENT_NODES_MAX];
     struct config_servers servers = {0};
     struct replica_status status;
     replica_status(call->web->replica, &status);
-    if (signpost_read(call->view, status.node_id, signpost) < 0)
+    if (redirect_read(call->view, status.node_id, signpost) < 0)
         return servers;
-    size_t count = signpost_homes(signpost, span_text(call->user), ranked);
+    size_t count = redirect_homes(signpost, span_text(call->user), ranked);
     for (size_t i = 0; i < signpost->count; i++)
         ranked[count++] = &signpost->nodes[i];
-    const size_t serving_count = signpost_open(signpost, serving);
+    const size_t serving_count = redirect_open(signpost, serving);
     struct cluster_nodes *known = call->web->cluster ? cluster_nodes(call->web->cluster) : NULL;
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < serving_count; k++)
             if (ranked[i] == serving[k] && config_is_linked(known, ranked[i]->id))
                 config_add_server(&servers, ranked[i]);
     if (known)
-        published_unref(&known->value);
+        shared_ref_unref(&known->value);
     for (size_t i = 0; i < count; i++)
         config_add_server(&servers, ranked[i]);
     return servers;

@@ -3,7 +3,7 @@
 
 #include <strings.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
@@ -21,8 +21,8 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token)
 {
     struct auth_keyring *keyring = auth_service_keyring(call->web->auth);
     struct jwt_claims claims = auth_token_new_claims(&call->token.account, call->arena);
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, call->view);
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, call->view);
     const uint64_t lifetime_s = settings.oauth_access_token_ms / 1000;
     claims.id = call->token.claims.id;
     claims.login_ms = call->token.claims.login_ms;
@@ -108,11 +108,11 @@ static void grant_by_code(struct oauth_call *call)
 
 static void grant_by_refresh_token(struct oauth_call *call)
 {
-    struct admin_settings settings;
+    struct cluster_settings settings;
     if (!grant_verify(call, "refresh_token", JWT_TOKEN_REFRESH))
         return;
     /* A shorter lifetime also applies to the tokens that were issued before the change. */
-    (void)admin_settings_load(&settings, call->view);
+    (void)cluster_settings_load(&settings, call->view);
     if (call->token.claims.issued_s + settings.oauth_refresh_token_ms / 1000 <=
         monoclock_wall_us() / 1000000)
         grant_refuse(call, "The token has expired");

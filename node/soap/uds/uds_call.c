@@ -83,7 +83,7 @@ static void uds_send(struct uds_call *call, int status)
 {
     httpd_reply(call->request, status, "application/xml", xml_builder_finish(&call->out));
     xml_builder_done(&call->out);
-    admin_inquiry_done(&call->inquiry);
+    admin_local_call_done(&call->inquiry);
     free(call);
 }
 

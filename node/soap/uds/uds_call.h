@@ -3,7 +3,7 @@
  * with uds_call_finish() or uds_call_fail(), which free it. Threads: the services loop. */
 #pragma once
 
-#include "admin/admin_inquiry.h"
+#include "admin/admin_local_call.h"
 #include "node/soap/web_context.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/xml/xml_builder.h"
@@ -13,7 +13,7 @@
 struct statedb_view;
 
 struct uds_call {
-    struct admin_inquiry inquiry; /* must stay first */
+    struct admin_local_call inquiry; /* must stay first */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *search_pool;

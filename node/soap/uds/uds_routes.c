@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/uds/uds_routes.h"
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/event/pool.h"
-#include "base/net/network.h"
-#include "base/sys/allowance.h"
+#include "base/net/cidr.h"
 #include "base/sys/metric.h"
+#include "base/sys/token_bucket.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_service.h"
@@ -52,34 +52,33 @@ struct uds_service {
     struct web_context *context;
     struct pool *search_pool; /* separate, so that no search delays a password check */
     struct metric *limited;
-    struct allowance buckets[UDS_BUCKETS];
+    struct token_bucket buckets[UDS_BUCKETS];
 };
 
-static bool uds_is_trusted(const struct admin_settings *settings, const uint8_t *address)
+static bool uds_is_trusted(const struct cluster_settings *settings, const uint8_t *address)
 {
     struct span list = span_text(settings->auth_trusted_networks);
-    struct network network;
-    for (struct span text = network_next(&list); !span_is_none(text);
-         text = network_next(&list))
-        if (network_parse(text, &network) == 0 && network_has(&network, address))
+    struct cidr network;
+    for (struct span text = cidr_next(&list); !span_is_none(text); text = cidr_next(&list))
+        if (cidr_parse(text, &network) == 0 && cidr_has(&network, address))
             return true;
     return false;
 }
 
 static bool uds_allows_lookup(struct uds_service *service,
-                              const struct admin_settings *settings,
+                              const struct cluster_settings *settings,
                               const struct httpd_request *request)
 {
-    uint8_t address[NETWORK_ADDRESS_SIZE];
-    network_address(&request->peer, address);
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    cidr_address(&request->peer, address);
     if (uds_is_trusted(settings, address))
         return true;
-    network_customer(address);
-    struct allowance *bucket =
+    cidr_customer(address);
+    struct token_bucket *bucket =
         &service->buckets[hashmap_hash(span_of(address, sizeof(address))) % UDS_BUCKETS];
-    if (allowance_charge(bucket, UDS_LOOKUPS_PER_SECOND * UDS_LOOKUP_COST,
-                         UDS_LOOKUP_BURST * UDS_LOOKUP_COST, UDS_LOOKUP_COST,
-                         loop_now_ms(service->context->loop)) == 0)
+    if (token_bucket_charge(bucket, UDS_LOOKUPS_PER_SECOND * UDS_LOOKUP_COST,
+                            UDS_LOOKUP_BURST * UDS_LOOKUP_COST, UDS_LOOKUP_COST,
+                            loop_now_ms(service->context->loop)) == 0)
         return true;
     bucket->left += UDS_LOOKUP_COST; /* a refused request costs nothing */
     metric_add(service->limited, 1);
@@ -102,8 +101,8 @@ static void uds_admit(struct uds_service *service, struct uds_call *call,
 {
     const struct span header = httpmsg_find(&call->request->message, "authorization");
     const struct auth_request check = {.method = AUTH_PASSWORD, .peer = &call->request->peer};
-    struct admin_settings settings;
-    if (admin_settings_load(&settings, call->view) < 0) {
+    struct cluster_settings settings;
+    if (cluster_settings_load(&settings, call->view) < 0) {
         uds_call_fail_store(call);
         return;
     }

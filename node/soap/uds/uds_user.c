@@ -162,7 +162,7 @@ void uds_user_policy(struct uds_call *call)
 
 /* ---- Changing --------------------------------------------------------------------------- */
 
-static void uds_updated(struct admin_inquiry *q, void *owner)
+static void uds_updated(struct admin_local_call *q, void *owner)
 {
     struct uds_call *call = (struct uds_call *)q;
     (void)owner;
@@ -174,7 +174,7 @@ static void uds_updated(struct admin_inquiry *q, void *owner)
 }
 
 /* The loop stops only after the last request was replied to. */
-static void uds_update_dropped(struct admin_inquiry *q)
+static void uds_update_dropped(struct admin_local_call *q)
 {
     (void)q;
     abort();
@@ -182,15 +182,15 @@ static void uds_update_dropped(struct admin_inquiry *q)
 
 static void uds_update(struct uds_call *call, Presenced__Admin__V1__EndUserRequest *request)
 {
-    struct admin_inquiry *q = &call->inquiry;
+    struct admin_local_call *q = &call->inquiry;
     q->home = call->context->loop;
     q->answered = uds_updated;
     q->dropped = uds_update_dropped;
     /* The fields are fixed above and the user is the caller, who may hold any role. */
     q->caller.role = RPC_ROLE_ADMIN;
     (void)snprintf(q->caller.name, sizeof(q->caller.name), "UDS user %s", call->login);
-    admin_inquiry_fill(q, "/presenced.admin.v1.EndUserService/Update", &request->base);
-    if (admin_inquiry_ask(q, call->context->admin) < 0)
+    admin_local_call_fill(q, "/presenced.admin.v1.EndUserService/Update", &request->base);
+    if (admin_local_call_ask(q, call->context->admin) < 0)
         uds_call_fail(call, 503, "the node is busy or stopping; try again");
 }
 

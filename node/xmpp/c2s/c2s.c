@@ -10,15 +10,15 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
-#include "node/auth/token_desk.h"
+#include "node/auth/fast_token.h"
 #include "node/im/core/im.h"
-#include "node/xmpp/c2s/c2s_hints.h"
-#include "node/xmpp/c2s/c2s_line.h"
+#include "node/xmpp/c2s/c2s_channel.h"
+#include "node/xmpp/c2s/c2s_parser_lru.h"
+#include "node/xmpp/c2s/c2s_redirect.h"
 #include "node/xmpp/c2s/c2s_register.h"
 #include "node/xmpp/c2s/c2s_state.h"
-#include "node/xmpp/c2s/c2s_warm.h"
-#include "node/xmpp/core/line.h"
 #include "node/xmpp/core/server_info.h"
+#include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/web/bosh.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/hashed_token.h"
@@ -70,7 +70,7 @@ void c2s_service_look_ended(struct c2s_service *s)
 {
     if (!s->is_closing || s->count > 0 || s->bosh || s->file_count > 0)
         return;
-    c2s_turn_close(s);
+    c2s_login_queue_close(s);
     s->closed(s->closed_arg);
     strbuf_done(&s->caps_ver);
     free(s);
@@ -84,9 +84,9 @@ void c2s_free(struct c2s *c)
     wheel_cancel(wheel, &c->patience);
     wheel_cancel(wheel, &c->later);
     wheel_cancel(wheel, &c->drain);
-    c2s_warm_forget(c);
+    c2s_parser_lru_forget(c);
     c2s_register_cancel(c);
-    sign_in_free(c->sign_in);
+    c2s_sasl_free(c->sign_in);
     xmpp_stream_free(c->xmpp);
     c2s_web_free(c);
     xml_reader_free(c->reader);
@@ -109,11 +109,11 @@ static void c2s_closed(int rc, void *arg)
     struct c2s *c = arg;
     log_debug("c2s: connection ended", LOG_SPAN("user", xmpp_stream_user(c->xmpp)), LOG_RC(rc));
     c->stream = NULL;
-    c2s_turn_forget(c);
-    sign_in_free(c->sign_in);
+    c2s_login_queue_forget(c);
+    c2s_sasl_free(c->sign_in);
     c->sign_in = NULL;
     if (c->line)
-        line_gone(c->line, c->is_orderly);
+        stream_channel_gone(c->line, c->is_orderly);
     else
         c2s_free(c);
 }
@@ -146,7 +146,7 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
         const bool is_new =
             !xmpp_stream_is_secured(c->xmpp) ||
             (c->door == C2S_DOOR_BOSH && !xmpp_stream_is_authenticated(c->xmpp));
-        if (is_new && c2s_turn_is_far(c)) {
+        if (is_new && c2s_login_queue_is_far(c)) {
             action = xmpp_stream_fail(c->xmpp, STREAM_ERROR_RESOURCE_CONSTRAINT,
                                       "too many logins in progress", out);
             break;
@@ -161,7 +161,7 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
     case XML_READER_ELEMENT:
         action = xmpp_stream_element(c->xmpp, event->node, out);
         if (action == XMPP_STREAM_STANZA) {
-            c2s_line_hand_up(c, event);
+            c2s_channel_hand_up(c, event);
             return;
         }
         break;
@@ -193,7 +193,7 @@ static void c2s_charge(struct c2s *c, size_t size)
     const struct c2s_limits *limits = &c->service->config.limits;
     const uint64_t now_ms = loop_now_ms(c->service->config.loop);
     const uint64_t wait_ms =
-        allowance_charge(&c->allowance, limits->rate, limits->burst, size, now_ms);
+        token_bucket_charge(&c->allowance, limits->rate, limits->burst, size, now_ms);
     if (wait_ms == 0)
         return;
     c2s_hold(c, C2S_HOLD_RATE);
@@ -210,7 +210,7 @@ static void c2s_received(struct span bytes, void *arg)
     c2s_read_on(c);
     if (!c->stream || bytestream_is_closing(c->stream))
         return;
-    c2s_warm_up(c);
+    c2s_parser_lru_up(c);
     if (!c->web || !c2s_web_is_taking(c->web)) /* files have limits of their own */
         c2s_charge(c, bytes.size);
     if (c->line)
@@ -227,7 +227,7 @@ static void c2s_later(struct wheel_timer *timer, void *arg)
     if (c->holds & C2S_HOLD_MAILBOX) {
         const struct xml_reader_event event = c->held;
         c->holds &= ~(unsigned)C2S_HOLD_MAILBOX;
-        c2s_line_hand_up(c, &event);
+        c2s_channel_hand_up(c, &event);
         if (c->holds & C2S_HOLD_MAILBOX)
             return;
     }
@@ -243,7 +243,7 @@ static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
     if (!c->line)
         c2s_fail(c, STREAM_ERROR_CONNECTION_TIMEOUT, "login timed out");
     else
-        (void)c2s_warm_cool(c);
+        (void)c2s_parser_lru_cool(c);
 }
 
 /* ---- Negotiation ------------------------------------------------------------------------ */
@@ -290,7 +290,7 @@ static void c2s_apply_limits(struct c2s *c)
 }
 
 static void c2s_succeeded(void *arg, struct span user, struct span payload,
-                          const struct token_desk_grant *grant)
+                          const struct fast_token_grant *grant)
 {
     struct c2s *c = arg;
     CLEANUP(strbuf_wipe) struct strbuf out = {0};
@@ -298,7 +298,7 @@ static void c2s_succeeded(void *arg, struct span user, struct span payload,
         xmpp_stream_grant(c->xmpp, span_text(grant->text), grant->expires_us);
     const enum xmpp_stream_action action =
         xmpp_stream_authenticated(c->xmpp, user, payload, &out);
-    sign_in_free(STEAL(c->sign_in)); /* whatever it knew, passwords too, has served */
+    c2s_sasl_free(STEAL(c->sign_in)); /* whatever it knew, passwords too, has served */
     c2s_apply_limits(c);
     c2s_go_on(c, action, &out);
 }
@@ -313,7 +313,7 @@ static void c2s_refused(void *arg, enum sasl_condition condition, const char *te
     c2s_go_on(c, action, &out);
 }
 
-static const struct sign_in_events c2s_sign_in_events = {
+static const struct c2s_sasl_events c2s_sign_in_events = {
     .challenged = c2s_challenged, .succeeded = c2s_succeeded, .refused = c2s_refused};
 
 /* With what stands beside the mechanism in SASL2's <authenticate/>. */
@@ -322,21 +322,21 @@ void c2s_start_sign_in(struct c2s *c)
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);
     const struct sasl_stanza *sasl2 = request->sasl2;
     if (!sasl2) {
-        sign_in_start(c->sign_in, request->mechanism, request->payload, NULL);
+        c2s_sasl_start(c->sign_in, request->mechanism, request->payload, NULL);
         return;
     }
-    const struct sign_in_wishes wishes = {.from = request->from,
-                                          .agent = sasl2->agent,
-                                          .request = sasl2->token_mechanism,
-                                          .count = sasl2->token_count,
-                                          .is_invalidated = sasl2->is_token_invalidated};
-    sign_in_start(c->sign_in, request->mechanism, request->payload, &wishes);
+    const struct c2s_sasl_wishes wishes = {.from = request->from,
+                                           .agent = sasl2->agent,
+                                           .request = sasl2->token_mechanism,
+                                           .count = sasl2->token_count,
+                                           .is_invalidated = sasl2->is_token_invalidated};
+    c2s_sasl_start(c->sign_in, request->mechanism, request->payload, &wishes);
 }
 
 /* ---- Carrying out -------------------------------------------------------------------------
  */
 
-/* See pacing.h. A resume may be made up, so it saves nobody a check that costs. */
+/* See login_limit.h. A resume may be made up, so it saves nobody a check that costs. */
 static bool c2s_is_cheap(const struct xmpp_stream_request *request)
 {
     if (!request->sasl2)
@@ -358,21 +358,21 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
     case XMPP_STREAM_START_TLS:
         /* What stands behind <starttls/> in the clear is nobody's word (RFC 6120, 5.4.3.3). */
         xml_reader_restart(c->reader, false);
-        c2s_turn_take(c, PACING_HANDSHAKE);
+        c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
         break;
     case XMPP_STREAM_AUTH_START:
         c2s_hold(c, C2S_HOLD_ANSWER);
         if (c2s_is_cheap(request))
             c2s_start_sign_in(c);
         else
-            c2s_turn_take(c, PACING_PASSWORD);
+            c2s_login_queue_take(c, LOGIN_LIMIT_PASSWORD);
         break;
     case XMPP_STREAM_AUTH_NEXT:
         c2s_hold(c, C2S_HOLD_ANSWER);
-        sign_in_next(c->sign_in, request->payload);
+        c2s_sasl_next(c->sign_in, request->payload);
         break;
     case XMPP_STREAM_AUTH_ABORT:
-        sign_in_abort(c->sign_in);
+        c2s_sasl_abort(c->sign_in);
         break;
     case XMPP_STREAM_REGISTER:
         c2s_register_start(c);
@@ -383,7 +383,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
         break;
     case XMPP_STREAM_BIND:
     case XMPP_STREAM_RESUME:
-        c2s_line_ask(c, action);
+        c2s_channel_ask(c, action);
         break;
     case XMPP_STREAM_CLOSE:
         c2s_end(c, true);
@@ -407,18 +407,18 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
 {
     struct c2s *c = arg;
     if (!c->sign_in)
-        c->sign_in = sign_in_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
-                                 c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
-    sign_in_offer(c->sign_in, ret_offer);
+        c->sign_in = c2s_sasl_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
+                                  c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
+    c2s_sasl_offer(c->sign_in, ret_offer);
     ret_offer->has_registration = c->service->config.admin &&
                                   c->service->config.limits.has_registration &&
                                   span_is(domain, c->service->config.domain);
-    c2s_hints_homes(c, ret_offer);
+    c2s_redirect_homes(c, ret_offer);
 }
 
 static bool c2s_detour(struct strbuf *ret_host, void *arg)
 {
-    return c2s_hints_detour(arg, ret_host);
+    return c2s_redirect_detour(arg, ret_host);
 }
 
 static void c2s_drained(void *arg)
@@ -426,7 +426,7 @@ static void c2s_drained(void *arg)
     struct c2s *c = arg;
     if (c->web)
         c2s_web_drained(c);
-    c2s_line_look_drained(c);
+    c2s_channel_look_drained(c);
 }
 
 static const struct xmpp_stream_hooks c2s_stream_hooks = {
@@ -441,7 +441,7 @@ struct c2s_service *c2s_service_open(const struct c2s_config *config)
     struct c2s_service *s = mem_zeroed(1, sizeof(*s));
     s->config = *config;
     server_info_ver(im_view(config->im), &s->caps_ver);
-    c2s_turn_open(s);
+    c2s_login_queue_open(s);
     if (config->hall)
         s->bosh = bosh_desk_open(config->hall, config->index, s);
     return s;
@@ -457,7 +457,7 @@ void c2s_service_set_limits(struct c2s_service *s, const struct c2s_limits *limi
 
 bool c2s_service_is_full(const struct c2s_service *s)
 {
-    return pacing_is_full(&s->turns.pacing);
+    return login_limit_is_full(&s->turns.pacing);
 }
 
 uint32_t c2s_service_count(const struct c2s_service *s)
@@ -502,7 +502,7 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                                     .at_ms = loop_now_ms(s->config.loop)},
                       .patience = {.expired = c2s_lost_patience, .arg = c},
                       .later = {.expired = c2s_later, .arg = c},
-                      .drain = {.expired = c2s_line_drain_due, .arg = c}};
+                      .drain = {.expired = c2s_channel_drain_due, .arg = c}};
     const struct xmpp_stream_config xmpp = {.hooks = &c2s_stream_hooks,
                                             .arg = c,
                                             .domain = span_text(s->config.domain),
@@ -539,5 +539,5 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
     wheel_set(loop_wheel(s->config.loop), &c->patience,
               loop_now_ms(s->config.loop) + s->config.limits.sign_in_ms);
     if (c->is_direct_tls && door != C2S_DOOR_BOSH)
-        c2s_turn_take(c, PACING_HANDSHAKE);
+        c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
 }

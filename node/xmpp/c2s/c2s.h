@@ -2,7 +2,7 @@
 /* XMPP client connections (RFC 6120) of one worker.
  *
  * A connection negotiates TLS, authenticates and binds here. It then passes stanzas over a
- * stream channel to its session (node/xmpp/session/xmpp_front.h), which may be on another
+ * stream channel to its session (node/xmpp/session/xmpp_session.h), which may be on another
  * worker, and receives bytes to send. Reading pauses while an answer is pending, while the
  * session or its mailbox is full, and while the client exceeds its rate limit. Nothing is
  * rejected for speed alone.
@@ -14,19 +14,19 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "node/xmpp/c2s/sign_in.h"
+#include "node/xmpp/c2s/c2s_sasl.h"
 
 struct admin_server;
 struct bosh_hall;
 struct c2s_service;
-struct detour;
-struct newcomers;
+struct redirect_guard;
+struct register_limit;
 struct im;
 struct loop;
 struct pool;
-struct signpost;
+struct redirect;
 struct tlsctx;
-struct upload_place;
+struct upload_config;
 
 /* The listener on which a client connected. */
 enum c2s_door {
@@ -66,14 +66,14 @@ struct c2s_config { /* everything borrowed for the life of the service */
     void *(*admit)(const struct sockaddr_storage *peer, void *arg);
     void (*left)(void *guest);
     void *guest_arg; /* for admit() */
-    struct sign_in_service sign_in;
+    struct c2s_sasl_service sign_in;
     struct pool *pool;          /* derives new passwords */
     struct admin_server *admin; /* runs ad-hoc admin commands; may be NULL */
     /* may change between loop iterations; NULL on a single node */
-    const struct signpost *signpost;
-    struct detour *detour; /* used with the field above */
-    struct newcomers *newcomers;
-    const struct upload_place *uploads; /* NULL disables file transfer */
+    const struct redirect *signpost;
+    struct redirect_guard *detour; /* used with the field above */
+    struct register_limit *newcomers;
+    const struct upload_config *uploads; /* NULL disables file transfer */
     struct c2s_limits limits;
 };
 

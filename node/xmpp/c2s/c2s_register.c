@@ -5,24 +5,24 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/admin_inquiry.h"
+#include "admin/admin_local_call.h"
 #include "base/event/loop.h"
-#include "base/net/network.h"
+#include "base/net/cidr.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "node/auth/newcomers.h"
+#include "node/auth/register_limit.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
 
 struct c2s_register {
-    struct admin_inquiry inquiry; /* must stay first */
-    struct c2s *c;                /* NULL: it is gone */
+    struct admin_local_call inquiry; /* must stay first */
+    struct c2s *c;                   /* NULL: it is gone */
 };
 
-static void register_free(struct admin_inquiry *q)
+static void register_free(struct admin_local_call *q)
 {
-    admin_inquiry_done(q);
+    admin_local_call_done(q);
     free(q);
 }
 
@@ -47,7 +47,7 @@ static enum stanza_error_condition register_condition(enum rpc_status status)
     }
 }
 
-static void register_answered(struct admin_inquiry *q, void *owner)
+static void register_answered(struct admin_local_call *q, void *owner)
 {
     struct c2s *c = ((struct c2s_register *)(void *)q)->c;
     (void)owner;
@@ -72,7 +72,7 @@ static bool register_is_free(const struct c2s_limits *limits, struct span userna
     struct span name, list = span_text(limits->reserved_names);
     if (address_local(username, &storage, &name) < 0)
         return false;
-    for (struct span next = network_next(&list); next.size; next = network_next(&list))
+    for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list))
         if (span_equal(next, name))
             return false;
     return true;
@@ -94,8 +94,8 @@ static void register_ask(struct c2s *c, const struct xmpp_stream_request *reques
                    "in-band registration");
     create.user = arena_text(&arena, request->username);
     create.password = arena_text(&arena, request->password);
-    admin_inquiry_fill(&r->inquiry, "/presenced.admin.v1.UserService/Create", &create.base);
-    if (admin_inquiry_ask(&r->inquiry, service->config.admin) == 0) {
+    admin_local_call_fill(&r->inquiry, "/presenced.admin.v1.UserService/Create", &create.base);
+    if (admin_local_call_ask(&r->inquiry, service->config.admin) == 0) {
         c->registration = r;
         c2s_hold(c, C2S_HOLD_ANSWER);
         return;
@@ -114,8 +114,9 @@ void c2s_register_start(struct c2s *c)
                         "registration is available only in the default domain");
     else if (!limits->has_registration || !register_is_free(limits, request->username))
         register_answer(c, STANZA_ERROR_NOT_ALLOWED, "this name is not available");
-    else if (!newcomers_take(c->service->config.newcomers, &c->peer, limits->registrations_max,
-                             loop_now_ms(c->service->config.loop)))
+    else if (!register_limit_take(c->service->config.newcomers, &c->peer,
+                                  limits->registrations_max,
+                                  loop_now_ms(c->service->config.loop)))
         register_answer(c, STANZA_ERROR_RESOURCE_CONSTRAINT,
                         "too many accounts were created from your address; try again later");
     else

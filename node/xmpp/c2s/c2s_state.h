@@ -4,10 +4,10 @@
 #pragma once
 
 #include "base/event/wheel.h"
-#include "base/sys/allowance.h"
+#include "base/sys/token_bucket.h"
 #include "base/util/strbuf.h"
 #include "node/xmpp/c2s/c2s.h"
-#include "node/xmpp/c2s/c2s_turn.h"
+#include "node/xmpp/c2s/c2s_login_queue.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
 
@@ -15,14 +15,14 @@ struct bosh_desk;
 struct bytestream;
 struct c2s_register;
 struct c2s_web;
-struct line;
+struct stream_channel;
 
 struct c2s_service {
     struct c2s_config config;
     struct strbuf caps_ver; /* our entity capabilities (XEP-0115) */
     struct c2s *first;      /* all connections */
     uint32_t count;
-    struct c2s *warm_newest, *warm_oldest; /* c2s_warm.h */
+    struct c2s *warm_newest, *warm_oldest; /* c2s_parser_lru.h */
     uint32_t warm_count;
     struct c2s_turns turns;
     struct bosh_desk *bosh;  /* NULL if disabled or closed */
@@ -60,17 +60,17 @@ struct c2s {
     struct c2s_web *web;       /* web framing; NULL for plain TCP */
     struct xml_reader *reader;
     struct xmpp_stream *xmpp;
-    struct sign_in *sign_in; /* until authenticated */
-    struct line *line;       /* from authentication until released */
+    struct c2s_sasl *sign_in;    /* until authenticated */
+    struct stream_channel *line; /* from authentication until released */
     struct sockaddr_storage peer;
-    struct pacing_place place;
+    struct login_limit_place place;
 
     struct wheel_timer patience; /* login deadline; later the idle timer for parking */
     struct wheel_timer later;    /* mailbox retry, or end of a rate limit pause */
     struct wheel_timer drain;
     struct xml_reader_event held;
     unsigned holds; /* bit mask of enum c2s_hold */
-    struct allowance allowance;
+    struct token_bucket allowance;
     uint64_t seq_written, seq_drained; /* as numbered by the session */
     uint64_t line_bytes;               /* total bytes written by the session */
     struct c2s_mark *marks;            /* array of C2S_MARKS_MAX; NULL if not used recently */

@@ -3,21 +3,21 @@
 
 #include <assert.h>
 
-#include "admin/core/admin_settings.h"
-#include "base/net/network.h"
+#include "admin/core/cluster_settings.h"
+#include "base/net/cidr.h"
 #include "base/util/cleanup.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/caps.h"
 
-static const char *const server_info_fields[ADMIN_SETTINGS_CONTACTS] = {
-    [ADMIN_SETTINGS_CONTACT_ABUSE] = "abuse-addresses",
-    [ADMIN_SETTINGS_CONTACT_ADMIN] = "admin-addresses",
-    [ADMIN_SETTINGS_CONTACT_FEEDBACK] = "feedback-addresses",
-    [ADMIN_SETTINGS_CONTACT_SALES] = "sales-addresses",
-    [ADMIN_SETTINGS_CONTACT_SECURITY] = "security-addresses",
-    [ADMIN_SETTINGS_CONTACT_STATUS] = "status-addresses",
-    [ADMIN_SETTINGS_CONTACT_SUPPORT] = "support-addresses",
+static const char *const server_info_fields[CLUSTER_SETTINGS_CONTACTS] = {
+    [CLUSTER_SETTINGS_CONTACT_ABUSE] = "abuse-addresses",
+    [CLUSTER_SETTINGS_CONTACT_ADMIN] = "admin-addresses",
+    [CLUSTER_SETTINGS_CONTACT_FEEDBACK] = "feedback-addresses",
+    [CLUSTER_SETTINGS_CONTACT_SALES] = "sales-addresses",
+    [CLUSTER_SETTINGS_CONTACT_SECURITY] = "security-addresses",
+    [CLUSTER_SETTINGS_CONTACT_STATUS] = "status-addresses",
+    [CLUSTER_SETTINGS_CONTACT_SUPPORT] = "support-addresses",
 };
 
 /* The first address makes the field. */
@@ -26,8 +26,7 @@ static void server_info_add(struct arena *arena, struct xml_node *form, const ch
 {
     struct xml_node *field = NULL;
 
-    for (struct span next = network_next(&addresses); next.size;
-         next = network_next(&addresses)) {
+    for (struct span next = cidr_next(&addresses); next.size; next = cidr_next(&addresses)) {
         if (span_index(next, '<') < next.size)
             continue; /* no URI has one, and the hash would be none */
         if (field)
@@ -40,13 +39,13 @@ static void server_info_add(struct arena *arena, struct xml_node *form, const ch
 struct xml_node *server_info(const struct statedb_view *view, struct arena *arena,
                              struct span node)
 {
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct xml_node *query = disco_info(arena, &disco_server, node);
     struct xml_node *form =
         dataform_new(arena, "result", "http://jabber.org/network/serverinfo");
 
-    (void)admin_settings_load(&settings, view); /* what is unreadable: default */
-    for (int i = 0; i < ADMIN_SETTINGS_CONTACTS; i++)
+    (void)cluster_settings_load(&settings, view); /* what is unreadable: default */
+    for (int i = 0; i < CLUSTER_SETTINGS_CONTACTS; i++)
         server_info_add(arena, form, server_info_fields[i],
                         arena_copy(arena, span_text(settings.contacts[i])));
     if (xml_node_child_count(form) > 1) /* beside FORM_TYPE */

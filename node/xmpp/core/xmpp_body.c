@@ -3,7 +3,7 @@
 
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/stanza_id.h"

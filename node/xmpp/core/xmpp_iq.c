@@ -10,9 +10,9 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
-#include "node/im/remote/gates.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
@@ -30,7 +30,7 @@ static void iq_send_abroad(struct im_worker *w, struct xml_node *answer)
                                                    .to = stanza.to,
                                                    .id = stanza.id,
                                                    .body = strbuf_span(&body)});
-    gates_answer(w, p);
+    remote_domain_answer(w, p);
     packet_unref(p);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* IQ requests that the server answers (RFC 6120, 8.2.3; RFC 6121, 8.5.1): those to the server,
  * to the user's own account or to another local account. A request to another account may come
- * from a remote domain (node/im/remote/abroad.h) and then has no front end or session.
+ * from a remote domain (node/im/remote/remote_presence.h) and then has no front end or session.
  *
  * Every request ends in exactly one of xmpp_iq_result(), xmpp_iq_fail(), or a durable call of
  * node/im/session/session.h with xmpp_iq_ticket() and xmpp_iq_done(). The last replies after

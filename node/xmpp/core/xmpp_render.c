@@ -9,8 +9,8 @@
 #include "node/im/core/im.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/muc_render.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_metrics.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/rpc/rpc_message.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
@@ -150,7 +150,7 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
     if (p->index && !is_delayed)
         xmpp_metrics_delivered(f->metrics, p->stamp_us);
     if (is_delayed)
-        delay_add(&arena, n, is_of_room ? p->room : realm_domain(span_text(f->user)),
+        delay_add(&arena, n, is_of_room ? p->room : routing_domain(span_text(f->user)),
                   p->stamp_us);
     if (wrap != PACKET_WRAP_NONE)
         n = carbons_wrap(&arena,

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/arena.h"
@@ -14,8 +14,8 @@
 #include "base/util/strbuf.h"
 #include "node/auth/auth_account.h"
 #include "node/im/core/im.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/xmpp/core/stanza_error.h"
@@ -110,7 +110,7 @@ static void account_change_dropped(struct message *message)
 static void account_change_start(struct xmpp_iq *iq, struct span password)
 {
     struct xmpp_front *f = iq->front;
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct auth_account account;
     if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->asker, iq->arena,
                           &account) == 1 &&
@@ -118,7 +118,7 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* the password is the directory's */
         return;
     }
-    (void)admin_settings_load(&settings, xmpp_iq_view(iq)); /* what is unreadable: default */
+    (void)cluster_settings_load(&settings, xmpp_iq_view(iq)); /* what is unreadable: default */
 
     struct iq_account_change *change = mem_zeroed(1, sizeof(*change));
     *change = (struct iq_account_change){
@@ -170,8 +170,8 @@ static bool account_is_own(const struct xmpp_front *f, struct span username)
 /* By the call of the admin API that removes users, where the setting lets them do so. */
 static void account_remove(struct xmpp_iq *iq)
 {
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, xmpp_iq_view(iq));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, xmpp_iq_view(iq));
     if (settings.has_removal && iq->front->admin)
         iq_command_remove_account(iq);
     else

@@ -4,8 +4,8 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "replication/read/read.h"
 

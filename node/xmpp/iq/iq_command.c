@@ -5,15 +5,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/admin_inquiry.h"
+#include "admin/admin_local_call.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "node/im/core/im.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/iq/admin_command.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/adhoc_admin.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -25,26 +25,26 @@
  *     command_start -> command_go_on -> command_answered -> command_go_on ... -> command_finish
  *             iq_command_cancel ----------->   (nobody left: freed)                          */
 struct iq_command_run {
-    struct admin_inquiry inquiry; /* must stay first */
-    struct xmpp_front *front;     /* NULL: cancelled */
+    struct admin_local_call inquiry; /* must stay first */
+    struct xmpp_front *front;        /* NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
     struct arena arena;
     struct adhoc adhoc;
-    struct admin_command_plan plan;
+    struct adhoc_admin_plan plan;
     size_t next;     /* call */
     bool is_removal; /* of the user's own account: no command was sent */
 };
 
 static void command_run_free(struct iq_command_run *run)
 {
-    admin_inquiry_done(&run->inquiry);
+    admin_local_call_done(&run->inquiry);
     strbuf_done(&run->ticket);
     arena_wipe(&run->arena); /* forms hold passwords */
     free(run);
 }
 
-static void command_dropped(struct admin_inquiry *q)
+static void command_dropped(struct admin_local_call *q)
 {
     command_run_free((struct iq_command_run *)(void *)q);
 }
@@ -84,13 +84,13 @@ static void command_go_on(struct iq_command_run *run)
         command_finish(run, SPAN_NONE);
         return;
     }
-    const struct admin_command_call *call = &run->plan.calls[run->next];
-    admin_inquiry_fill(&run->inquiry, call->path, call->request);
-    if (admin_inquiry_ask(&run->inquiry, run->front->admin) < 0)
+    const struct adhoc_admin_call *call = &run->plan.calls[run->next];
+    admin_local_call_fill(&run->inquiry, call->path, call->request);
+    if (admin_local_call_ask(&run->inquiry, run->front->admin) < 0)
         command_finish(run, SPAN("the node is overloaded"));
 }
 
-static void command_answered(struct admin_inquiry *q, void *owner)
+static void command_answered(struct admin_local_call *q, void *owner)
 {
     struct iq_command_run *run = (struct iq_command_run *)(void *)q;
     (void)owner;
@@ -98,12 +98,13 @@ static void command_answered(struct admin_inquiry *q, void *owner)
         command_run_free(run);
         return;
     }
-    const void *answer = admin_inquiry_take(q, run->plan.calls[run->next].answer, &run->arena);
+    const void *answer =
+        admin_local_call_take(q, run->plan.calls[run->next].answer, &run->arena);
     if (!answer) {
         command_finish(run, q->text.size ? strbuf_span(&q->text) : SPAN("no answer"));
         return;
     }
-    admin_command_show(&run->plan, answer);
+    adhoc_admin_show(&run->plan, answer);
     run->next++;
     command_go_on(run);
 }
@@ -155,7 +156,7 @@ static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role 
 }
 
 static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
-                          const struct admin_command *command, enum rpc_role role)
+                          const struct adhoc_admin *command, enum rpc_role role)
 {
     struct iq_command_run *run = command_run_new(iq, role);
     run->adhoc = *adhoc;
@@ -166,7 +167,7 @@ static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
         run->plan.form = xml_node_copy(&run->arena, adhoc->form);
         command_wipe_form(adhoc->form);
     }
-    admin_command_plan(&run->plan);
+    adhoc_admin_plan(&run->plan);
     if (run->plan.fault)
         command_finish(run, span_text(run->plan.fault));
     else
@@ -182,8 +183,8 @@ void iq_command_remove_account(struct xmpp_iq *iq)
     /* Whatever the user's own role is, it is not above this one. */
     struct iq_command_run *run = command_run_new(iq, RPC_ROLE_ADMIN);
     run->is_removal = true;
-    run->plan.command = admin_command_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
-    admin_command_remove(&run->plan, iq->asker);
+    run->plan.command = adhoc_admin_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
+    adhoc_admin_remove(&run->plan, iq->asker);
     command_go_on(run);
 }
 
@@ -210,11 +211,11 @@ static struct span command_session_id(struct arena *arena)
 }
 
 static void command_take(struct xmpp_iq *iq, const struct adhoc *adhoc,
-                         const struct admin_command *command, enum rpc_role role)
+                         const struct adhoc_admin *command, enum rpc_role role)
 {
     struct xml_node *form =
-        adhoc->step == ADHOC_ASK ? admin_command_form(command, iq->arena) : NULL;
-    const char *refusal = admin_command_refusal(command);
+        adhoc->step == ADHOC_ASK ? adhoc_admin_form(command, iq->arena) : NULL;
+    const char *refusal = adhoc_admin_refusal(command);
 
     if (adhoc->step == ADHOC_CANCEL) {
         xmpp_iq_result(iq, adhoc_answer(iq->arena, adhoc, adhoc->session_id, "canceled"));
@@ -239,7 +240,7 @@ void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     const enum rpc_role role = iq_command_role(iq);
 
     adhoc_parse(payload, &adhoc);
-    const struct admin_command *command = admin_command_find(adhoc.node);
+    const struct adhoc_admin *command = adhoc_admin_find(adhoc.node);
     if (iq->stanza->type != STANZA_SET)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
     else if (role == RPC_ROLE_UNSET)
@@ -274,6 +275,6 @@ void iq_command_list(struct xmpp_iq *iq)
     struct command_items items = {.iq = iq,
                                   .query = disco_items(iq->arena, SPAN(XMPP_NS_COMMANDS))};
     if (iq_command_role(iq) != RPC_ROLE_UNSET)
-        admin_command_each(command_add_item, &items);
+        adhoc_admin_each(command_add_item, &items);
     xmpp_iq_result(iq, items.query);
 }

@@ -7,11 +7,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
-#include "node/im/remote/gates.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/server_info.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
 #include "node/xmpp/iq/iq_upload.h"
 #include "node/xmpp/pep/iq_pubsub.h"
@@ -93,8 +93,8 @@ static void entity_items(struct xmpp_iq *iq, struct span node)
     if (span_is_none(node) && span_is_none(iq->to.local)) {
         entity_add_rooms(iq, query);
         iq_upload_list(iq, query);
-        gates_each(im_worker_im(iq->worker), entity_add_component,
-                   &(struct entity_list){iq, query});
+        remote_domain_each(im_worker_im(iq->worker), entity_add_component,
+                           &(struct entity_list){iq, query});
     }
     xmpp_iq_result(iq, query);
 }

@@ -2,16 +2,16 @@
 #include "node/xmpp/iq/iq_router.h"
 
 #include "node/xmpp/iq/iq_account.h"
-#include "node/xmpp/iq/iq_archive.h"
 #include "node/xmpp/iq/iq_blocking.h"
 #include "node/xmpp/iq/iq_command.h"
 #include "node/xmpp/iq/iq_entity.h"
+#include "node/xmpp/iq/iq_extdisco.h"
 #include "node/xmpp/iq/iq_last.h"
-#include "node/xmpp/iq/iq_prefs.h"
+#include "node/xmpp/iq/iq_mam.h"
+#include "node/xmpp/iq/iq_mam_prefs.h"
 #include "node/xmpp/iq/iq_privacy.h"
 #include "node/xmpp/iq/iq_roster.h"
 #include "node/xmpp/iq/iq_search.h"
-#include "node/xmpp/iq/iq_services.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/iq_storage.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -29,8 +29,8 @@ static const struct iq_handler {
     {"query", XMPP_NS_DISCO_ITEMS, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
     {"ping", XMPP_NS_PING, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_small},
     {"query", XMPP_NS_LAST, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_last_handle},
-    {"services", XMPP_NS_EXTDISCO, IQ_SERVER, iq_services_handle},
-    {"credentials", XMPP_NS_EXTDISCO, IQ_SERVER, iq_services_handle},
+    {"services", XMPP_NS_EXTDISCO, IQ_SERVER, iq_extdisco_handle},
+    {"credentials", XMPP_NS_EXTDISCO, IQ_SERVER, iq_extdisco_handle},
     {"query", XMPP_NS_VERSION, IQ_SERVER, iq_entity_small},
     {"time", XMPP_NS_TIME, IQ_SERVER, iq_entity_small},
     {"session", XMPP_NS_SESSION, IQ_SERVER | IQ_OWN, iq_entity_small},
@@ -43,9 +43,9 @@ static const struct iq_handler {
     {"block", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
     {"unblock", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
     {"query", XMPP_NS_PRIVACY, IQ_SERVER | IQ_OWN, iq_privacy_handle},
-    {"query", XMPP_NS_MAM, IQ_OWN, iq_archive_query},
-    {"metadata", XMPP_NS_MAM, IQ_OWN, iq_archive_metadata},
-    {"prefs", XMPP_NS_MAM, IQ_OWN, iq_prefs_handle},
+    {"query", XMPP_NS_MAM, IQ_OWN, iq_mam_query},
+    {"metadata", XMPP_NS_MAM, IQ_OWN, iq_mam_metadata},
+    {"prefs", XMPP_NS_MAM, IQ_OWN, iq_mam_prefs_handle},
     {"pubsub", XMPP_NS_PUBSUB, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
     {"pubsub", XMPP_NS_PUBSUB_OWNER, IQ_OWN | IQ_OTHER, iq_pubsub_handle},
     {"vCard", XMPP_NS_VCARD, IQ_OWN | IQ_OTHER, iq_storage_vcard},

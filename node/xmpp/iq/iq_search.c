@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/iq_search.h"
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "node/im/core/im.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
 #include "proto/xmpp/ext/search_stanza.h"
 #include "replication/read/read.h"
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 
 enum { SEARCH_LOOKS_MAX = 1000 }; /* users that one request looks at: some milliseconds */
 
@@ -89,17 +89,17 @@ static int search_run(struct search *search)
     const struct search_stanza *wanted = search->wanted;
     const struct statedb_view *view = xmpp_iq_view(search->iq);
     if (wanted->words.count > 0)
-        return read_note_word(view, wanted->words.words[0], SEARCH_LOOKS_MAX, search_word,
-                              search);
+        return read_account_word(view, wanted->words.words[0], SEARCH_LOOKS_MAX, search_word,
+                                 search);
     return read_users(view, wanted->user, SEARCH_LOOKS_MAX, search_user, search);
 }
 
-static bool search_is_allowed(const struct xmpp_iq *iq, const struct admin_settings *settings)
+static bool search_is_allowed(const struct xmpp_iq *iq, const struct cluster_settings *settings)
 {
     switch (settings->search_allowed) {
-    case ADMIN_SETTINGS_SEARCH_ALL:
+    case CLUSTER_SETTINGS_SEARCH_ALL:
         return true;
-    case ADMIN_SETTINGS_SEARCH_ADMINS:
+    case CLUSTER_SETTINGS_SEARCH_ADMINS:
         return iq_command_role(iq) != RPC_ROLE_UNSET;
     default:
         return false;
@@ -109,10 +109,10 @@ static bool search_is_allowed(const struct xmpp_iq *iq, const struct admin_setti
 void iq_search_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct search_stanza wanted;
-    struct admin_settings settings;
-    (void)admin_settings_load(&settings, xmpp_iq_view(iq));
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, xmpp_iq_view(iq));
     if (!search_is_allowed(iq, &settings)) {
-        xmpp_iq_fail(iq, settings.search_allowed == ADMIN_SETTINGS_SEARCH_ADMINS
+        xmpp_iq_fail(iq, settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ADMINS
                              ? STANZA_ERROR_FORBIDDEN
                              : STANZA_ERROR_SERVICE_UNAVAILABLE);
         return;

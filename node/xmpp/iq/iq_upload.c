@@ -5,17 +5,17 @@
 #include <openssl/crypto.h>
 #include <stdio.h>
 
-#include "admin/core/admin_settings.h"
+#include "admin/core/cluster_settings.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
-#include "cluster/transfer/fileshelf.h"
-#include "node/xmpp/core/upload_place.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "cluster/transfer/filestore.h"
+#include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
@@ -26,33 +26,33 @@
 
 bool iq_upload_is_for(const struct xmpp_front *f, struct span domain)
 {
-    const struct span host = SPAN(UPLOAD_PLACE_HOST);
+    const struct span host = SPAN(UPLOAD_CONFIG_HOST);
     return f->uploads && span_has_prefix(domain, host) &&
            span_is(span_from(domain, host.size), f->uploads->domain);
 }
 
 /* Bytes of the largest file; 0: uploads are switched off. */
-static uint64_t upload_max(const struct admin_settings *settings)
+static uint64_t upload_max(const struct cluster_settings *settings)
 {
     return settings->upload_max < settings->upload_day_max ? settings->upload_max
                                                            : settings->upload_day_max;
 }
 
-static void upload_settings(const struct xmpp_iq *iq, struct admin_settings *ret_settings)
+static void upload_settings(const struct xmpp_iq *iq, struct cluster_settings *ret_settings)
 {
-    (void)admin_settings_load(ret_settings, xmpp_iq_view(iq));
+    (void)cluster_settings_load(ret_settings, xmpp_iq_view(iq));
 }
 
 void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 {
-    struct admin_settings settings;
-    char address[sizeof(UPLOAD_PLACE_HOST) + 1024];
+    struct cluster_settings settings;
+    char address[sizeof(UPLOAD_CONFIG_HOST) + 1024];
     if (!iq->front->uploads)
         return;
     upload_settings(iq, &settings);
     if (upload_max(&settings) == 0)
         return;
-    (void)snprintf(address, sizeof(address), UPLOAD_PLACE_HOST "%s",
+    (void)snprintf(address, sizeof(address), UPLOAD_CONFIG_HOST "%s",
                    iq->front->uploads->domain);
     disco_add_item(iq->arena, items, arena_copy(iq->arena, span_text(address)),
                    SPAN("File upload"));
@@ -61,8 +61,8 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 /* ---- Slots ------------------------------------------------------------------------------ */
 
 /* Where files are for clients, without an end. */
-static void upload_base(const struct upload_place *place, const struct admin_settings *settings,
-                        struct strbuf *out)
+static void upload_base(const struct upload_config *place,
+                        const struct cluster_settings *settings, struct strbuf *out)
 {
     struct span url = span_text(settings->upload_url);
     while (url.size && url.ptr[url.size - 1] == '/')
@@ -70,7 +70,7 @@ static void upload_base(const struct upload_place *place, const struct admin_set
     if (url.size)
         strbuf_add(out, url);
     else
-        strbuf_printf(out, "https://" UPLOAD_PLACE_HOST "%s:%u", place->domain,
+        strbuf_printf(out, "https://" UPLOAD_CONFIG_HOST "%s:%u", place->domain,
                       (unsigned)place->web_port);
 }
 
@@ -109,12 +109,12 @@ static void upload_granted(struct session *s, struct span ticket, int rc,
 }
 
 static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *request,
-                         const struct admin_settings *settings)
+                         const struct cluster_settings *settings)
 {
     uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
     char id[UPLOAD_SLOT_ID_SIZE];
     CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
-    if (!fileshelf_has_room(iq->front->uploads->data_dir, request->size) ||
+    if (!filestore_has_room(iq->front->uploads->data_dir, request->size) ||
         upload_key(iq, key) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
@@ -139,7 +139,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
 
 static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct upload_stanza request;
     upload_settings(iq, &settings);
     const uint64_t size_max = upload_max(&settings);
@@ -157,7 +157,7 @@ static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
 
 static void upload_disco(const struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    struct admin_settings settings;
+    struct cluster_settings settings;
     struct span node = SPAN_NONE;
     if (disco_parse(payload, &node) == DISCO_ITEMS) {
         xmpp_iq_result(iq, disco_items(iq->arena, node));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP upload service (XEP-0363) at upload.DOMAIN: discovery and slot requests.
  *
- * Called from xmpp_intake.c. Threads: the user's worker. */
+ * Called from xmpp_input.c. Threads: the user's worker. */
 #pragma once
 
 #include <stdbool.h>

@@ -6,10 +6,10 @@
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/muc_render.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/muc/muc_iq.h"
-#include "node/xmpp/muc/muc_options.h"
-#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/muc/muc_iq_owner.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -80,8 +80,8 @@ static struct span disco_subject(struct arena *arena, const Store__RoomRow *row)
 {
     const struct xml_node *content =
         row->subject && row->subject->body.len
-            ? item_steps_content(arena, arena_copy(arena, span_of(row->subject->body.data,
-                                                                  row->subject->body.len)))
+            ? pep_batch_content(arena, arena_copy(arena, span_of(row->subject->body.data,
+                                                                 row->subject->body.len)))
             : NULL;
     const struct xml_node *subject =
         content ? xml_node_child(content, "subject", XMPP_NS_CLIENT) : NULL;
@@ -92,7 +92,7 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row)
 {
     struct muc_config config;
 
-    muc_options_show(row->config, &config);
+    muc_iq_owner_show(row->config, &config);
     const struct muc_info info = {.config = &config,
                                   .name = config.name.size ? config.name : iq->to.local,
                                   .occupant_count = row->occupant_count,

@@ -14,11 +14,11 @@
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_body.h"
-#include "node/xmpp/core/xmpp_front_state.h"
-#include "node/xmpp/iq/iq_archive.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/iq_mam.h"
 #include "node/xmpp/muc/muc_disco.h"
-#include "node/xmpp/muc/muc_lists.h"
-#include "node/xmpp/muc/muc_options.h"
+#include "node/xmpp/muc/muc_iq_admin.h"
+#include "node/xmpp/muc/muc_iq_owner.h"
 #include "node/xmpp/pep/iq_storage.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -289,9 +289,9 @@ static void muc_iq_archive(struct xmpp_iq *iq, const struct xml_node *payload)
     if (!muc_iq_may_read(iq))
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (xml_node_is(payload, "metadata", XMPP_NS_MAM))
-        iq_archive_metadata(iq, payload);
+        iq_mam_metadata(iq, payload);
     else
-        iq_archive_query(iq, payload);
+        iq_mam_query(iq, payload);
 }
 
 static const struct muc_iq_handler {
@@ -302,8 +302,8 @@ static const struct muc_iq_handler {
     {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle},
     {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle},
     {"ping", XMPP_NS_PING, true, muc_iq_ping},
-    {"query", XMPP_NS_MUC_ADMIN, false, muc_lists_handle},
-    {"query", XMPP_NS_MUC_OWNER, false, muc_options_handle},
+    {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle},
+    {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle},
     {"query", XMPP_NS_REGISTER, false, muc_iq_register},
     {"moderate", XMPP_NS_MODERATE, false, muc_iq_moderate},
     {"query", XMPP_NS_MAM, false, muc_iq_archive},

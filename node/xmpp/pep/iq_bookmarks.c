@@ -4,9 +4,9 @@
 #include <stdint.h>
 
 #include "base/util/arena.h"
-#include "node/xmpp/core/xmpp_front_state.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "proto/auth/address.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/apply/user/apply_item.h"
@@ -30,7 +30,7 @@ struct bookmarks_rows {
 static bool bookmarks_read_row(uint64_t number, const Store__ItemRow *row, void *arg)
 {
     struct bookmarks_rows *all = arg;
-    const struct xml_node *item = item_steps_element(
+    const struct xml_node *item = pep_batch_element(
         all->arena, span_of((const char *)row->payload.data, row->payload.len));
     (void)number;
 
@@ -85,7 +85,7 @@ static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *ste
 }
 
 static void bookmarks_take_one(const struct xmpp_iq *iq, const struct xml_node *conference,
-                               struct bookmarks_rows *all, struct item_steps *steps)
+                               struct bookmarks_rows *all, struct pep_batch *steps)
 {
     struct address jid;
 
@@ -99,11 +99,11 @@ static void bookmarks_take_one(const struct xmpp_iq *iq, const struct xml_node *
         former->is_wanted = true;
     if (!is_known)
         bookmarks_set_options(
-            iq, item_steps_publish(steps, SPAN(BOOKMARKS_NODE), address_full(&jid), item));
+            iq, pep_batch_publish(steps, SPAN(BOOKMARKS_NODE), address_full(&jid), item));
 }
 
 void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
-                       struct item_steps *steps)
+                       struct pep_batch *steps)
 {
     struct bookmarks_rows *all = bookmarks_read(xmpp_iq_view(iq), iq->asker, iq->arena);
     const struct xml_node *c = xml_node_child(storage, "conference", BOOKMARKS_STORAGE);
@@ -112,8 +112,8 @@ void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
         bookmarks_take_one(iq, c, all, steps);
     for (size_t i = 0; i < all->count; i++)
         if (!all->rows[i].is_wanted)
-            item_steps_add(steps, STORE__ITEM_STEP__KIND__RETRACT, SPAN(BOOKMARKS_NODE),
-                           all->rows[i].jid)
+            pep_batch_add(steps, STORE__ITEM_STEP__KIND__RETRACT, SPAN(BOOKMARKS_NODE),
+                          all->rows[i].jid)
                 ->is_told = true;
     (void)xml_node_remove_all(storage, "conference", BOOKMARKS_STORAGE);
 }

@@ -8,7 +8,7 @@
 #include "base/util/span.h"
 
 struct arena;
-struct item_steps;
+struct pep_batch;
 struct statedb_view;
 struct xml_node;
 struct xmpp_iq;
@@ -20,4 +20,4 @@ void iq_bookmarks_show(const struct statedb_view *view, struct span user, struct
 /* Removes the rooms from a `<storage/>` that is being written, and adds the steps that make the
  * PEP items match them. */
 void iq_bookmarks_take(const struct xmpp_iq *iq, struct xml_node *storage,
-                       struct item_steps *steps);
+                       struct pep_batch *steps);

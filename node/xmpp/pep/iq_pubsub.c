@@ -10,11 +10,11 @@
 #include "base/util/hex.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
-#include "node/im/presence/eventing.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/im/presence/pep_notify.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/pep/item_steps.h"
-#include "node/xmpp/pep/old_bookmarks.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/pep/legacy_bookmarks.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/pubsub_page.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/bookmarks.h"
@@ -81,7 +81,7 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
 {
     Store__ItemNodeRow *row = NULL;
 
-    if (item_steps_is_hidden(node) ||
+    if (pep_batch_is_hidden(node) ||
         read_item_node(xmpp_iq_view(iq), iq->asker, node, &row) != 1) {
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
         return;
@@ -160,13 +160,13 @@ static void pubsub_changed(struct session *s, struct span ticket, int rc,
 }
 
 /* node: to be named in the answer; SPAN_NONE: nothing is. */
-static void pubsub_commit(struct xmpp_iq *iq, const struct item_steps *steps, struct span node,
+static void pubsub_commit(struct xmpp_iq *iq, const struct pep_batch *steps, struct span node,
                           struct span item)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
     pubsub_ticket(iq, node, item, &ticket);
-    item_steps_commit(iq, steps, strbuf_span(&ticket), pubsub_changed);
+    pep_batch_commit(iq, steps, strbuf_span(&ticket), pubsub_changed);
 }
 
 static struct span pubsub_new_id(struct arena *arena)
@@ -180,7 +180,7 @@ static struct span pubsub_new_id(struct arena *arena)
 
 static void pubsub_publish(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
     Store__ItemOptions *options =
         request->options.fields ? iq_pubsub_options_row(iq->arena, &request->options) : NULL;
     struct span id = SPAN_NONE;
@@ -189,7 +189,7 @@ static void pubsub_publish(struct xmpp_iq *iq, const struct pubsub_stanza *reque
         id = request->items[i].id;
         if (span_is_none(id))
             id = pubsub_new_id(iq->arena);
-        item_steps_publish(&steps, request->node, id, request->items[i].payload)->options =
+        pep_batch_publish(&steps, request->node, id, request->items[i].payload)->options =
             options;
     }
     pubsub_commit(iq, &steps, request->node, id);
@@ -197,11 +197,11 @@ static void pubsub_publish(struct xmpp_iq *iq, const struct pubsub_stanza *reque
 
 static void pubsub_retract(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
 
     for (size_t i = 0; i < request->item_count; i++)
-        item_steps_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node,
-                       request->items[i].id)
+        pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node,
+                      request->items[i].id)
             ->is_told = request->is_told;
     pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
 }
@@ -209,14 +209,14 @@ static void pubsub_retract(struct xmpp_iq *iq, const struct pubsub_stanza *reque
 /* A node as a whole. */
 static void pubsub_change_node(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
     const Store__ItemStep__Kind kind =
         request->kind == PUBSUB_STANZA_CREATE      ? STORE__ITEM_STEP__KIND__CREATE
         : request->kind == PUBSUB_STANZA_CONFIGURE ? STORE__ITEM_STEP__KIND__CONFIGURE
         : request->kind == PUBSUB_STANZA_DELETE    ? STORE__ITEM_STEP__KIND__DELETE
                                                    : STORE__ITEM_STEP__KIND__PURGE;
 
-    item_steps_add(&steps, kind, request->node, SPAN_NONE)->options =
+    pep_batch_add(&steps, kind, request->node, SPAN_NONE)->options =
         iq_pubsub_options_row(iq->arena, &request->options);
     pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
 }
@@ -227,8 +227,8 @@ static void pubsub_change_node(struct xmpp_iq *iq, const struct pubsub_stanza *r
 static bool pubsub_may_read(const struct xmpp_iq *iq, struct span node,
                             const Store__ItemOptions *options)
 {
-    return !item_steps_is_hidden(node) &&
-           eventing_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->asker);
+    return !pep_batch_is_hidden(node) &&
+           pep_notify_may_see(xmpp_iq_view(iq), address_full(&iq->to), options, iq->asker);
 }
 
 bool iq_pubsub_has_node(const struct xmpp_iq *iq, struct span node)
@@ -283,7 +283,8 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
     } else if (!iq->front) { /* nobody abroad is told of events */
         xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
-    } else if (span_equal(owner, user) || eventing_is_trusted(xmpp_iq_view(iq), owner, user)) {
+    } else if (span_equal(owner, user) ||
+               pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
         xmpp_iq_result(iq, pubsub_stanza_subscription(iq->arena, request->node, user, true));
     } else {
         pubsub_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
@@ -299,16 +300,16 @@ static void pubsub_change_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_
     static const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_CONFLICT,
                                                          "precondition-not-met", NULL};
     const bool is_published = request->kind == PUBSUB_STANZA_PUBLISH;
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
 
-    if (!old_bookmarks_take(iq, request, &steps))
+    if (!legacy_bookmarks_take(iq, request, &steps))
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
     else
         pubsub_commit(iq, &steps, is_published ? request->node : SPAN_NONE,
                       is_published ? request->items[0].id : SPAN_NONE);
 }
 
-/* old_bookmarks.h: a node that is not there, with one item and options that cannot change.
+/* legacy_bookmarks.h: a node that is not there, with one item and options that cannot change.
  * False: the request is about no node's content. */
 static bool pubsub_handle_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
@@ -316,7 +317,7 @@ static bool pubsub_handle_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_
 
     switch (request->kind) {
     case PUBSUB_STANZA_ITEMS:
-        xmpp_iq_result(iq, old_bookmarks_items(iq));
+        xmpp_iq_result(iq, legacy_bookmarks_items(iq));
         return true;
     case PUBSUB_STANZA_OPTIONS:
         xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, request->node, &options));
@@ -373,7 +374,7 @@ static void pubsub_handle_own(struct xmpp_iq *iq, const struct pubsub_stanza *re
     case PUBSUB_STANZA_PURGE:
         break;
     }
-    if (item_steps_is_hidden(request->node))
+    if (pep_batch_is_hidden(request->node))
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
     else if (request->kind == PUBSUB_STANZA_PUBLISH)
         pubsub_publish(iq, request);
@@ -397,7 +398,7 @@ void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)
                            request.kind == PUBSUB_STANZA_UNSUBSCRIBE;
     const bool may_read = rc == 0 && is_reader && iq_pubsub_has_node(iq, request.node);
 
-    if (!is_own && !may_read && !eventing_is_trusted(xmpp_iq_view(iq), owner, user))
+    if (!is_own && !may_read && !pep_notify_is_trusted(xmpp_iq_view(iq), owner, user))
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (rc < 0)
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));

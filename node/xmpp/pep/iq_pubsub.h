@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Personal eventing (XEP-0163): requests to an account's pubsub nodes from the owner and from
- * readers. For notifications see node/im/presence/eventing.h.
+ * readers. For notifications see node/im/presence/pep_notify.h.
  *
  * Errors reveal nothing. A requester without a presence subscription who asks for a node that
  * is not open gets the error for an unknown account. A contact without access gets the error

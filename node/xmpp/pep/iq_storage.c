@@ -4,11 +4,11 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
-#include "node/im/presence/eventing.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/im/presence/pep_notify.h"
 #include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/iq_bookmarks.h"
-#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/user_avatar.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/bookmarks.h"
@@ -25,15 +25,15 @@ static struct xml_node *storage_get(const struct statedb_view *view, struct span
         return NULL;
     const struct span payload = arena_copy(arena, span_of(row->payload.data, row->payload.len));
     store__item_row__free_unpacked(row, NULL);
-    return item_steps_element(arena, payload);
+    return pep_batch_element(arena, payload);
 }
 
-static void storage_commit(struct xmpp_iq *iq, const struct item_steps *steps)
+static void storage_commit(struct xmpp_iq *iq, const struct pep_batch *steps)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
     xmpp_iq_ticket(iq, &ticket);
-    item_steps_commit(iq, steps, strbuf_span(&ticket), xmpp_iq_done);
+    pep_batch_commit(iq, steps, strbuf_span(&ticket), xmpp_iq_done);
 }
 
 static struct span storage_bytes(const struct xmpp_iq *iq, const struct xml_node *element)
@@ -48,12 +48,12 @@ static struct span storage_bytes(const struct xmpp_iq *iq, const struct xml_node
 
 static void storage_vcard_set(struct xmpp_iq *iq, struct xml_node *vcard)
 {
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
 
     user_avatar_take(xmpp_iq_view(iq), iq->asker, vcard, &steps);
-    item_steps_hide(&steps, SPAN(ITEM_STEPS_VCARD), SPAN(ITEM_STEPS_VCARD_ID),
-                    storage_bytes(iq, vcard));
-    item_steps_introduce(&steps, vcard);
+    pep_batch_hide(&steps, SPAN(PEP_BATCH_VCARD), SPAN(PEP_BATCH_VCARD_ID),
+                   storage_bytes(iq, vcard));
+    pep_batch_introduce(&steps, vcard);
     storage_commit(iq, &steps);
 }
 
@@ -67,7 +67,7 @@ void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
         storage_vcard_set(iq, xml_node_copy(iq->arena, payload));
         return;
     }
-    if (!is_own && !eventing_is_trusted(xmpp_iq_view(iq), owner, user)) {
+    if (!is_own && !pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE); /* as for nobody */
         return;
     }
@@ -75,8 +75,8 @@ void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
         return;
     }
-    struct xml_node *vcard = storage_get(xmpp_iq_view(iq), owner, SPAN(ITEM_STEPS_VCARD),
-                                         SPAN(ITEM_STEPS_VCARD_ID), iq->arena);
+    struct xml_node *vcard = storage_get(xmpp_iq_view(iq), owner, SPAN(PEP_BATCH_VCARD),
+                                         SPAN(PEP_BATCH_VCARD_ID), iq->arena);
     if (!vcard)
         vcard = xml_node_new(iq->arena, "vCard", XMPP_NS_VCARD);
     user_avatar_show(xmpp_iq_view(iq), owner, user, iq->arena, vcard);
@@ -97,8 +97,8 @@ static struct xml_node *storage_private_find(const struct statedb_view *view, st
                                              const struct xml_node *element,
                                              struct arena *arena)
 {
-    struct xml_node *found = storage_get(view, user, SPAN(ITEM_STEPS_PRIVATE),
-                                         item_steps_private_id(arena, element), arena);
+    struct xml_node *found = storage_get(view, user, SPAN(PEP_BATCH_PRIVATE),
+                                         pep_batch_private_id(arena, element), arena);
 
     if (!found)
         found = xml_node_new_span(arena, element->name, element->ns);
@@ -122,17 +122,17 @@ static void storage_private_get(struct xmpp_iq *iq, const struct xml_node *eleme
     xmpp_iq_result(iq, query);
 }
 
-void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct item_steps *steps)
+void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct pep_batch *steps)
 {
     if (xml_node_is(element, "storage", BOOKMARKS_STORAGE))
         iq_bookmarks_take(iq, element, steps);
-    item_steps_hide(steps, SPAN(ITEM_STEPS_PRIVATE), item_steps_private_id(iq->arena, element),
-                    storage_bytes(iq, element));
+    pep_batch_hide(steps, SPAN(PEP_BATCH_PRIVATE), pep_batch_private_id(iq->arena, element),
+                   storage_bytes(iq, element));
 }
 
 void iq_storage_private(struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    struct item_steps steps = {.arena = iq->arena};
+    struct pep_batch steps = {.arena = iq->arena};
     const struct xml_node *element = xml_node_child(payload, NULL, NULL);
     const bool is_set = iq->stanza->type == STANZA_SET;
 

@@ -7,7 +7,7 @@
 #include "base/util/span.h"
 
 struct arena;
-struct item_steps;
+struct pep_batch;
 struct statedb_view;
 struct xml_node;
 struct xmpp_iq;
@@ -19,4 +19,4 @@ void iq_storage_private(struct xmpp_iq *iq, const struct xml_node *payload);
 struct xml_node *iq_storage_bookmarks(const struct statedb_view *view, struct span user,
                                       struct arena *arena);
 /* Adds the steps that put an element into private storage. Modifies the element. */
-void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct item_steps *steps);
+void iq_storage_put(struct xmpp_iq *iq, struct xml_node *element, struct pep_batch *steps);

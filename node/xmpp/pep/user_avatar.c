@@ -6,10 +6,10 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/presence.h"
-#include "node/im/presence/eventing.h"
+#include "node/im/presence/pep_notify.h"
 #include "node/im/session/session.h"
-#include "node/xmpp/core/xmpp_front_state.h"
-#include "node/xmpp/pep/item_steps.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/avatar.h"
@@ -24,7 +24,7 @@ struct avatar_search {
 static bool avatar_look_at(uint64_t number, const Store__ItemRow *row, void *arg)
 {
     struct avatar_search *search = arg;
-    const struct xml_node *metadata = item_steps_element(
+    const struct xml_node *metadata = pep_batch_element(
         search->arena, span_of((const char *)row->payload.data, row->payload.len));
     (void)number;
 
@@ -59,12 +59,12 @@ void user_avatar_show(const struct statedb_view *view, struct span owner, struct
         user_avatar_find(view, owner, arena, &avatar) != USER_AVATAR_THERE ||
         read_item_node(view, owner, SPAN(AVATAR_DATA), &node) != 1)
         return;
-    const bool may_see = eventing_may_see(view, owner, node->options, reader);
+    const bool may_see = pep_notify_may_see(view, owner, node->options, reader);
     store__item_node_row__free_unpacked(node, NULL);
     if (!may_see || read_item(view, owner, SPAN(AVATAR_DATA), avatar.id, &row) != 1)
         return;
     const struct xml_node *data =
-        item_steps_element(arena, span_of((const char *)row->payload.data, row->payload.len));
+        pep_batch_element(arena, span_of((const char *)row->payload.data, row->payload.len));
     store__item_row__free_unpacked(row, NULL);
     if (!data)
         return;
@@ -73,7 +73,7 @@ void user_avatar_show(const struct statedb_view *view, struct span owner, struct
 }
 
 void user_avatar_take(const struct statedb_view *view, struct span owner,
-                      struct xml_node *vcard, struct item_steps *steps)
+                      struct xml_node *vcard, struct pep_batch *steps)
 {
     struct avatar former = {0}, photo = {0};
     const enum user_avatar before = user_avatar_find(view, owner, steps->arena, &former);
@@ -82,13 +82,13 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
         avatar_remove_photo(vcard);
         if (before == USER_AVATAR_THERE && span_equal(former.id, photo.id))
             return; /* it was read and is written back */
-        (void)item_steps_publish(steps, SPAN(AVATAR_DATA), photo.id,
-                                 avatar_data(steps->arena, &photo));
-        (void)item_steps_publish(steps, SPAN(AVATAR_METADATA), photo.id,
-                                 avatar_metadata(steps->arena, &photo));
+        (void)pep_batch_publish(steps, SPAN(AVATAR_DATA), photo.id,
+                                avatar_data(steps->arena, &photo));
+        (void)pep_batch_publish(steps, SPAN(AVATAR_METADATA), photo.id,
+                                avatar_metadata(steps->arena, &photo));
     } else if (before == USER_AVATAR_THERE) {
-        (void)item_steps_publish(steps, SPAN(AVATAR_METADATA), SPAN("none"),
-                                 avatar_metadata(steps->arena, NULL));
+        (void)pep_batch_publish(steps, SPAN(AVATAR_METADATA), SPAN("none"),
+                                avatar_metadata(steps->arena, NULL));
     }
 }
 
@@ -125,7 +125,7 @@ void user_avatar_published(void *arg, struct span node)
 
     if (!span_is(node, AVATAR_METADATA) || !shown || shown->kind != PRESENCE_AVAILABLE)
         return;
-    struct xml_node *presence = item_steps_content(&arena, shown->body);
+    struct xml_node *presence = pep_batch_content(&arena, shown->body);
     if (!presence || !avatar_mark_for(f, &arena, presence))
         return;
     xml_writer_children(&body, presence, SPAN(XMPP_NS_CLIENT));

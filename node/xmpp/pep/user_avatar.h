@@ -9,7 +9,7 @@
 
 struct arena;
 struct avatar;
-struct item_steps;
+struct pep_batch;
 struct statedb_view;
 struct xml_node;
 struct xmpp_front;
@@ -30,7 +30,7 @@ void user_avatar_show(const struct statedb_view *view, struct span owner, struct
 
 /* Removes the photo from a vCard that is being set, and adds the steps that publish it. */
 void user_avatar_take(const struct statedb_view *view, struct span owner,
-                      struct xml_node *vcard, struct item_steps *steps);
+                      struct xml_node *vcard, struct pep_batch *steps);
 
 /* Adds the avatar hash to the user's available presence. */
 void user_avatar_mark(const struct xmpp_front *f, struct arena *arena,

@@ -9,11 +9,11 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/presence.h"
-#include "node/im/presence/common_item.h"
+#include "node/im/presence/domain_item.h"
 #include "node/im/session/session.h"
-#include "node/xmpp/core/xmpp_front_state.h"
-#include "node/xmpp/pep/item_steps.h"
-#include "node/xmpp/pep/old_bookmarks.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/pep/legacy_bookmarks.h"
+#include "node/xmpp/pep/pep_batch.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
@@ -30,7 +30,7 @@ static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct cap
 
     session_await_wishes(f->session);
     xml_writer_node(&out,
-                    caps_question(arena, caps, realm_domain(span_text(f->user)),
+                    caps_question(arena, caps, routing_domain(span_text(f->user)),
                                   session_info_address(f->session)),
                     SPAN(XMPP_NS_CLIENT));
     session_write(f->session, strbuf_span(&out));
@@ -39,7 +39,7 @@ static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct cap
 static void caps_wish(struct xmpp_front *f, const struct strbuf *wishes)
 {
     session_wish(f->session, strbuf_span(wishes));
-    old_bookmarks_wished(f);
+    legacy_bookmarks_wished(f);
 }
 
 static void caps_look(struct xmpp_front *f, struct arena *arena, const struct caps *caps)
@@ -52,7 +52,7 @@ static void caps_look(struct xmpp_front *f, struct arena *arena, const struct ca
     free(f->caps);
     f->caps = mem_text(name.data, name.size);
     if (!span_is_none(caps->hash) &&
-        common_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &wishes))
+        domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &wishes))
         caps_wish(f, &wishes);
     else
         caps_ask(f, arena, caps);
@@ -80,7 +80,7 @@ void xmpp_caps_resumed(struct xmpp_front *f)
 
     if (!shown || shown->kind != PRESENCE_AVAILABLE)
         return;
-    const struct xml_node *presence = item_steps_content(&arena, shown->body);
+    const struct xml_node *presence = pep_batch_content(&arena, shown->body);
     if (presence)
         xmpp_caps_shown(f, &arena, presence);
 }
@@ -97,8 +97,8 @@ void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct 
     if (query)
         caps_wishes(query, &wishes);
     if (query && caps_verify(query, &caps, arena) &&
-        !common_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
-        common_item_put(f->worker, SPAN(XMPP_NS_CAPS), strbuf_span(&name),
+        !domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
+        domain_item_put(f->worker, SPAN(XMPP_NS_CAPS), strbuf_span(&name),
                         strbuf_span(&wishes));
     caps_wish(f, &wishes);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Discovers a client's +notify interests (XEP-0163, 4.3) from the entity capabilities in its
  * presence (XEP-0115). A hash is resolved by querying one client and then cached for all nodes
- * (node/im/presence/common_item.h). Only a reply that matches the hash is cached; any other
+ * (node/im/presence/domain_item.h). Only a reply that matches the hash is cached; any other
  * applies to its own session only.
  *
  * Threads: the user's worker. */

@@ -7,7 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/ha/signpost.h"
+#include "cluster/ha/redirect.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/web/bosh.h"
 #include "node/xmpp/web/upload_get.h"
@@ -38,7 +38,7 @@ struct c2s_web {
 
 /* ---- Where XMPP is -------------------------------------------------------------------- */
 
-void c2s_web_uri(const struct c2s *c, const struct signpost_node *node, const char *path,
+void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
                  struct strbuf *out)
 {
     const struct c2s_config *config = &c->service->config;
@@ -53,9 +53,9 @@ void c2s_web_uri(const struct c2s *c, const struct signpost_node *node, const ch
 
 static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
 {
-    const struct signpost *signpost = c->service->config.signpost;
-    const struct signpost_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
-    const size_t known = signpost ? signpost_open(signpost, nodes) : 0;
+    const struct redirect *signpost = c->service->config.signpost;
+    const struct redirect_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
+    const size_t known = signpost ? redirect_open(signpost, nodes) : 0;
     const size_t count = known ? known : 1; /* no node: the domain itself */
     struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};
     struct host_meta_link links[2 * PLACEMENT_NODES_MAX];

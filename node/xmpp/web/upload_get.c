@@ -12,9 +12,9 @@
 #include "base/sys/log.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/transfer/filedesk.h"
+#include "cluster/transfer/fileservice.h"
 #include "node/xmpp/c2s/c2s_state.h"
-#include "node/xmpp/core/upload_place.h"
+#include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
@@ -24,14 +24,14 @@
  *               ^- fetched <- (it is elsewhere)  */
 struct upload_get {
     uv_work_t work; /* must stay first */
-    struct filedesk_ask ask;
+    struct fileservice_ask ask;
     struct c2s *c; /* NULL: gone */
     struct c2s_service *service;
     struct loop *loop;
-    const struct upload_place *place;
+    const struct upload_config *place;
     struct http_exchange *x;
-    char id[FILESHELF_ID_SIZE];
-    struct fileshelf_label label;
+    char id[FILESTORE_ID_SIZE];
+    struct filestore_label label;
     int fd;
     uint64_t from, left; /* of what is to be sent */
     struct strbuf piece;
@@ -68,7 +68,7 @@ static void get_read(uv_work_t *work)
 {
     struct upload_get *g = (struct upload_get *)work;
     const size_t size = g->left < UPLOAD_GET_PIECE_SIZE ? g->left : UPLOAD_GET_PIECE_SIZE;
-    const long got = fileshelf_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
+    const long got = filestore_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
     g->piece.size = got > 0 ? (size_t)got : 0;
     g->rc = got == (long)size ? 0 : ERR_STORAGE;
 }
@@ -120,8 +120,8 @@ static void get_head(struct upload_get *g)
 {
     const struct httpmsg *m = &g->x->request;
     const struct span type = span_text(g->label.type);
-    char tag[FILESHELF_ID_SIZE + 3], length[24], range[80];
-    (void)snprintf(tag, sizeof(tag), "\"%.*s\"", FILESHELF_ID_SIZE, g->id);
+    char tag[FILESTORE_ID_SIZE + 3], length[24], range[80];
+    (void)snprintf(tag, sizeof(tag), "\"%.*s\"", FILESTORE_ID_SIZE, g->id);
     const struct span condition = httpmsg_find(m, "if-range");
     const bool has_range = span_is_none(condition) || span_is(condition, tag);
     const enum http_range_outcome part = http_range_parse(
@@ -163,12 +163,12 @@ static void get_open(uv_work_t *work)
 {
     struct upload_get *g = (struct upload_get *)work;
     g->rc =
-        fileshelf_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
+        filestore_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
 }
 
 static void get_opened(uv_work_t *work, int status);
 
-static void get_fetched(struct filedesk_ask *ask, void *owner)
+static void get_fetched(struct fileservice_ask *ask, void *owner)
 {
     struct upload_get *g =
         (struct upload_get *)((char *)ask - offsetof(struct upload_get, ask));
@@ -187,10 +187,10 @@ static void get_opened(uv_work_t *work, int status)
     }
     if (g->rc == ERR_NOT_FOUND && g->place->desk && !g->is_fetched) {
         g->is_fetched = true;
-        g->ask = (struct filedesk_ask){
-            .home = g->loop, .wish = FILEDESK_FETCH, .answered = get_fetched};
+        g->ask = (struct fileservice_ask){
+            .home = g->loop, .wish = FILESERVICE_FETCH, .answered = get_fetched};
         memcpy(g->ask.id, g->id, sizeof(g->id));
-        filedesk_ask(g->place->desk, &g->ask);
+        fileservice_ask(g->place->desk, &g->ask);
         return;
     }
     g->is_working = false;

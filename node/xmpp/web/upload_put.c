@@ -13,9 +13,9 @@
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/transfer/filedesk.h"
+#include "cluster/transfer/fileservice.h"
 #include "node/xmpp/c2s/c2s_state.h"
-#include "node/xmpp/core/upload_place.h"
+#include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
@@ -28,15 +28,15 @@
  *               any failure, or the client left -> drop -> its status */
 struct upload_put {
     uv_work_t work; /* must stay first */
-    struct filedesk_ask ask;
+    struct fileservice_ask ask;
     struct c2s *c; /* NULL: gone */
     struct c2s_service *service;
     struct loop *loop;
-    const struct upload_place *place;
+    const struct upload_config *place;
     struct http_exchange *x;
-    char id[FILESHELF_ID_SIZE];
-    struct fileshelf_label label;
-    struct fileshelf_draft draft;
+    char id[FILESTORE_ID_SIZE];
+    struct filestore_label label;
+    struct filestore_draft draft;
     struct strbuf waiting, writing;
     uint64_t written;  /* bytes in the file */
     uint64_t paced;    /* bytes that had come when it was looked at last */
@@ -85,9 +85,9 @@ static void put_answer(struct upload_put *p)
 static void put_remove(uv_work_t *work)
 {
     struct upload_put *p = (struct upload_put *)work;
-    fileshelf_drop(&p->draft);
+    filestore_drop(&p->draft);
     if (p->is_finished)
-        fileshelf_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
+        filestore_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
 }
 
 static void put_removed(uv_work_t *work, int status)
@@ -104,7 +104,7 @@ static void put_drop(struct upload_put *p)
 
 /* ---- To another node -------------------------------------------------------------------- */
 
-static void put_shared(struct filedesk_ask *ask, void *owner)
+static void put_shared(struct fileservice_ask *ask, void *owner)
 {
     struct upload_put *p =
         (struct upload_put *)((char *)ask - offsetof(struct upload_put, ask));
@@ -125,10 +125,10 @@ static void put_share(struct upload_put *p)
         put_answer(p);
         return;
     }
-    p->ask = (struct filedesk_ask){
-        .home = p->loop, .wish = FILEDESK_SHARE, .label = p->label, .answered = put_shared};
+    p->ask = (struct fileservice_ask){
+        .home = p->loop, .wish = FILESERVICE_SHARE, .label = p->label, .answered = put_shared};
     memcpy(p->ask.id, p->id, sizeof(p->id));
-    filedesk_ask(p->place->desk, &p->ask);
+    fileservice_ask(p->place->desk, &p->ask);
 }
 
 /* ---- To the disk ------------------------------------------------------------------------ */
@@ -138,12 +138,12 @@ static void put_write(uv_work_t *work)
     struct upload_put *p = (struct upload_put *)work;
     p->rc = p->draft.is_open
                 ? 0
-                : fileshelf_create(p->place->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
+                : filestore_create(p->place->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
                                    &p->draft);
     if (p->rc == 0)
-        p->rc = fileshelf_write(&p->draft, p->written, strbuf_span(&p->writing));
+        p->rc = filestore_write(&p->draft, p->written, strbuf_span(&p->writing));
     if (p->rc == 0 && p->written + p->writing.size == p->label.size) {
-        p->rc = fileshelf_finish(&p->draft);
+        p->rc = filestore_finish(&p->draft);
         p->is_finished = p->rc == 0;
     }
 }
@@ -219,7 +219,7 @@ static void put_pace(struct wheel_timer *timer, void *arg)
 }
 
 /* Whether a slot of ours, now or until a moment ago, is for this file. */
-static bool put_is_allowed(const struct upload_place *place, struct span query,
+static bool put_is_allowed(const struct upload_config *place, struct span query,
                            struct upload_slot *slot)
 {
     Store__TicketKeyRow *row = NULL;
@@ -246,7 +246,7 @@ static struct span put_type(struct span type)
     for (size_t i = 0; i < type.size; i++)
         if (type.ptr[i] < ' ' || type.ptr[i] > '~')
             return SPAN(UPLOAD_PUT_TYPE);
-    return type.size < FILESHELF_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
+    return type.size < FILESTORE_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
 }
 
 static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
@@ -260,7 +260,7 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     p->loop = c->service->config.loop;
     p->place = c->service->config.uploads;
     memcpy(p->id, slot->id.ptr, sizeof(p->id));
-    p->label = (struct fileshelf_label){
+    p->label = (struct filestore_label){
         .size = slot->size, .created_us = monoclock_wall_us(), .origin = p->place->node_id};
     memcpy(p->label.type, type.ptr, type.size);
     p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};

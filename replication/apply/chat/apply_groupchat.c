@@ -7,14 +7,14 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_roomrow.h"
-#include "replication/apply/chat/roomright.h"
+#include "replication/apply/chat/room_privilege.h"
 
 /* A message on its way into a room. */
 struct groupchat {
     const Store__MessagePut *command;
     struct apply_roomrow room;
     Store__RoomOccupantRow *sender; /* NULL: is not inside */
-    struct roomright right;         /* the sender's */
+    struct room_privilege right;    /* the sender's */
 };
 
 /* ---- To all ----------------------------------------------------------------------------- */
@@ -36,13 +36,13 @@ static const char *groupchat_say(struct apply *a, const struct groupchat *g)
 {
     const Store__MessagePut *c = g->command;
     const Store__RoomConfig *config = g->room.row->config;
-    const bool is_for_all = c->only_role == ROOMRIGHT_OUTSIDE;
+    const bool is_for_all = c->only_role == ROOM_PRIVILEGE_OUTSIDE;
     Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
 
-    if (c->is_subject && !roomright_may_set_subject(g->right, config))
+    if (c->is_subject && !room_privilege_may_set_subject(g->right, config))
         return "not-allowed";
     /* XEP-0045, 7.13: who has no voice may still ask the moderators for it. */
-    if (is_for_all && g->right.role < ROOMRIGHT_PARTICIPANT)
+    if (is_for_all && g->right.role < ROOM_PRIVILEGE_PARTICIPANT)
         return "no-voice";
     said.nick = g->sender->nick;
     said.only_role = c->only_role;
@@ -86,7 +86,8 @@ static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
     const char *block = groupchat_block(a, g, others.rows[0]);
     if (block)
         return block;
-    if (!roomright_may_whisper(g->right, roomright_of(others.rows[0]), g->room.row->config))
+    if (!room_privilege_may_whisper(g->right, room_privilege_of(others.rows[0]),
+                                    g->room.row->config))
         return "not-allowed";
     said.nick = g->sender->nick;
     said.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
@@ -104,15 +105,15 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
         apply_roomrow_affiliation(a, g->room.name, guest);
     Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
 
-    if (!roomright_may_invite(g->right, config))
+    if (!room_privilege_may_invite(g->right, config))
         return "not-allowed";
-    if (affiliation == ROOMRIGHT_OUTCAST)
+    if (affiliation == ROOM_PRIVILEGE_OUTCAST)
         return "banned";
-    if (!config->is_members_only || affiliation != ROOMRIGHT_NONE)
+    if (!config->is_members_only || affiliation != ROOM_PRIVILEGE_NONE)
         return NULL;
     if (g->room.row->member_count >= APPLY_ROOM_MEMBERS_MAX)
         return "too-many-members";
-    member.affiliation = ROOMRIGHT_MEMBER;
+    member.affiliation = ROOM_PRIVILEGE_MEMBER;
     member.stamp_us = a->stamp_us;
     apply_roomrow_put_member(a, &g->room, guest, &member);
     apply_roomrow_put(a, &g->room);
@@ -159,7 +160,7 @@ static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
         return "no-such-room";
     g.sender = apply_roomrow_occupant(a, g.room.name, a->session->session_id);
     if (g.sender)
-        g.right = roomright_of(g.sender);
+        g.right = room_privilege_of(g.sender);
     if (!span_equal(apply_bare(to), g.room.name))
         return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
     if (!g.sender)

@@ -23,7 +23,8 @@ static struct span message_recipient(const Store__MessageRow *m)
 /* Under whose name it waits. What is for any address of a component waits for its domain. */
 static struct span message_holder(struct apply *a, struct span recipient)
 {
-    return apply_realm(a, recipient) == REALM_COMPONENT ? realm_domain(recipient) : recipient;
+    return apply_realm(a, recipient) == ROUTING_COMPONENT ? routing_domain(recipient)
+                                                          : recipient;
 }
 
 static Store__MessageRow *message_find(struct apply *a, uint64_t index)
@@ -226,10 +227,10 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
     if (!span_equal(sender, recipient) && apply_is_local(a, from) &&
         apply_is_blocked(a, sender, to))
         return "blocked-by-sender";
-    const enum realm realm = apply_realm(a, to);
-    if (realm == REALM_COMPONENT && apply_is_local(a, from))
+    const enum routing realm = apply_realm(a, to);
+    if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
         return NULL; /* whether there is anybody it knows itself */
-    if (realm != REALM_OURS)
+    if (realm != ROUTING_OURS)
         return "remote-server-not-found";
     if (!apply_has_user(a, recipient))
         return "no-such-user";

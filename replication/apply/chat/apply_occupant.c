@@ -4,11 +4,11 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
-#include "replication/apply/chat/roomright.h"
+#include "replication/apply/chat/room_privilege.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
 {
-    return apply_is_bare(room) && realm_domain(room).size + 1 < room.size &&
+    return apply_is_bare(room) && routing_domain(room).size + 1 < room.size &&
            !apply_is_local(a, room);
 }
 
@@ -51,7 +51,7 @@ void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
     row->affiliation = affiliation;
     row->role = role;
     row->changed = a->index;
-    if (role == ROOMRIGHT_OUTSIDE) {
+    if (role == ROOM_PRIVILEGE_OUTSIDE) {
         if (why->cause != STORE__ROOM_EVENT__CAUSE__LEFT)
             row->body = (ProtobufCBinaryData){0}; /* what it showed inside is no last word */
         apply_roomrow_remove_occupant(a, room, row);
@@ -72,7 +72,7 @@ static void occupant_out(struct apply *a, struct apply_roomrow *room,
 
     event.cause = cause;
     row->body = body;
-    apply_occupant_change(a, room, row, row->affiliation, ROOMRIGHT_OUTSIDE, &event);
+    apply_occupant_change(a, room, row, row->affiliation, ROOM_PRIVILEGE_OUTSIDE, &event);
 }
 
 static void occupant_out_of_all(struct apply *a, const Store__SessionRow *session,
@@ -152,7 +152,7 @@ static bool occupant_is_full(const struct occupant_entry *e)
 {
     const uint32_t count = e->room.row->occupant_count;
     const uint32_t max = e->room.row->config->occupants_max;
-    const bool is_admin = e->affiliation >= ROOMRIGHT_ADMIN;
+    const bool is_admin = e->affiliation >= ROOM_PRIVILEGE_ADMIN;
 
     /* XEP-0045, 7.2.9: admins find a place, as long as the cluster has one. */
     return (e->command->occupants_max && count >= e->command->occupants_max) ||
@@ -169,13 +169,13 @@ static bool occupant_is_in_too_many(struct apply *a, const Store__RoomEnter *c)
 static const char *occupant_refusal(struct apply *a, const struct occupant_entry *e)
 {
     const Store__RoomConfig *config = e->room.row->config;
-    const bool is_owner = e->affiliation == ROOMRIGHT_OWNER;
+    const bool is_owner = e->affiliation == ROOM_PRIVILEGE_OWNER;
 
     if (e->room.row->is_locked && !is_owner)
         return "locked";
-    if (e->affiliation == ROOMRIGHT_OUTCAST)
+    if (e->affiliation == ROOM_PRIVILEGE_OUTCAST)
         return "banned";
-    if (e->role == ROOMRIGHT_OUTSIDE)
+    if (e->role == ROOM_PRIVILEGE_OUTSIDE)
         return "members-only";
     if (config->password[0] && !is_owner && strcmp(config->password, e->command->password) != 0)
         return "password";
@@ -213,7 +213,7 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     if (e->command->made_max)
         apply_roomrow_set_maker(a, &e->room, e->user);
     e->room.row->is_locked = e->command->is_joining; /* XEP-0045, 10.1.1 */
-    owner.affiliation = ROOMRIGHT_OWNER;
+    owner.affiliation = ROOM_PRIVILEGE_OWNER;
     owner.stamp_us = a->stamp_us;
     apply_roomrow_put_member(a, &e->room, e->user, &owner);
     return true;
@@ -279,7 +279,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
     if (!occupant_find_room(a, &e))
         return;
     e.affiliation = apply_roomrow_affiliation(a, e.room.name, e.user);
-    e.role = roomright_role(e.affiliation, e.room.row->config);
+    e.role = room_privilege_role(e.affiliation, e.room.row->config);
     e.row = apply_roomrow_occupant(a, e.room.name, a->session->session_id);
     const char *refusal = e.row ? NULL : occupant_refusal(a, &e);
     if (!refusal && !occupant_is_nick_free(a, &e))

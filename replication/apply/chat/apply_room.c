@@ -4,14 +4,14 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
-#include "replication/apply/chat/roomright.h"
+#include "replication/apply/chat/room_privilege.h"
 
 /* A command on its way. */
 struct room_change {
     const Store__RoomChange *command;
     struct apply_roomrow room;
     struct span user;                   /* who asks; SPAN_NONE: an administrator */
-    struct roomright by;                /* what the asker may */
+    struct room_privilege by;           /* what the asker may */
     char *actor;                        /* the asker's nick; empty: is not inside */
     uint32_t owner_count, member_count; /* as they will be */
 };
@@ -33,11 +33,11 @@ static bool room_is_good_step(const Store__RoomStep *s, size_t count)
 {
     switch (s->kind) {
     case STORE__ROOM_STEP__KIND__AFFILIATE:
-        return apply_is_bare(span_text(s->address)) && s->affiliation >= ROOMRIGHT_NONE &&
-               s->affiliation <= ROOMRIGHT_OWNER && strlen(s->nick) <= APPLY_ROOM_NICK_MAX;
+        return apply_is_bare(span_text(s->address)) && s->affiliation >= ROOM_PRIVILEGE_NONE &&
+               s->affiliation <= ROOM_PRIVILEGE_OWNER && strlen(s->nick) <= APPLY_ROOM_NICK_MAX;
     case STORE__ROOM_STEP__KIND__SET_ROLE:
-        return apply_occupant_is_nick(s->nick) && s->role >= ROOMRIGHT_OUTSIDE &&
-               s->role <= ROOMRIGHT_MODERATOR;
+        return apply_occupant_is_nick(s->nick) && s->role >= ROOM_PRIVILEGE_OUTSIDE &&
+               s->role <= ROOM_PRIVILEGE_MODERATOR;
     case STORE__ROOM_STEP__KIND__REGISTER:
         return apply_occupant_is_nick(s->nick) && count == 1;
     case STORE__ROOM_STEP__KIND__UNREGISTER:
@@ -87,16 +87,16 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
     const struct span address = span_text(s->address);
     const Store__RoomAffiliation former = apply_roomrow_affiliation(a, ch->room.name, address);
 
-    if (!roomright_may_affiliate(ch->by, former, s->affiliation))
+    if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
         return "not-allowed";
-    if (s->affiliation == ROOMRIGHT_OUTCAST && span_equal(address, ch->user))
+    if (s->affiliation == ROOM_PRIVILEGE_OUTCAST && span_equal(address, ch->user))
         return "self";
     if (s->nick[0] && apply_roomrow_is_reserved(a, ch->room.name, s->nick, address))
         return "nick-conflict";
-    ch->owner_count +=
-        (uint32_t)(s->affiliation == ROOMRIGHT_OWNER) - (uint32_t)(former == ROOMRIGHT_OWNER);
-    ch->member_count +=
-        (uint32_t)(s->affiliation != ROOMRIGHT_NONE) - (uint32_t)(former != ROOMRIGHT_NONE);
+    ch->owner_count += (uint32_t)(s->affiliation == ROOM_PRIVILEGE_OWNER) -
+                       (uint32_t)(former == ROOM_PRIVILEGE_OWNER);
+    ch->member_count += (uint32_t)(s->affiliation != ROOM_PRIVILEGE_NONE) -
+                        (uint32_t)(former != ROOM_PRIVILEGE_NONE);
     return NULL;
 }
 
@@ -107,8 +107,9 @@ static const char *room_check_role(struct apply *a, const struct room_change *ch
 
     if (of.count == 0)
         return "no-such-occupant";
-    return roomright_may_set_role(ch->by, roomright_of(of.rows[0]), s->role) ? NULL
-                                                                             : "not-allowed";
+    return room_privilege_may_set_role(ch->by, room_privilege_of(of.rows[0]), s->role)
+               ? NULL
+               : "not-allowed";
 }
 
 static const char *room_check_register(struct apply *a, struct room_change *ch,
@@ -118,14 +119,14 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
 
     if (span_is_none(ch->user))
         return "not-allowed";
-    if (ch->by.affiliation == ROOMRIGHT_OUTCAST)
+    if (ch->by.affiliation == ROOM_PRIVILEGE_OUTCAST)
         return "banned";
-    if (ch->by.affiliation == ROOMRIGHT_NONE && ch->room.row->config->is_members_only)
+    if (ch->by.affiliation == ROOM_PRIVILEGE_NONE && ch->room.row->config->is_members_only)
         return "members-only";
     if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
         return "nick-conflict";
-    ch->member_count += ch->by.affiliation == ROOMRIGHT_NONE;
+    ch->member_count += ch->by.affiliation == ROOM_PRIVILEGE_NONE;
     return NULL;
 }
 
@@ -151,10 +152,11 @@ static const char *room_check_step(struct apply *a, struct room_change *ch,
     case STORE__ROOM_STEP__KIND__REGISTER:
         return room_check_register(a, ch, s);
     case STORE__ROOM_STEP__KIND__UNREGISTER:
-        return ch->by.affiliation < ROOMRIGHT_MEMBER || span_is_none(ch->user) ? "not-member"
-                                                                               : NULL;
+        return ch->by.affiliation < ROOM_PRIVILEGE_MEMBER || span_is_none(ch->user)
+                   ? "not-member"
+                   : NULL;
     case STORE__ROOM_STEP__KIND__RETRACT:
-        if (ch->by.role != ROOMRIGHT_MODERATOR)
+        if (ch->by.role != ROOM_PRIVILEGE_MODERATOR)
             return "not-allowed";
         return room_message(a, ch, s->message) ? NULL : "no-such-message";
     case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
@@ -168,7 +170,7 @@ static const char *room_check(struct apply *a, struct room_change *ch)
     const Store__RoomChange *c = ch->command;
     const uint32_t members = ch->member_count, owners = ch->owner_count;
 
-    if ((c->config || c->is_destroyed) && ch->by.affiliation != ROOMRIGHT_OWNER)
+    if ((c->config || c->is_destroyed) && ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return "not-allowed";
     if (room_is_reserved_twice(c))
         return "nick-conflict";
@@ -194,19 +196,20 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
     Store__RoomEvent event = room_event(ch, STORE__ROOM_EVENT__CAUSE__RIGHTS, reason);
 
     member.affiliation = affiliation;
-    member.nick = nick[0] || !former || affiliation == ROOMRIGHT_OUTCAST ? nick : former->nick;
+    member.nick =
+        nick[0] || !former || affiliation == ROOM_PRIVILEGE_OUTCAST ? nick : former->nick;
     member.reason = reason;
     member.stamp_us = a->stamp_us;
     apply_roomrow_put_member(a, &ch->room, address, &member);
-    if (affiliation == (former ? former->affiliation : ROOMRIGHT_NONE))
+    if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
 
     const struct apply_roomrow_list inside = apply_roomrow_by_user(a, ch->room.name, address);
     for (size_t i = 0; i < inside.count; i++) {
-        const Store__RoomRole role = roomright_role_after(roomright_of(inside.rows[i]),
-                                                          affiliation, ch->room.row->config);
-        if (role == ROOMRIGHT_OUTSIDE)
-            event.cause = affiliation == ROOMRIGHT_OUTCAST
+        const Store__RoomRole role = room_privilege_role_after(
+            room_privilege_of(inside.rows[i]), affiliation, ch->room.row->config);
+        if (role == ROOM_PRIVILEGE_OUTSIDE)
+            event.cause = affiliation == ROOM_PRIVILEGE_OUTCAST
                               ? STORE__ROOM_EVENT__CAUSE__BANNED
                               : STORE__ROOM_EVENT__CAUSE__UNAFFILIATED;
         apply_occupant_change(a, &ch->room, inside.rows[i], affiliation, role, &event);
@@ -225,8 +228,8 @@ static void room_set_role(struct apply *a, struct room_change *ch, const Store__
     const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
     const Store__RoomEvent event =
         room_event(ch,
-                   s->role == ROOMRIGHT_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__KICKED
-                                                : STORE__ROOM_EVENT__CAUSE__RIGHTS,
+                   s->role == ROOM_PRIVILEGE_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__KICKED
+                                                     : STORE__ROOM_EVENT__CAUSE__RIGHTS,
                    s->reason);
 
     for (size_t i = 0; i < of.count; i++)
@@ -266,12 +269,14 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
         room_set_role(a, ch, s);
         break;
     case STORE__ROOM_STEP__KIND__REGISTER:
-        room_affiliate(a, ch, ch->user, mine == ROOMRIGHT_NONE ? ROOMRIGHT_MEMBER : mine,
-                       s->nick, s->reason);
+        room_affiliate(a, ch, ch->user,
+                       mine == ROOM_PRIVILEGE_NONE ? ROOM_PRIVILEGE_MEMBER : mine, s->nick,
+                       s->reason);
         break;
     case STORE__ROOM_STEP__KIND__UNREGISTER:
-        room_affiliate(a, ch, ch->user, mine == ROOMRIGHT_MEMBER ? ROOMRIGHT_NONE : mine,
-                       s->nick, s->reason);
+        room_affiliate(a, ch, ch->user,
+                       mine == ROOM_PRIVILEGE_MEMBER ? ROOM_PRIVILEGE_NONE : mine, s->nick,
+                       s->reason);
         break;
     case STORE__ROOM_STEP__KIND__RETRACT:
         room_retract(a, ch, s);
@@ -288,18 +293,19 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
 static void room_configure_occupants(struct apply *a, struct room_change *ch)
 {
     const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
-    const Store__RoomRole role = roomright_role(ROOMRIGHT_NONE, ch->room.row->config);
+    const Store__RoomRole role = room_privilege_role(ROOM_PRIVILEGE_NONE, ch->room.row->config);
     const Store__RoomEvent event =
         room_event(ch,
-                   role == ROOMRIGHT_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY
-                                             : STORE__ROOM_EVENT__CAUSE__RIGHTS,
+                   role == ROOM_PRIVILEGE_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY
+                                                  : STORE__ROOM_EVENT__CAUSE__RIGHTS,
                    (char *)(uintptr_t) "");
 
     for (size_t i = 0; i < inside.count; i++) {
         Store__RoomOccupantRow *row = inside.rows[i];
-        const bool is_kept = role != ROOMRIGHT_OUTSIDE && row->role > ROOMRIGHT_PARTICIPANT;
-        if (row->affiliation == ROOMRIGHT_NONE && row->role != role && !is_kept)
-            apply_occupant_change(a, &ch->room, row, ROOMRIGHT_NONE, role, &event);
+        const bool is_kept =
+            role != ROOM_PRIVILEGE_OUTSIDE && row->role > ROOM_PRIVILEGE_PARTICIPANT;
+        if (row->affiliation == ROOM_PRIVILEGE_NONE && row->role != role && !is_kept)
+            apply_occupant_change(a, &ch->room, row, ROOM_PRIVILEGE_NONE, role, &event);
     }
 }
 
@@ -321,7 +327,7 @@ static void room_configure(struct apply *a, struct room_change *ch)
 }
 
 /* Who is inside is told by the one row about the room; those of the occupants are for who comes
- * back later, and is in no room any more (node/im/room/absence.h). */
+ * back later, and is in no room any more (node/im/room/room_catchup.h). */
 static void room_destroy(struct apply *a, struct room_change *ch)
 {
     const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
@@ -333,7 +339,7 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     event = room_event(ch, STORE__ROOM_EVENT__CAUSE__ENDED, ch->command->reason);
     for (size_t i = 0; i < inside.count; i++)
         apply_occupant_change(a, &ch->room, inside.rows[i], inside.rows[i]->affiliation,
-                              ROOMRIGHT_OUTSIDE, &event);
+                              ROOM_PRIVILEGE_OUTSIDE, &event);
     apply_roomrow_delete(a, &ch->room);
 }
 
@@ -345,7 +351,7 @@ static void room_find_asker(struct apply *a, struct room_change *ch)
     ch->actor = apply_text(a, SPAN(""));
     if (!a->session) {
         ch->user = SPAN_NONE;
-        ch->by = (struct roomright){ROOMRIGHT_OWNER, ROOMRIGHT_MODERATOR};
+        ch->by = (struct room_privilege){ROOM_PRIVILEGE_OWNER, ROOM_PRIVILEGE_MODERATOR};
         return;
     }
     ch->user = span_text(a->session->user);

@@ -2,7 +2,7 @@
 /* Room changes by moderators, admins and owners.
  *
  * Occupants are sessions (apply_occupant.h). Only sessions of the same user may share a nick.
- * Privileges come from a table (roomright.h); an occupant's role follows the user's
+ * Privileges come from a table (room_privilege.h); an occupant's role follows the user's
  * affiliation. A change adds one feed row per affected occupant. A message (apply_groupchat.h)
  * adds one feed row and one archive row, regardless of the number of occupants.
  *

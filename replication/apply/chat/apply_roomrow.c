@@ -3,7 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/roomright.h"
+#include "replication/apply/chat/room_privilege.h"
 
 enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted at once, before other entries go on */
 
@@ -149,12 +149,12 @@ Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span ro
                                                  struct span address)
 {
     const Store__RoomMemberRow *row = apply_roomrow_member(a, room, address);
-    return row ? row->affiliation : ROOMRIGHT_NONE;
+    return row ? row->affiliation : ROOM_PRIVILEGE_NONE;
 }
 
 static bool roomrow_is_owner(const Store__RoomMemberRow *row)
 {
-    return row && row->affiliation == ROOMRIGHT_OWNER;
+    return row && row->affiliation == ROOM_PRIVILEGE_OWNER;
 }
 
 /* Moves the reservation of a nick from what it was to what it is; empty: none. */
@@ -177,7 +177,7 @@ void apply_roomrow_put_member(struct apply *a, struct apply_roomrow *room, struc
                               const Store__RoomMemberRow *member)
 {
     const Store__RoomMemberRow *former = apply_roomrow_member(a, room->name, address);
-    const bool is_there = member->affiliation != ROOMRIGHT_NONE;
+    const bool is_there = member->affiliation != ROOM_PRIVILEGE_NONE;
 
     room->row->member_count += (uint32_t)is_there - (uint32_t)(former != NULL);
     room->row->owner_count +=

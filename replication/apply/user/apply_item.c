@@ -3,7 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
-#include "replication/apply/user/apply_note.h"
+#include "replication/apply/user/apply_account.h"
 
 enum { ITEM_NUMBER_SHIFT = 16 }; /* an item's number: index of the entry, then of the step */
 
@@ -117,13 +117,13 @@ static bool item_is_good(const Store__ItemsChange *c)
             (has_item && !item_is_name(step->item)))
             return false;
     }
-    return !c->person || apply_note_is_person(c->person);
+    return !c->person || apply_account_is_person(c->person);
 }
 
 /* A user; or the cluster itself, in whose name no session speaks. */
 static bool item_has_owner(struct apply *a, struct span user)
 {
-    const bool is_cluster = !a->session && realm_domain(user).size == user.size;
+    const bool is_cluster = !a->session && routing_domain(user).size == user.size;
     return is_cluster ? apply_is_local(a, user) : apply_has_user(a, user);
 }
 
@@ -426,7 +426,7 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
         item_step(a, &change);
     }
     if (c->person)
-        apply_note_person(a, user, c->person);
+        apply_account_person(a, user, c->person);
 }
 
 /* ---- Subscribers ------------------------------------------------------------------------ */

@@ -204,11 +204,11 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
 static bool roster_is_somebody(struct apply *a, struct span contact)
 {
     switch (apply_realm(a, contact)) {
-    case REALM_OURS:
+    case ROUTING_OURS:
         return apply_has_user(a, contact);
-    case REALM_COMPONENT:
+    case ROUTING_COMPONENT:
         return true;
-    case REALM_ELSEWHERE:
+    case ROUTING_ELSEWHERE:
         break;
     }
     return false;
@@ -327,7 +327,7 @@ static const char *roster_refusal(struct apply *a, const Store__Subscribe *c)
         return "self";
     if (apply_is_local(a, from) && !apply_has_user(a, from))
         return "no-such-user";
-    if (apply_realm(a, from) == REALM_ELSEWHERE || apply_realm(a, to) == REALM_ELSEWHERE ||
+    if (apply_realm(a, from) == ROUTING_ELSEWHERE || apply_realm(a, to) == ROUTING_ELSEWHERE ||
         (!apply_is_local(a, from) && !apply_is_local(a, to)))
         return "remote-server-not-found";
     if ((c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
@@ -444,7 +444,7 @@ void apply_roster_forget(struct apply *a, struct span user)
     for (size_t i = 0; i < list.count; i++) {
         const struct span contact = keyspace_text_at(list.rows[i].key, 1);
         struct roster_side mine = roster_side_load(a, user, contact);
-        if (apply_realm(a, contact) == REALM_COMPONENT) {
+        if (apply_realm(a, contact) == ROUTING_COMPONENT) {
             /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
             struct roster_side theirs = roster_side_load(a, contact, user);
             roster_part(a, &mine, &theirs);

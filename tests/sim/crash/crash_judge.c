@@ -11,7 +11,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/replicaboot.h"
 #include "replication/state/statedb.h"
-#include "replication/state/stateplace.h"
+#include "replication/state/statedb_dir.h"
 #include "tests/sim/crash/crash_disk.h"
 #include "tests/sim/crash/crash_ledger.h"
 
@@ -48,7 +48,7 @@ static int judge_start(const struct crash_judge *judge, const char *dir, uint32_
     if (rc == 0 && digest != *left && !crash_ledger_check_log(machine, at, digest, why))
         rc = ERR_CORRUPT;
     if (rc == 0)
-        rc = stateplace_settle(dir, n.raftdb, why);
+        rc = statedb_dir_settle(dir, n.raftdb, why);
     if (rc == 0)
         *left = crash_ledger_digest(log.data);
     if (rc == 0)

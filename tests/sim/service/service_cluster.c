@@ -23,8 +23,8 @@ static void service_cluster_tell_others(struct service_cluster *c,
     nodereport_pack(report, monoclock_wall_us(), &bytes);
     for (size_t i = 0; i < c->view.row_count; i++)
         if (c->view.rows[i]->node_id != c->self)
-            (void)links_send(*c->links, c->view.rows[i]->node_id, LINK_ORDINARY, PARCEL_LIVE,
-                             strbuf_span(&bytes));
+            (void)links_send(*c->links, c->view.rows[i]->node_id, LINK_ORDINARY,
+                             LINK_BATCH_LIVE, strbuf_span(&bytes));
 }
 
 static void service_cluster_look_at_self(struct service_cluster *c, struct cluster_report *ret)
@@ -79,11 +79,11 @@ static void service_cluster_heard(struct service_cluster *c, uint64_t from, stru
 /* ---- Links ------------------------------------------------------------------------------ */
 
 void service_cluster_received(struct service_cluster *c, uint64_t from,
-                              enum parcel_channel channel, struct span message)
+                              enum link_batch_channel channel, struct span message)
 {
     if (c->is_closed)
         return; /* the thread hung, and its process is dead */
-    if (channel == PARCEL_STREAM)
+    if (channel == LINK_BATCH_STREAM)
         livemesh_received(livelink_mesh(&c->live), from, message, cluster_now_ms(c));
     else
         service_cluster_heard(c, from, message);

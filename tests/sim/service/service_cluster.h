@@ -38,6 +38,6 @@ void service_cluster_post(struct service_cluster *c, struct cluster_post *post);
 
 /* From the links. */
 void service_cluster_received(struct service_cluster *c, uint64_t from,
-                              enum parcel_channel channel, struct span message);
+                              enum link_batch_channel channel, struct span message);
 void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool is_up,
                                   bool is_refused);

@@ -6,7 +6,7 @@
 
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
-#include "node/im/sync/inlet.h"
+#include "node/im/sync/live_receive.h"
 #include "tests/sim/service/service_core.h"
 
 enum { PARTED_US = 2000 * SIM_CLOCK_MS }; /* until nodes that were parted know each other */
@@ -24,7 +24,7 @@ static bool doubt_is_known(const struct service_node *n, const struct service_de
     const struct span id = span_of(d->id, SESSION_ID_SIZE);
     const struct im_worker *w = doubt_worker(n, d);
     const struct session *s = hashmap_find(&w->sessions, id);
-    const struct live *l = s ? &s->live : hashmap_find(&w->copies, id);
+    const struct live_session *l = s ? &s->live : hashmap_find(&w->copies, id);
     return l && (l->presence_n & UINT32_MAX) >= d->shown_n;
 }
 
@@ -32,7 +32,7 @@ static bool doubt_is_heard(const struct service_node *n, const struct service_no
                            const struct service_device *d)
 {
     return im_worker_has_peer(doubt_worker(n, d), by->number + 1,
-                              cell_get(&sim_node_shared(by->node)->epoch));
+                              atomic_cell_get(&sim_node_shared(by->node)->epoch));
 }
 
 bool service_doubt_were_parted(const struct service *s, uint64_t since_us)

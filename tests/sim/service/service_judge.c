@@ -13,7 +13,7 @@
 
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
-#include "node/im/stream/passage.h"
+#include "node/im/stream/order_barrier.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb_scan.h"
 #include "tests/sim/service/service_core.h"
@@ -78,7 +78,7 @@ static bool judge_was_early(const struct service_device *d, const struct service
 /* No message waits for chat states for so long. */
 static bool judge_is_slow(const struct service *s)
 {
-    const uint64_t limit_us = PASSAGE_MS * (uint64_t)SIM_CLOCK_MS;
+    const uint64_t limit_us = ORDER_BARRIER_MS * (uint64_t)SIM_CLOCK_MS;
     return s->hung_until_us - s->hung_since_us > limit_us * 9 / 10 &&
            s->clock.now_us < s->hung_until_us + limit_us;
 }

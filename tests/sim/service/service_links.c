@@ -19,7 +19,7 @@ struct frame {
     struct frame *next;
     struct service_cluster *to;
     uint64_t from;
-    enum parcel_channel channel;
+    enum link_batch_channel channel;
     size_t size;
     char bytes[];
 };
@@ -116,7 +116,7 @@ static void frame_arrives(struct sim_clock_event *event, void *arg)
     l->last = &l->first;
 }
 
-static int wire_send(struct service_link *l, enum parcel_channel channel, struct span bytes)
+static int wire_send(struct service_link *l, enum link_batch_channel channel, struct span bytes)
 {
     if (!l->is_up)
         return ERR_CLOSED;
@@ -134,8 +134,8 @@ static int wire_send(struct service_link *l, enum parcel_channel channel, struct
     return 0;
 }
 
-int links_send(struct links *l, uint64_t to, enum link_class class, enum parcel_channel channel,
-               struct span message)
+int links_send(struct links *l, uint64_t to, enum link_class class,
+               enum link_batch_channel channel, struct span message)
 {
     (void)class;
     return wire_send(&l->all->links[l->node][to - 1], channel, message);

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/im/core/live.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
-#include "node/im/stream/marks.h"
-#include "node/im/stream/passage.h"
-#include "node/im/sync/outlet.h"
+#include "node/im/stream/order_barrier.h"
+#include "node/im/stream/sendmarks.h"
+#include "node/im/sync/live_send.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
@@ -168,13 +168,16 @@ void __wrap_apply_message_delivered(struct apply *a, struct span user, uint64_t 
     __real_apply_message_delivered(a, user, index);
 }
 
-void __real_marks_add(struct marks *m, const struct session *s, uint64_t seq, uint64_t message);
-void __wrap_marks_add(struct marks *m, const struct session *s, uint64_t seq, uint64_t message);
-void __wrap_marks_add(struct marks *m, const struct session *s, uint64_t seq, uint64_t message)
+void __real_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
+                          uint64_t message);
+void __wrap_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
+                          uint64_t message);
+void __wrap_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
+                          uint64_t message)
 {
-    __real_marks_add(m, s, seq, message);
+    __real_sendmarks_add(m, s, seq, message);
     if (alive == SERVICE_MUTANT_HASTY_BYTES)
-        outbound_marked((struct outbound *)(uintptr_t)&s->outbound, seq);
+        outbound_queue_marked((struct outbound_queue *)(uintptr_t)&s->outbound, seq);
 }
 
 int __real_read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each,
@@ -190,30 +193,37 @@ int __wrap_read_feed(const struct statedb_view *view, uint64_t after, read_feed_
     return __real_read_feed(view, after, each, arg);
 }
 
-bool __real_live_is_older(const struct live *l, uint64_t epoch, uint64_t version);
-bool __wrap_live_is_older(const struct live *l, uint64_t epoch, uint64_t version);
-bool __wrap_live_is_older(const struct live *l, uint64_t epoch, uint64_t version)
+bool __real_live_session_is_older(const struct live_session *l, uint64_t epoch,
+                                  uint64_t version);
+bool __wrap_live_session_is_older(const struct live_session *l, uint64_t epoch,
+                                  uint64_t version);
+bool __wrap_live_session_is_older(const struct live_session *l, uint64_t epoch,
+                                  uint64_t version)
 {
     return alive == SERVICE_MUTANT_OLD_COPY ? version > l->version
-                                            : __real_live_is_older(l, epoch, version);
+                                            : __real_live_session_is_older(l, epoch, version);
 }
 
-void __real_outlet_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
-void __wrap_outlet_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
-void __wrap_outlet_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
+void __real_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
+void __wrap_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
+void __wrap_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
 {
     if (alive != SERVICE_MUTANT_SHORT_COPY || to != 0)
-        __real_outlet_tell_all(w, to, orphans_since_ms);
+        __real_live_send_tell_all(w, to, orphans_since_ms);
 }
 
-bool __real_passage_holds(struct passage_wait *wait, const struct passage_log *log,
-                          struct im_worker *w, struct span own, struct span to);
-bool __wrap_passage_holds(struct passage_wait *wait, const struct passage_log *log,
-                          struct im_worker *w, struct span own, struct span to);
-bool __wrap_passage_holds(struct passage_wait *wait, const struct passage_log *log,
-                          struct im_worker *w, struct span own, struct span to)
+bool __real_order_barrier_holds(struct order_barrier_wait *wait,
+                                const struct order_barrier_log *log, struct im_worker *w,
+                                struct span own, struct span to);
+bool __wrap_order_barrier_holds(struct order_barrier_wait *wait,
+                                const struct order_barrier_log *log, struct im_worker *w,
+                                struct span own, struct span to);
+bool __wrap_order_barrier_holds(struct order_barrier_wait *wait,
+                                const struct order_barrier_log *log, struct im_worker *w,
+                                struct span own, struct span to)
 {
-    return alive != SERVICE_MUTANT_FAST_LOG && __real_passage_holds(wait, log, w, own, to);
+    return alive != SERVICE_MUTANT_FAST_LOG &&
+           __real_order_barrier_holds(wait, log, w, own, to);
 }
 
 /* NOLINTEND(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -175,7 +175,7 @@ static void node_open_im(struct service_node *n)
     const struct im_config config = {.replica = n->replica,
                                      .domain = SERVICE_DOMAIN,
                                      .node_id = n->number + 1,
-                                     .node_epoch = cell_get(&shared->epoch),
+                                     .node_epoch = atomic_cell_get(&shared->epoch),
                                      .loops = n->loops,
                                      .worker_count = SERVICE_WORKERS,
                                      .load_settings = node_settings,
@@ -199,7 +199,8 @@ static void look_happens(struct sim_clock_event *event, void *arg)
     sim_clock_set(&s->clock, event, s->clock.now_us + LOOK_US);
     if (s->clock.now_us < n->paused_until_us)
         return;
-    if (!n->im && service_setup_is_done(s) && cell_get(&sim_node_shared(n->node)->is_ready) &&
+    if (!n->im && service_setup_is_done(s) &&
+        atomic_cell_get(&sim_node_shared(n->node)->is_ready) &&
         replica_applied(n->replica) >= s->setup_index)
         node_open_im(n);
 }
@@ -354,10 +355,10 @@ size_t service_node_leader(const struct service *s)
     uint64_t term = 0;
     for (size_t i = 0; i < s->node_count; i++) {
         const struct replicator_shared *shared = sim_node_shared(s->nodes[i].node);
-        if (s->nodes[i].is_running && cell_get(&shared->is_leader) &&
-            cell_get(&shared->term) > term) {
+        if (s->nodes[i].is_running && atomic_cell_get(&shared->is_leader) &&
+            atomic_cell_get(&shared->term) > term) {
             leader = i;
-            term = cell_get(&shared->term);
+            term = atomic_cell_get(&shared->term);
         }
     }
     return leader;

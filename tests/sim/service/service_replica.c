@@ -7,7 +7,7 @@
 #include "base/event/wakeup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/listeners.h"
+#include "replication/commit_watch.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposalqueue.h"
 #include "replication/replicator.h"
@@ -26,11 +26,11 @@ enum {
 };
 
 /* The replicator never sees the asker's own proposal, which may be gone before it. */
-struct errand {
+struct loop_call {
     struct proposal proposal; /* first */
     struct proposal *asker;
     struct replica *replica;
-    struct errand *next, **where; /* open ones, the oldest first */
+    struct loop_call *next, **where; /* open ones, the oldest first */
     uint64_t asked_us;
     bool is_sent;
 };
@@ -47,8 +47,8 @@ struct replica {
     struct sim_node *node;
     struct sim_clock *clock;
     struct prng prng;
-    struct listeners listeners;
-    struct errand *first, **last;
+    struct commit_watch listeners;
+    struct loop_call *first, **last;
     size_t count;
     struct inquiry *inquiries;
     struct sim_clock_event hop;
@@ -59,7 +59,7 @@ struct replica {
 
 /* ---- Proposals -------------------------------------------------------------------------- */
 
-static void errand_free(struct errand *e)
+static void errand_free(struct loop_call *e)
 {
     struct replica *r = e->replica;
     *e->where = e->next;
@@ -72,7 +72,7 @@ static void errand_free(struct errand *e)
     free(e);
 }
 
-static void errand_answer(struct errand *e, int rc)
+static void errand_answer(struct loop_call *e, int rc)
 {
     struct proposal *asker = e->asker;
     if (!asker)
@@ -85,14 +85,14 @@ static void errand_answer(struct errand *e, int rc)
 
 void service_replica_answered(struct proposal *p)
 {
-    struct errand *e = (struct errand *)p;
+    struct loop_call *e = (struct loop_call *)p;
     errand_answer(e, p->rc);
     errand_free(e);
 }
 
 static bool replica_is_led(const struct replica *r)
 {
-    return cell_get(&sim_node_shared(r->node)->leader_id) != 0;
+    return atomic_cell_get(&sim_node_shared(r->node)->leader_id) != 0;
 }
 
 static void hop_happens(struct sim_clock_event *event, void *arg)
@@ -102,7 +102,7 @@ static void hop_happens(struct sim_clock_event *event, void *arg)
         sim_clock_set(r->clock, event, r->clock->now_us + LEADERLESS_LOOK_US);
         return;
     }
-    for (struct errand *e = r->first, *next = NULL; e; e = next) {
+    for (struct loop_call *e = r->first, *next = NULL; e; e = next) {
         next = e->next;
         if (e->is_sent)
             continue;
@@ -115,7 +115,7 @@ static void hop_happens(struct sim_clock_event *event, void *arg)
 static void refusal_happens(struct sim_clock_event *event, void *arg)
 {
     struct replica *r = arg;
-    for (struct errand *e = r->first; e; e = e->next)
+    for (struct loop_call *e = r->first; e; e = e->next)
         if (e->is_sent && r->clock->now_us - e->asked_us > REFUSAL_US)
             errand_answer(e, ERR_NO_SPACE);
     if (r->first)
@@ -143,7 +143,7 @@ int replica_propose(struct replica *r, struct proposal *p)
         return ERR_CLOSED;
     if (r->count >= IN_FLIGHT_MAX)
         return ERR_FULL;
-    struct errand *e = mem_zeroed(1, sizeof(*e));
+    struct loop_call *e = mem_zeroed(1, sizeof(*e));
     e->replica = r;
     e->asker = p;
     e->asked_us = r->clock->now_us;
@@ -237,35 +237,35 @@ uint64_t replica_applied(const struct replica *r)
 void replica_status(struct replica *r, struct replica_status *ret_status)
 {
     const struct replicator_shared *s = sim_node_shared(r->node);
-    *ret_status = (struct replica_status){.is_leader = cell_get(&s->is_leader),
-                                          .is_ready = cell_get(&s->is_ready),
-                                          .is_failed = cell_get(&s->is_failed),
+    *ret_status = (struct replica_status){.is_leader = atomic_cell_get(&s->is_leader),
+                                          .is_ready = atomic_cell_get(&s->is_ready),
+                                          .is_failed = atomic_cell_get(&s->is_failed),
                                           .node_id = sim_node_number(r->node) + 1,
-                                          .epoch = cell_get(&s->epoch),
-                                          .leader_id = cell_get(&s->leader_id),
-                                          .term = cell_get(&s->term),
-                                          .commit_index = cell_get(&s->commit_index),
+                                          .epoch = atomic_cell_get(&s->epoch),
+                                          .leader_id = atomic_cell_get(&s->leader_id),
+                                          .term = atomic_cell_get(&s->term),
+                                          .commit_index = atomic_cell_get(&s->commit_index),
                                           .applied_index = replica_applied(r),
-                                          .check_index = cell_get(&s->check_index),
-                                          .check_hash = cell_get(&s->check_hash)};
+                                          .check_index = atomic_cell_get(&s->check_index),
+                                          .check_hash = atomic_cell_get(&s->check_hash)};
 }
 
 void replica_listen(struct replica *r, struct wakeup *w)
 {
-    listeners_add(&r->listeners, wakeup_ref(w));
+    commit_watch_add(&r->listeners, wakeup_ref(w));
     if (replica_applied(r) > 0)
         wakeup_send(w, replica_applied(r));
 }
 
 void replica_unlisten(struct replica *r, struct wakeup *w)
 {
-    listeners_remove(&r->listeners, w);
+    commit_watch_remove(&r->listeners, w);
 }
 
 void service_replica_applied(struct replica *r, uint64_t index)
 {
     if (!r->is_closed)
-        listeners_tell(&r->listeners, index);
+        commit_watch_tell(&r->listeners, index);
 }
 
 /* ---- Life ------------------------------------------------------------------------------- */
@@ -289,7 +289,7 @@ void service_replica_close(struct replica *r)
     r->is_closed = true;
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->refusal);
-    for (struct errand *e = r->first; e; e = e->next)
+    for (struct loop_call *e = r->first; e; e = e->next)
         errand_answer(e, ERR_CLOSED);
     for (struct inquiry *q = r->inquiries, *next = NULL; q; q = next) {
         next = q->next;
@@ -301,11 +301,11 @@ void service_replica_free(struct replica *r)
 {
     if (!r)
         return;
-    for (struct errand *e = r->first, *next = NULL; e; e = next) {
+    for (struct loop_call *e = r->first, *next = NULL; e; e = next) {
         next = e->next;
         errand_free(e);
     }
     sim_clock_cancel(r->clock, &r->hop);
-    listeners_done(&r->listeners);
+    commit_watch_done(&r->listeners);
     free(r);
 }

@@ -7,7 +7,7 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "node/im/core/front.h"
+#include "node/im/core/frontend.h"
 #include "node/im/core/session_state.h"
 #include "tests/sim/service/service_core.h"
 #include "tests/sim/service/service_mutant.h"
@@ -123,12 +123,13 @@ static void tell_device(struct service_stream *s, enum service_word word, uint64
     words_send(s, &w, 0);
 }
 
-/* ---- struct front ----------------------------------------------------------------------- */
+/* ---- struct frontend -----------------------------------------------------------------------
+ */
 
-static void service_stream_describe(void *arg, struct front_description *about)
+static void service_stream_describe(void *arg, struct frontend_description *about)
 {
     (void)arg;
-    *about = (struct front_description){"sim", "", "", ""};
+    *about = (struct frontend_description){"sim", "", "", ""};
 }
 
 static void front_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
@@ -192,16 +193,16 @@ static void service_stream_ended(void *arg, enum session_end why)
     tell_device(s, SERVICE_DOWN_ENDED, why, 0, SPAN(""));
 }
 
-static const struct front front = {.describe = service_stream_describe,
-                                   .render_packet = front_packet,
-                                   .render_presence = front_presence,
-                                   .render_roster_item = front_roster_item,
-                                   .render_block_push = front_block_push,
-                                   .render_bounce = front_bounce,
-                                   .write = service_stream_write,
-                                   .safe_moved = service_stream_safe_moved,
-                                   .window = service_stream_window,
-                                   .ended = service_stream_ended};
+static const struct frontend front = {.describe = service_stream_describe,
+                                      .render_packet = front_packet,
+                                      .render_presence = front_presence,
+                                      .render_roster_item = front_roster_item,
+                                      .render_block_push = front_block_push,
+                                      .render_bounce = front_bounce,
+                                      .write = service_stream_write,
+                                      .safe_moved = service_stream_safe_moved,
+                                      .window = service_stream_window,
+                                      .ended = service_stream_ended};
 
 /* ---- The node's end --------------------------------------------------------------------- */
 

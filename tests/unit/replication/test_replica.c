@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/faults.h"
@@ -43,12 +43,12 @@ struct setting_proposal {
     uint64_t number;
 };
 
-static struct cell failed_rc;
+static struct atomic_cell failed_rc;
 
 static void store_failed(int rc, const char *why, void *arg)
 {
     (void)why, (void)arg;
-    cell_set(&failed_rc, (uint64_t)-rc);
+    atomic_cell_set(&failed_rc, (uint64_t)-rc);
 }
 
 static const struct replica_events events = {.failed = store_failed};
@@ -202,7 +202,7 @@ static int store_setup(void **state)
 {
     struct tempdir *dir = mem_zeroed(1, sizeof(*dir));
     tempdir_make(dir);
-    cell_set(&failed_rc, 0);
+    atomic_cell_set(&failed_rc, 0);
     *state = dir;
     return 0;
 }
@@ -332,12 +332,12 @@ static void a_write_error_ends_it(void **state)
     const char *point = "raftdb.write";
     for (int round = 0; round < 2; round++, point = "statedb.write") {
         const struct replica_config config = config_of(dir->path);
-        cell_set(&failed_rc, 0);
+        atomic_cell_set(&failed_rc, 0);
         struct replica *r = replica_of(&config);
         assert_int_equal(propose_range(r, 1, 100, -1).done_count, 100);
         assert_int_equal(faults_arm(point, 3, 0), 0);
         const struct client c = propose_range(r, 101, 2000, -1);
-        assert_int_equal(cell_get(&failed_rc), -ERR_STORAGE);
+        assert_int_equal(atomic_cell_get(&failed_rc), -ERR_STORAGE);
         assert_true(c.rc == ERR_UNKNOWN || c.rc == ERR_CLOSED);
         assert_true(c.done_count < 1900);
         const struct client later = propose_range(r, 3000, 3000, -1);
@@ -375,7 +375,7 @@ static void a_wrong_state_ends_it_for_good(void **state)
     assert_int_equal(settings_run(judge).done_count, 1);
     verdict.hash ^= 1;
     assert_int_equal(settings_run(judge).rc, ERR_UNKNOWN);
-    assert_int_equal(cell_get(&failed_rc), -ERR_CORRUPT);
+    assert_int_equal(atomic_cell_get(&failed_rc), -ERR_CORRUPT);
     replica_free(r);
     refuse_open(&config, ERR_CORRUPT, "diverged from the others");
 }
@@ -391,7 +391,7 @@ static void a_disk_that_fails_at_the_start_is_told_at_once(void **state)
         refuse_open(&config, ERR_STORAGE, says[i]);
         faults_reset();
     }
-    assert_int_equal(cell_get(&failed_rc), 0);
+    assert_int_equal(atomic_cell_get(&failed_rc), 0);
     struct replica *r = replica_of(&config);
     assert_int_equal(propose_range(r, 1, 1, -1).done_count, 1);
     replica_free(r);
@@ -405,7 +405,7 @@ static void a_full_disk_refuses_and_recovers(void **state)
     assert_int_equal(propose_range(r, 1, 1, -1).done_count, 1);
     assert_int_equal(faults_arm("freespace.full", 1, 0), 0);
     assert_int_equal(propose_range(r, 2, 2, -1).rc, ERR_NO_SPACE);
-    assert_int_equal(cell_get(&failed_rc), 0);
+    assert_int_equal(atomic_cell_get(&failed_rc), 0);
     faults_reset();
     assert_int_equal(propose_range(r, 3, 3, -1).done_count, 1);
     replica_free(r);
@@ -494,15 +494,15 @@ static void listeners_hear_of_what_is_applied(void **state)
 /* Keeps the replication thread from all else. */
 struct holdup {
     struct message message;
-    struct cell has_begun, is_over;
+    struct atomic_cell has_begun, is_over;
 };
 
 static void holdup_happens(struct message *self, void *owner)
 {
     struct holdup *h = (struct holdup *)self;
     (void)owner;
-    cell_set(&h->has_begun, true);
-    while (!cell_get(&h->is_over))
+    atomic_cell_set(&h->has_begun, true);
+    while (!atomic_cell_get(&h->is_over))
         uv_sleep(1);
 }
 
@@ -522,12 +522,12 @@ static void mail_has_a_size_limit(void **state)
     const struct span mail = span_of(bytes, PEERMESSAGE_SIZE_MAX);
     assert_int_equal(replica_receive(r, 2, span_of(bytes, mail.size + 1)), ERR_TOO_BIG);
     loop_reply(replica_loop(r), &holdup.message);
-    while (!cell_get(&holdup.has_begun))
+    while (!atomic_cell_get(&holdup.has_begun))
         uv_sleep(1);
     for (int i = 0; i < REPLICA_MAIL_SIZE_MAX / PEERMESSAGE_SIZE_MAX; i++)
         assert_int_equal(replica_receive(r, 2, mail), 0);
     assert_int_equal(replica_receive(r, 2, span_of(bytes, 1)), ERR_FULL);
-    cell_set(&holdup.is_over, true);
+    atomic_cell_set(&holdup.is_over, true);
     assert_int_equal(propose_range(r, 1, 1, -1).done_count, 1); /* all of it was read before */
     assert_int_equal(replica_receive(r, 2, mail), 0);
     replica_free(r);

@@ -32,7 +32,7 @@ static void a_blank_node_waits_until_it_founds(void **state)
     node_start(w, 2, false, 5);
     world_pass(w, 10000);
     assert_false(is_up(n));
-    assert_int_equal(cell_get(&n->shared.last_index), 0);
+    assert_int_equal(atomic_cell_get(&n->shared.last_index), 0);
     assert_true(n->wake_count <= 20); /* it sleeps */
     assert_int_equal(replicator_found(n->replicator), 0);
     world_pass(w, 100);
@@ -44,12 +44,12 @@ static void each_life_has_an_epoch(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
-    assert_int_equal(cell_get(&w->nodes[0].shared.epoch), 1);
+    assert_int_equal(atomic_cell_get(&w->nodes[0].shared.epoch), 1);
     node_kill(&w->nodes[0]);
     node_start(w, 1, true, 12); /* and what founded a cluster does not found another */
     world_pass(w, 1000);
     assert_true(is_up(&w->nodes[0]));
-    assert_int_equal(cell_get(&w->nodes[0].shared.epoch), 2);
+    assert_int_equal(atomic_cell_get(&w->nodes[0].shared.epoch), 2);
     world_free(w);
 }
 
@@ -178,7 +178,7 @@ static void without_a_leader_it_says_so_after_two_seconds(void **state)
     w->nodes[0].is_cut_off = true;
     propose(&w->nodes[1], &sent);
     world_pass(w, 1200); /* the leader is given up */
-    assert_int_equal(cell_get(&w->nodes[1].shared.leader_id), 0);
+    assert_int_equal(atomic_cell_get(&w->nodes[1].shared.leader_id), 0);
     propose(&w->nodes[1], &waiting);
     replicator_read(w->nodes[1].replicator, &read);
     world_pass(w, 300);
@@ -209,16 +209,16 @@ static void nobody_proposes_in_anothers_name(void **state)
     strbuf_add(&entry, strbuf_span(command));
     world_pass(w, 10);
     assert_int_equal(forged.proposal.rc, 0);
-    const uint64_t last = cell_get(&leader->shared.last_index);
+    const uint64_t last = atomic_cell_get(&leader->shared.last_index);
     const uint64_t next = forged.proposal.sequence + 1;
-    command_propose(entry.data, 2, cell_get(&w->nodes[1].shared.epoch), next, next);
+    command_propose(entry.data, 2, atomic_cell_get(&w->nodes[1].shared.epoch), next, next);
     const struct span span = strbuf_span(&entry);
     const struct peermessage m = {
         .kind = PEERMESSAGE_PROPOSE, .entries = &span, .entry_count = 1};
     peermessage_format(&m, &bytes);
     replicator_received(leader->replicator, 3, strbuf_span(&bytes));
     world_pass(w, 10);
-    assert_int_equal(cell_get(&leader->shared.last_index), last);
+    assert_int_equal(atomic_cell_get(&leader->shared.last_index), last);
     propose(&w->nodes[1], &honest);
     world_pass(w, 10);
     assert_int_equal(honest.proposal.rc, 0);
@@ -351,7 +351,7 @@ static void node_fetch(const struct node *to, const struct node *from)
 {
     char path[PATH_SIZE + 16];
     struct strbuf manifest = {0}, why = {0};
-    struct statebase *base = NULL;
+    struct statedb_disk *base = NULL;
     Store__Checkpoint about, *copy = NULL;
     (void)snprintf(path, sizeof(path), "%s/copy", to->dir);
     replicator_describe_state(from->replicator, &about);
@@ -359,7 +359,7 @@ static void node_fetch(const struct node *to, const struct node *from)
     assert_int_equal(statedb_checkpoint(from->statedb, path), 0);
     assert_int_equal(checkpoint_describe(path, &about, &manifest), 0);
     assert_int_equal(checkpoint_parse(strbuf_span(&manifest), &copy), 0);
-    assert_int_equal(statebase_open(path, false, &base, &why), 0);
+    assert_int_equal(statedb_disk_open(path, false, &base, &why), 0);
     replicator_fetched(to->replicator, copy, base);
     strbuf_done(&manifest);
     strbuf_done(&why);
@@ -389,11 +389,11 @@ static void a_new_state_is_not_judged_by_the_former(void **state)
     node_spoil(sick);
     propose_many(w, &w->nodes[0], STATECHECK_EVERY);
     Store__StateVerdict verdict = STORE__STATE_VERDICT__INIT;
-    verdict.index = cell_get(&w->nodes[0].shared.check_index);
-    verdict.hash = cell_get(&w->nodes[0].shared.check_hash);
+    verdict.index = atomic_cell_get(&w->nodes[0].shared.check_index);
+    verdict.hash = atomic_cell_get(&w->nodes[0].shared.check_hash);
     assert_int_equal(verdict.index, STATECHECK_EVERY);
-    assert_int_equal(verdict.hash, cell_get(&w->nodes[1].shared.check_hash));
-    assert_int_not_equal(verdict.hash, cell_get(&sick->shared.check_hash));
+    assert_int_equal(verdict.hash, atomic_cell_get(&w->nodes[1].shared.check_hash));
+    assert_int_not_equal(verdict.hash, atomic_cell_get(&sick->shared.check_hash));
 
     leave_behind(w, sick);
     node_fetch(sick, leader_of(w));

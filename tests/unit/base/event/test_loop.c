@@ -19,7 +19,7 @@ struct diary {
     uint64_t stop_after;
 };
 
-struct note {
+struct actor_msg {
     struct message message;
     struct diary *diary;
     int entry;
@@ -31,7 +31,7 @@ static void diary_note_discarded(struct message *self);
 
 static struct message *diary_note_new(struct diary *diary, int entry, int more)
 {
-    struct note *n = mem_zeroed(1, sizeof(*n));
+    struct actor_msg *n = mem_zeroed(1, sizeof(*n));
     n->message =
         (struct message){.deliver = diary_note_delivered, .discard = diary_note_discarded};
     n->diary = diary;
@@ -42,7 +42,7 @@ static struct message *diary_note_new(struct diary *diary, int entry, int more)
 
 static void diary_note_delivered(struct message *self, void *owner)
 {
-    struct note *n = (struct note *)self;
+    struct actor_msg *n = (struct actor_msg *)self;
     struct diary *d = owner;
     assert_ptr_equal(d, n->diary);
     assert_ptr_equal(loop_current(), d->loop);
@@ -57,7 +57,7 @@ static void diary_note_delivered(struct message *self, void *owner)
 
 static void diary_note_discarded(struct message *self)
 {
-    ((struct note *)self)->diary->discarded_count++;
+    ((struct actor_msg *)self)->diary->discarded_count++;
     free(self);
 }
 

@@ -25,7 +25,7 @@ static bool shows_down(const struct clusterworld *w, size_t at, uint64_t id)
     bool is_down = false;
     for (size_t i = 0; i < nodes->count; i++)
         is_down = is_down || (nodes->nodes[i].id == id && nodes->nodes[i].is_down);
-    published_unref(&nodes->value);
+    shared_ref_unref(&nodes->value);
     return is_down;
 }
 

@@ -80,7 +80,7 @@ static void the_picture_has_what_was_seen(void **state)
     assert_string_equal(other->why, "connection refused");
     assert_string_equal(other->address, "192.0.2.1");
     assert_true(other->silent_ms == UINT64_MAX);
-    published_unref(&nodes->value);
+    shared_ref_unref(&nodes->value);
 
     assert_true(nodeview_link(&v, 2, true, ""));
     nodeview_report(&v, 2, &report, -20, NOW_MS - 300);
@@ -89,7 +89,7 @@ static void the_picture_has_what_was_seen(void **state)
     assert_true(other->is_up && other->silent_ms == 300 && other->clock_ahead_ms == -20);
     assert_int_equal(other->report.applied_index, 7);
     assert_string_equal(other->why, "");
-    published_unref(&nodes->value);
+    shared_ref_unref(&nodes->value);
     nodeview_done(&v);
 }
 

@@ -32,10 +32,10 @@ static void checking(void **state)
     const struct hello_case *c = *state;
     struct linkhello_self self = {.name = {.node_id = 1, .name = "n1"}, .product = "p 1"};
     struct linkhello_self other = {.name = {.node_id = c->node_id}, .product = "p 2"};
-    struct peername certified = {.node_id = c->certified_id, .name = "n2"};
-    memset(self.name.cluster_id, 'a', PEERNAME_CLUSTER_SIZE);
-    memset(other.name.cluster_id, c->cluster, PEERNAME_CLUSTER_SIZE);
-    memset(certified.cluster_id, c->certified_cluster, PEERNAME_CLUSTER_SIZE);
+    struct node_subject certified = {.node_id = c->certified_id, .name = "n2"};
+    memset(self.name.cluster_id, 'a', NODE_SUBJECT_CLUSTER_SIZE);
+    memset(other.name.cluster_id, c->cluster, NODE_SUBJECT_CLUSTER_SIZE);
+    memset(certified.cluster_id, c->certified_cluster, NODE_SUBJECT_CLUSTER_SIZE);
     Link__Hello hello;
     linkhello_fill(&other, &hello);
     hello.version_min = c->version_min;

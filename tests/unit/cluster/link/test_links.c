@@ -7,7 +7,7 @@
 
 static int send_text(struct linkworld *w, size_t from, size_t to, const char *text)
 {
-    return links_send(w->nodes[from].links, w->nodes[to].id, LINK_ORDINARY, PARCEL_STORE,
+    return links_send(w->nodes[from].links, w->nodes[to].id, LINK_ORDINARY, LINK_BATCH_STORE,
                       span_text(text));
 }
 
@@ -26,7 +26,7 @@ static void messages_arrive_in_order(void **state)
     assert_false(links_is_up(a->links, 3));
     assert_int_equal(send_text(&w, 0, 1, "one"), 0);
     assert_int_equal(send_text(&w, 0, 1, "two"), 0);
-    assert_int_equal(links_send(a->links, 2, LINK_URGENT, PARCEL_LIVE, SPAN("urgent")), 0);
+    assert_int_equal(links_send(a->links, 2, LINK_URGENT, LINK_BATCH_LIVE, SPAN("urgent")), 0);
     assert_int_equal(send_text(&w, 1, 0, "back"), 0);
     LINKWORLD_UNTIL(&w, b->got_count == 3 && a->got_count == 1);
     assert_string_equal(b->got.data, "1~urgent;1:one;1:two;");
@@ -41,22 +41,22 @@ static void messages_have_a_limit(void **state)
     linkworld_open(&w);
     linkworld_introduce(&w, 0, 1);
     LINKWORLD_UNTIL(&w, w.nodes[0].ups == 1);
-    char *bytes = mem_zeroed(1, PARCEL_MESSAGE_MAX + 1);
-    const struct span large = span_of(bytes, PARCEL_MESSAGE_MAX);
+    char *bytes = mem_zeroed(1, LINK_BATCH_MESSAGE_MAX + 1);
+    const struct span large = span_of(bytes, LINK_BATCH_MESSAGE_MAX);
     struct links *l = w.nodes[0].links;
-    assert_int_equal(links_send(l, 2, LINK_ORDINARY, PARCEL_STORE, large), 0);
-    assert_int_equal(
-        links_send(l, 2, LINK_ORDINARY, PARCEL_STORE, span_of(bytes, PARCEL_MESSAGE_MAX + 1)),
-        ERR_TOO_BIG);
-    LINKWORLD_UNTIL(&w, w.nodes[1].got_size == PARCEL_MESSAGE_MAX);
+    assert_int_equal(links_send(l, 2, LINK_ORDINARY, LINK_BATCH_STORE, large), 0);
+    assert_int_equal(links_send(l, 2, LINK_ORDINARY, LINK_BATCH_STORE,
+                                span_of(bytes, LINK_BATCH_MESSAGE_MAX + 1)),
+                     ERR_TOO_BIG);
+    LINKWORLD_UNTIL(&w, w.nodes[1].got_size == LINK_BATCH_MESSAGE_MAX);
 
     /* More than the queue holds is refused; what waits arrives all the same. */
     int rc = 0, sent = 0;
-    while ((rc = links_send(l, 2, LINK_ORDINARY, PARCEL_STORE, large)) == 0)
+    while ((rc = links_send(l, 2, LINK_ORDINARY, LINK_BATCH_STORE, large)) == 0)
         assert_true(++sent < 10);
     assert_int_equal(rc, ERR_FULL);
     assert_true(sent > 0);
-    LINKWORLD_UNTIL(&w, w.nodes[1].got_size == (size_t)(1 + sent) * PARCEL_MESSAGE_MAX);
+    LINKWORLD_UNTIL(&w, w.nodes[1].got_size == (size_t)(1 + sent) * LINK_BATCH_MESSAGE_MAX);
     assert_int_equal(send_text(&w, 0, 1, "later"), 0);
     LINKWORLD_UNTIL(&w, w.nodes[1].got.size > 0);
     assert_string_equal(w.nodes[1].got.data, "1:later;");

@@ -22,7 +22,7 @@ struct rogue {
     char text[256];
 };
 
-static void rogue_opened(const struct peername *name, void *arg)
+static void rogue_opened(const struct node_subject *name, void *arg)
 {
     assert_non_null(name);
     ((struct rogue *)arg)->opened++;

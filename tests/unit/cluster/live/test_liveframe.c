@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Our hand-written form is protobuf's, byte by byte. That it stays what it was: test_parcel.c.
+/* Our hand-written form is protobuf's, byte by byte. That it stays what it was:
+ * test_link_batch.c.
  */
 #include "tests/support/unit.h"
 

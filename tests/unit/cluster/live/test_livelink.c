@@ -2,7 +2,7 @@
 /* Live messages over real links, that are cut and come back while they are under way. */
 #include "cluster/live/livelink.h"
 
-#include "base/event/cell.h"
+#include "base/event/atomic_cell.h"
 #include "tests/support/clusterworld.h"
 #include "tests/support/linkworld.h"
 
@@ -63,7 +63,7 @@ static void say(struct talker *t, uint64_t to, size_t count)
     post->from = t;
     for (size_t i = 0; i < count; i++) {
         talk.number = to ? t->said : ++t->said;
-        parcel_add(&post->post.parcel, PARCEL_LIVE, span_of(&talk, sizeof(talk)));
+        link_batch_add(&post->post.parcel, LINK_BATCH_LIVE, span_of(&talk, sizeof(talk)));
     }
     t->out_count++;
     livemesh_post(livelink_mesh(&t->live), &post->post, loop_now_ms(t->node->loop));
@@ -302,27 +302,27 @@ static void a_closed_node_is_lost(void **state)
 
 /* What a node's upper floors were told, on its cluster's thread. */
 struct hearer {
-    struct cell opened, began, lost, messages, sum;
+    struct atomic_cell opened, began, lost, messages, sum;
 };
 
 static void hearer_opened(uint64_t to, uint64_t epoch, void *arg)
 {
     (void)to;
     if (epoch > 0)
-        (void)cell_raise(&((struct hearer *)arg)->opened, 1);
+        (void)atomic_cell_raise(&((struct hearer *)arg)->opened, 1);
 }
 
 static void hearer_began(uint64_t from, uint64_t epoch, void *arg)
 {
     (void)from;
     if (epoch > 0)
-        (void)cell_raise(&((struct hearer *)arg)->began, 1);
+        (void)atomic_cell_raise(&((struct hearer *)arg)->began, 1);
 }
 
 static void hearer_lost(uint64_t node, bool is_refused, void *arg)
 {
     (void)node, (void)is_refused;
-    (void)cell_raise(&((struct hearer *)arg)->lost, 1);
+    (void)atomic_cell_raise(&((struct hearer *)arg)->lost, 1);
 }
 
 /* Messages are 1, 2, 3 and so on: their order is in the sum. */
@@ -331,8 +331,8 @@ static void hearer_received(uint64_t from, struct span message, void *arg)
     struct hearer *h = arg;
     (void)from;
     assert_int_equal(message.size, 1);
-    const uint64_t count = cell_raise(&h->messages, 1);
-    (void)cell_raise(&h->sum, count * (uint64_t)message.ptr[0]);
+    const uint64_t count = atomic_cell_raise(&h->messages, 1);
+    (void)atomic_cell_raise(&h->sum, count * (uint64_t)message.ptr[0]);
 }
 
 struct answers {
@@ -353,8 +353,8 @@ static struct cluster_post live_post(const struct clusterworld *w, uint64_t to,
 {
     struct cluster_post p = {
         .home = w->home, .to = to, .wants_taken = wants_taken, .returned = live_returned};
-    parcel_add(&p.parcel, PARCEL_LIVE, SPAN("\1"));
-    parcel_add(&p.parcel, PARCEL_LIVE, SPAN("\2"));
+    link_batch_add(&p.parcel, LINK_BATCH_LIVE, SPAN("\1"));
+    link_batch_add(&p.parcel, LINK_BATCH_LIVE, SPAN("\2"));
     return p;
 }
 
@@ -378,18 +378,19 @@ static void hearers_open(struct clusterworld *w)
     for (size_t i = 1; i < HEARERS; i++)
         clusterworld_add(w, i);
     for (size_t i = 0; i < HEARERS; i++)
-        CLUSTERWORLD_UNTIL(w, cell_get(&hearers[i].opened) >= HEARERS - 1 &&
-                                  cell_get(&hearers[i].began) >= HEARERS - 1);
+        CLUSTERWORLD_UNTIL(w, atomic_cell_get(&hearers[i].opened) >= HEARERS - 1 &&
+                                  atomic_cell_get(&hearers[i].began) >= HEARERS - 1);
 }
 
 /* Two of four are gone: nobody takes a node in that starts, but it hears and is heard. */
 static void start_without_a_majority(struct clusterworld *w)
 {
     clusterworld_stop(w, 3);
-    const uint64_t opened = cell_get(&hearers[2].opened), began = cell_get(&hearers[3].began);
+    const uint64_t opened = atomic_cell_get(&hearers[2].opened),
+                   began = atomic_cell_get(&hearers[3].began);
     clusterworld_start(w, 3);
-    CLUSTERWORLD_UNTIL(w, cell_get(&hearers[2].opened) > opened &&
-                              cell_get(&hearers[3].began) > began);
+    CLUSTERWORLD_UNTIL(w, atomic_cell_get(&hearers[2].opened) > opened &&
+                              atomic_cell_get(&hearers[3].began) > began);
 }
 
 static void whole_nodes_talk(void **state)
@@ -403,13 +404,14 @@ static void whole_nodes_talk(void **state)
     cluster_post(w.nodes[0].cluster, &to_all);
     cluster_post(w.nodes[0].cluster, &to_one);
     cluster_post(w.nodes[0].cluster, &to_none);
-    CLUSTERWORLD_UNTIL(&w, answers.returned == 3 && cell_get(&hearers[1].messages) == 4 &&
-                               cell_get(&hearers[2].messages) == 2);
+    CLUSTERWORLD_UNTIL(&w, answers.returned == 3 &&
+                               atomic_cell_get(&hearers[1].messages) == 4 &&
+                               atomic_cell_get(&hearers[2].messages) == 2);
     assert_int_equal(answers.taken, 1);
-    assert_int_equal(cell_get(&hearers[1].sum), 1 * 1 + 2 * 2 + 3 * 1 + 4 * 2);
+    assert_int_equal(atomic_cell_get(&hearers[1].sum), 1 * 1 + 2 * 2 + 3 * 1 + 4 * 2);
 
     clusterworld_stop(&w, 1);
-    CLUSTERWORLD_UNTIL(&w, cell_get(&hearers[0].lost) > 0);
+    CLUSTERWORLD_UNTIL(&w, atomic_cell_get(&hearers[0].lost) > 0);
     struct cluster_post late = live_post(&w, 0, true), later = live_post(&w, 0, true);
     cluster_post(w.nodes[0].cluster, &late);
     cluster_close(w.nodes[0].cluster);

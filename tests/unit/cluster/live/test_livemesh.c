@@ -330,7 +330,7 @@ static void a_large_beginning(void **state)
     forget(w);
     post->to = 2;
     for (size_t i = 0; i < ENTRIES; i++)
-        parcel_add(&post->parcel, PARCEL_LIVE, span_of(entry, SIZE));
+        link_batch_add(&post->parcel, LINK_BATCH_LIVE, span_of(entry, SIZE));
     livemesh_post(&w->nodes[0].mesh, post, w->now_ms);
     w->nodes[1].received = count_received;
     received_count = 0;

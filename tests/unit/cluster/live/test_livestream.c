@@ -3,7 +3,7 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/parcel.h"
+#include "cluster/link/link_batch.h"
 #include "cluster/live/livestream.h"
 
 /* ---- The end that speaks ---------------------------------------------------------------- */
@@ -13,7 +13,7 @@ static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wa
     char *bytes = mem_zeroed(1, size);
     *p = (struct cluster_post){.wants_taken = wants_taken};
     for (size_t i = 0; i < count; i++)
-        parcel_add(&p->parcel, PARCEL_LIVE, span_of(bytes, size));
+        link_batch_add(&p->parcel, LINK_BATCH_LIVE, span_of(bytes, size));
     free(bytes);
 }
 

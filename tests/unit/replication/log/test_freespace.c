@@ -40,11 +40,12 @@ static void a_full_disk_can_be_rehearsed(void **state)
 static void below_the_mark_there_is_no_space(void **state)
 {
     (void)state;
-    struct cell free = {0}, size = {0};
+    struct atomic_cell free = {0}, size = {0};
     assert_int_equal(freespace_check("/", 1, &free, &size), 0);
-    assert_true(cell_get(&size) > 0);
-    assert_true(cell_get(&free) <= cell_get(&size));
-    assert_int_equal(freespace_check("/", cell_get(&size) + 1, &free, &size), ERR_NO_SPACE);
+    assert_true(atomic_cell_get(&size) > 0);
+    assert_true(atomic_cell_get(&free) <= atomic_cell_get(&size));
+    assert_int_equal(freespace_check("/", atomic_cell_get(&size) + 1, &free, &size),
+                     ERR_NO_SPACE);
     assert_int_equal(freespace_check("/nonexistent/presenced", 1, &free, &size), ERR_STORAGE);
 }
 

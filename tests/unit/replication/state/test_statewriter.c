@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
-#include "replication/state/quiet.h"
+#include "replication/state/idle_release.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statewriter.h"
@@ -81,7 +81,7 @@ static void turn_until(struct home *h, bool (*is_so)(const struct home *h))
 static void commit_rows(struct home *h)
 {
     char *value = mem_zeroed(1, ROW_SIZE);
-    for (uint64_t index = 1; index <= QUIET_WORTH_MIN; index++) {
+    for (uint64_t index = 1; index <= IDLE_RELEASE_WORTH_MIN; index++) {
         char key[24];
         (void)snprintf(key, sizeof(key), "%llu", (unsigned long long)index);
         struct statedb_batch *b = statedb_batch_begin(h->statedb);
@@ -106,11 +106,11 @@ static void quiet_flushes_then_cools(void **state)
 {
     struct home *h = *state;
     commit_rows(h);
-    assert_true(statedb_flush_size(h->statedb) > (size_t)QUIET_WORTH_MIN * ROW_SIZE);
+    assert_true(statedb_flush_size(h->statedb) > (size_t)IDLE_RELEASE_WORTH_MIN * ROW_SIZE);
     turn_until(h, is_written);
     assert_int_equal(h->rc, 0);
     assert_int_equal(statedb_flush_size(h->statedb), 0);
-    assert_int_equal(statedb_get_flushed(h->statedb)->index, QUIET_WORTH_MIN);
+    assert_int_equal(statedb_get_flushed(h->statedb)->index, IDLE_RELEASE_WORTH_MIN);
     turn_until(h, is_cooled);
     assert_int_equal(h->written_count, 1); /* cooling is no flush */
     struct strbuf value = {0};

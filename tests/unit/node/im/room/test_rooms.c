@@ -4,7 +4,7 @@
 #include "tests/support/unit.h"
 
 #include "node/im/core/im_worker.h"
-#include "node/im/room/absence.h"
+#include "node/im/room/room_catchup.h"
 #include "node/im/room/rooms.h"
 #include "tests/support/xmppworld.h"
 
@@ -234,9 +234,9 @@ static void resumed_client_misses_nothing(void **state)
     say(&alice, ROOM, "groupchat", "meanwhile");
     xmppclient_wants(&alice, ">meanwhile<");
     xmppclient_open(&again, &world, "bob");
-    line_resume(again.line, span_text(id), h);
+    stream_channel_resume(again.line, span_text(id), h);
     IMWORLD_UNTIL(&world, again.answer_count > 0);
-    assert_int_equal(again.answer, LINE_RESUMED);
+    assert_int_equal(again.answer, STREAM_CHANNEL_RESUMED);
     xmppclient_wants(&again, ">meanwhile<");
     xmppclient_settle(&again);
     assert_int_equal(times(&again, ">before<"), 0);
@@ -261,7 +261,7 @@ static void trimmed_feed_is_made_up_for(void **state)
 
     const uint64_t now = w->feed.position;
     w->feed.position = position;
-    absence_resync(w);
+    room_catchup_resync(w);
     assert_int_equal(w->feed.position, position);
     w->feed.position = now;
     xmppclient_wants(&bob, ">passed<");
@@ -303,14 +303,14 @@ static void departures_have_a_limit(void **state)
     event.occupant = &occupant;
     row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
     row.room = &event;
-    for (uint64_t index = 1; index <= ABSENCE_DEPARTURES_MAX; index++)
-        absence_note(&worker, index, &row);
-    for (size_t i = 0; i < ABSENCE_DEPARTURES_MAX; i++)
+    for (uint64_t index = 1; index <= ROOM_CATCHUP_DEPARTURES_MAX; index++)
+        room_catchup_note(&worker, index, &row);
+    for (size_t i = 0; i < ROOM_CATCHUP_DEPARTURES_MAX; i++)
         if (worker.absences.departures[i].row)
             size += worker.absences.departures[i].size;
     assert_true(size > sizeof(words));
-    assert_true(size <= ABSENCE_SIZE_MAX);
-    absence_log_done(&worker.absences);
+    assert_true(size <= ROOM_CATCHUP_SIZE_MAX);
+    room_catchup_log_done(&worker.absences);
 }
 
 static void addresses_of_the_service(void **state)

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "node/im/session/session.h"
-#include "node/im/stream/inbound.h"
-#include "node/im/stream/outbound.h"
+#include "node/im/stream/inbound_seq.h"
+#include "node/im/stream/outbound_queue.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -234,28 +234,28 @@ static void the_window_closes_and_opens(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
-    for (int i = 0; i < INBOUND_UNCOMMITTED_MAX; i++)
+    for (int i = 0; i < INBOUND_SEQ_UNCOMMITTED_MAX; i++)
         imclient_say(&t->a, BOB, "m");
     assert_true(t->a.is_window_closed);
     IMWORLD_UNTIL(&t->w, !t->a.is_window_closed);
-    IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == INBOUND_UNCOMMITTED_MAX);
+    IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == INBOUND_SEQ_UNCOMMITTED_MAX);
 }
 
 static void unacknowledged_messages_wait(void **state)
 {
     struct test *t = *state;
-    enum { ALL = OUTBOUND_MESSAGES_MAX + 100 };
+    enum { ALL = OUTBOUND_QUEUE_MESSAGES_MAX + 100 };
     sign_in(&t->a, &t->w, "alice", "x", false);
     sign_in(&t->b, &t->w, "bob", "y", true);
     for (int i = 0; i < ALL; i++)
         imclient_say(&t->a, BOB, "m");
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == ALL);
-    IMWORLD_UNTIL(&t->w, t->b.count == 1 + OUTBOUND_MESSAGES_MAX);
+    IMWORLD_UNTIL(&t->w, t->b.count == 1 + OUTBOUND_QUEUE_MESSAGES_MAX);
     imclient_hint(&t->a, BOB, "behind them");
     for (int i = 0; i < 100; i++)
         imworld_turn(&t->w);
-    assert_int_equal(t->b.count, 1 + OUTBOUND_MESSAGES_MAX);
-    assert_int_equal(session_acked(t->b.session, 1 + OUTBOUND_MESSAGES_MAX), 0);
+    assert_int_equal(t->b.count, 1 + OUTBOUND_QUEUE_MESSAGES_MAX);
+    assert_int_equal(session_acked(t->b.session, 1 + OUTBOUND_QUEUE_MESSAGES_MAX), 0);
     imclient_await(&t->b, "M " ALICE "/x behind them");
     assert_int_equal(t->b.count, 1 + ALL + 1);
     assert_int_equal(session_acked(t->b.session, (uint32_t)t->b.count), 0);

@@ -4,8 +4,8 @@
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
-#include "node/im/session/farewell.h"
 #include "node/im/session/session.h"
+#include "node/im/session/session_teardown.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/im_peer.h"
 #include "replication/replica.h"
@@ -142,7 +142,7 @@ static void who_moved_does_not_seem_to_go(void **state)
     imcluster_sign_in(&t->c, &t->a, N2, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     imclient_await(&t->a, "P " BOB "/y available 0");
-    farewell_moved(t->b.session);
+    session_teardown_moved(t->b.session);
     imclient_say(&t->a, ALICE, "fence");
     imclient_await(&t->a, "M " ALICE "/x fence");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
@@ -193,17 +193,17 @@ static void a_refusal_survives_its_node(void **state)
 /* ---- Who knows what the client has shown last ------------------------------------------- */
 
 /* A note of Bob's node, in which he shows another priority, or nothing any more (-1). */
-static void make_note(struct test *t, int priority, struct live_after after,
+static void make_note(struct test *t, int priority, struct live_session_after after,
                       struct strbuf *ret_note)
 {
-    struct live later = t->b.session->live;
+    struct live_session later = t->b.session->live;
     struct presence shown = *later.shown;
     shown.priority = priority;
     later.shown = priority < 0 ? NULL : &shown;
     later.is_available = priority >= 0;
     later.version++;
     later.presence_n += priority < 0 ? 2 : 1;
-    live_pack(&later, NULL, after, ret_note);
+    live_session_pack(&later, NULL, after, ret_note);
 }
 
 static void resume_at_n3(struct test *t)
@@ -232,7 +232,7 @@ static void what_waits_to_be_heard_counts(void **state)
     CLEANUP(strbuf_done) struct strbuf note = {0};
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
-    make_note(t, 7, (struct live_after){.n = t->b.session->inbound.last_n + 1}, &note);
+    make_note(t, 7, (struct live_session_after){.n = t->b.session->inbound.last_n + 1}, &note);
     im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
     imcluster_kill(&t->c, N2);
     resume_at_n3(t);
@@ -247,8 +247,8 @@ static void hear_late_words(struct test *t, int node)
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 1);
-    make_note(t, 7, (struct live_after){0}, &note);
-    make_note(t, -1, (struct live_after){0}, &end);
+    make_note(t, 7, (struct live_session_after){0}, &note);
+    make_note(t, -1, (struct live_session_after){0}, &end);
     imcluster_kill(&t->c, N2);
     resume_at_n3(t);
     im_peer_said(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&note));
@@ -312,7 +312,7 @@ static void what_it_gets_again_it_gets_once(void **state)
     imclient_show(&t->b, PRESENCE_AVAILABLE, 0, NULL);
     imclient_say(&t->a, BOB "/y", "m");
     imclient_await(&t->b, "M " ALICE "/x m");
-    make_note(t, 7, (struct live_after){0}, &note);
+    make_note(t, 7, (struct live_session_after){0}, &note);
     imcluster_kill(&t->c, N2);
     const struct session *s = resume_in_vain(&t->b3, &t->c.nodes[N3], &t->b);
     im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));

@@ -249,7 +249,7 @@ static void a_service_that_closes_says_so(void **state)
 /* This node is the first of two. */
 static void two_nodes(enum failover_state one, enum failover_state two)
 {
-    signpost = (struct signpost){
+    signpost = (struct redirect){
         .self = 1,
         .placement = {.nodes = {{.id = 1, .state = one}, {.id = 2, .state = two}}, .count = 2},
         .nodes = {{.id = 1, .address = "192.0.2.1", .port = 1, .tls_port = 2},
@@ -312,13 +312,14 @@ static void a_node_that_is_away_sends_clients_on(void **state)
 
 static void a_crowd_signs_in_by_turns(void **state)
 {
-    static struct pacing_place crowd[20];
-    struct pacing *pacing = &service->turns.pacing;
+    static struct login_limit_place crowd[20];
+    struct login_limit *pacing = &service->turns.pacing;
     struct caller c;
     (void)state;
     for (size_t i = 0; i < 20; i++) {
         pacing->tokens = 0;
-        assert_false(pacing_join(pacing, &crowd[i], PACING_HANDSHAKE, i, pacing->filled_ms));
+        assert_false(
+            login_limit_join(pacing, &crowd[i], LOGIN_LIMIT_HANDSHAKE, i, pacing->filled_ms));
     }
     pacing->rate = 1;
     caller_connect(&c);
@@ -327,9 +328,9 @@ static void a_crowd_signs_in_by_turns(void **state)
     caller_wants_end(&c);
     caller_leave(&c);
     for (size_t i = 0; i < 20; i++)
-        pacing_leave(pacing, &crowd[i]);
+        login_limit_leave(pacing, &crowd[i]);
 
-    pacing->rate = PACING_RATE_MIN;
+    pacing->rate = LOGIN_LIMIT_RATE_MIN;
     pacing->tokens = 0;
     caller_sign_in(&c); /* its turns come: one for TLS, one for the password */
     caller_leave(&c);

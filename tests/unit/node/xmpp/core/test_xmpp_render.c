@@ -3,7 +3,7 @@
 #include "node/xmpp/core/xmpp_render.h"
 
 #include "node/im/core/session_state.h"
-#include "node/xmpp/core/xmpp_front_state.h"
+#include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/im/roster_stanza.h"
 #include "tests/support/xmppworld.h"
 

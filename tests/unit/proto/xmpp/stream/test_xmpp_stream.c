@@ -11,7 +11,7 @@
 
 enum { LINES_MAX = 14 };
 
-struct line {
+struct stream_channel {
     const char *in;
     enum xmpp_stream_action want;
     const char *want_out; /* a trailing '*' stands for anything */
@@ -19,7 +19,7 @@ struct line {
 
 struct script {
     const char *name;
-    struct line lines[LINES_MAX];
+    struct stream_channel lines[LINES_MAX];
     bool is_direct;
 };
 
@@ -469,7 +469,7 @@ static void script_holds(void **state)
     const struct script *t = *state;
     struct xmpp_stream *s = stream_make(t->is_direct);
     struct xml_reader *r = xml_reader_new(&xml_reader_limits_standard, 0);
-    for (const struct line *l = t->lines; l < t->lines + LINES_MAX && l->in; l++) {
+    for (const struct stream_channel *l = t->lines; l < t->lines + LINES_MAX && l->in; l++) {
         struct strbuf out = {0};
         const enum xmpp_stream_action action =
             l->in[0] == '!' ? owner_says(s, l->in, &out) : peer_says(s, r, l->in, &out);

@@ -326,7 +326,7 @@ static void a_component_is_kept_what_it_has_not_taken(void **state)
     assert_string_equal(store_inbox(&s, "gate.example"), rest);
 
     Store__SettingSet gone = STORE__SETTING_SET__INIT; /* nobody will fetch it any more */
-    gone.name = store_text(&s, REALM_SETTING "gate.example");
+    gone.name = store_text(&s, ROUTING_SETTING "gate.example");
     (void)store_apply(&s, STORE_COMMAND(SETTING_SET, setting_set, &gone));
     assert_false(message_is_there(&s, third));
     store_close(&s);

@@ -3,8 +3,8 @@
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
-#include "replication/read/read_note.h"
 #include "tests/support/store.h"
 
 enum {
@@ -125,7 +125,7 @@ static void a_hold_stands_against_everybody(void **state)
     gone.user = store_text(&s, STORE_BOB);
     const Store__Command *removal = STORE_COMMAND(USER_REMOVE, user_remove, &gone);
     assert_int_equal(store_apply(&s, removal).outcome, REFUSED);
-    assert_int_equal(read_note_policy(store_view(&s), span_text(STORE_BOB), &policy), 1);
+    assert_int_equal(read_account_policy(store_view(&s), span_text(STORE_BOB), &policy), 1);
     assert_int_equal(policy.kind, HOLD);
     assert_int_equal(set_policy(&s, STORE_BOB, STANDARD, 0), DONE);
     assert_int_equal(trim(&s, STORE_BOB).outcome, DONE);
@@ -229,7 +229,7 @@ static void of_several_one_holds(void **state)
         assert_int_equal(set_policy(&s, STORE_BOB, c->own, c->own_days), DONE);
         assert_int_equal(set_policy(&s, "one", c->one, c->one_days), DONE);
         assert_int_equal(set_policy(&s, "other", c->other, c->other_days), DONE);
-        assert_int_equal(read_note_policy(store_view(&s), SPAN(STORE_BOB), &policy), 1);
+        assert_int_equal(read_account_policy(store_view(&s), SPAN(STORE_BOB), &policy), 1);
         if ((int)policy.kind != c->want || policy.days != c->want_days)
             fail_msg("%s: %d, %u days", c->name, policy.kind, policy.days);
         const uint64_t index =

@@ -2,7 +2,7 @@
 /* Teams: who joins and leaves. What holds for them: test_apply_policy.c. */
 #include "tests/support/unit.h"
 
-#include "replication/read/read_note.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "tests/support/store.h"
 
@@ -143,7 +143,7 @@ static void the_end_of_a_team_and_of_a_user(void **state)
     assert_int_equal(store_remove(&s, STORE_BOB).outcome, DONE);
     assert_int_equal(count_users(&s, "support"), 1);
     LISTED(STORE_ALICE " ", read_team_users(view, "support", SPAN_NONE, add_name, &list));
-    LISTED(STORE_ALICE " ", read_note_policies(view, SPAN_NONE, add_name, &list));
+    LISTED(STORE_ALICE " ", read_account_policies(view, SPAN_NONE, add_name, &list));
     store_close(&s);
 }
 

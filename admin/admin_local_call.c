@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/admin_local_call.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+
+#include "admin/admin_server.h"
+#include "proto/rpc/rpc_message.h"
+
+/* ---- The exchange: what a connection would be ------------------------------------------- */
+
+static struct admin_local_call *inquiry_of(struct http_exchange *x)
+{
+    return (struct admin_local_call *)((char *)x - offsetof(struct admin_local_call, exchange));
+}
+
+static void inquiry_head(struct http_exchange *x, int status,
+                         const struct httpmsg_field *fields, size_t count)
+{
+    (void)x, (void)status, (void)fields, (void)count;
+}
+
+static void inquiry_body(struct http_exchange *x, struct span bytes)
+{
+    strbuf_add(&inquiry_of(x)->frame, bytes);
+}
+
+static void inquiry_deliver(struct message *message, void *owner)
+{
+    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    q->answered(q, owner);
+}
+
+static void inquiry_discard(struct message *message)
+{
+    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    q->dropped(q);
+}
+
+static void inquiry_return(struct admin_local_call *q)
+{
+    httpmsg_done(&q->exchange.request);
+    q->message.deliver = inquiry_deliver;
+    q->message.discard = inquiry_discard;
+    loop_reply(q->home, &q->message);
+}
+
+static void inquiry_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+                        size_t count)
+{
+    struct admin_local_call *q = inquiry_of(x);
+    q->status = RPC_STATUS_UNKNOWN;
+    for (size_t i = 0; i < count; i++) {
+        if (span_is(trailers[i].name, "grpc-status")) /* text of our own, with its NUL */
+            q->status = (enum rpc_status)strtoul(trailers[i].value.ptr, NULL, 10);
+        else if (span_is(trailers[i].name, "grpc-message"))
+            rpc_status_unescape(&q->text, trailers[i].value);
+    }
+    inquiry_return(q);
+}
+
+static void inquiry_reset(struct http_exchange *x)
+{
+    inquiry_end(x, NULL, 0);
+}
+
+static const struct http_exchange_ops inquiry_ops = {
+    .head = inquiry_head, .body = inquiry_body, .end = inquiry_end, .reset = inquiry_reset};
+
+/* ---- There and back --------------------------------------------------------------------- */
+
+void admin_local_call_fill(struct admin_local_call *q, const char *path,
+                           const ProtobufCMessage *request)
+{
+    q->path = path;
+    q->exchange = (struct http_exchange){.ops = &inquiry_ops, .version = 20};
+    struct httpmsg *m = &q->exchange.request;
+    m->method = SPAN("POST");
+    (void)httpmsg_set_target(m, span_text(path));
+    (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
+    (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
+    (void)httpmsg_add(m, SPAN("grpc-timeout"), SPAN("30S"));
+    rpc_message_pack_frame(request, &m->body);
+    strbuf_clear(&q->text);
+    strbuf_clear(&q->frame);
+}
+
+static void inquiry_arrived(struct message *message, void *owner)
+{
+    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    admin_server_take(owner, &q->caller, &q->exchange);
+}
+
+/* The admin server has ended. */
+static void inquiry_turned_away(struct message *message)
+{
+    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    q->status = RPC_STATUS_UNAVAILABLE;
+    strbuf_add_text(&q->text, "the node is stopping");
+    inquiry_return(q);
+}
+
+int admin_local_call_ask(struct admin_local_call *q, struct admin_server *server)
+{
+    q->message.deliver = inquiry_arrived;
+    q->message.discard = inquiry_turned_away;
+    return loop_post(admin_server_loop(server), &q->message);
+}
+
+const void *admin_local_call_take(const struct admin_local_call *q,
+                                  const ProtobufCMessageDescriptor *type, struct arena *arena)
+{
+    ProtobufCMessage *message = NULL;
+    const struct span body = span_from(strbuf_span(&q->frame), RPC_FRAME_PREFIX_SIZE);
+    if (q->status != RPC_STATUS_OK || q->frame.size < RPC_FRAME_PREFIX_SIZE ||
+        rpc_message_unpack(type, body, arena, &message) < 0)
+        return NULL;
+    return message;
+}
+
+void admin_local_call_done(struct admin_local_call *q)
+{
+    httpmsg_done(&q->exchange.request);
+    strbuf_done(&q->text);
+    strbuf_done(&q->frame);
+}

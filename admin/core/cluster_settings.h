@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Cluster settings: replicated, identical on every node, and changed at run time through the
+ * admin API. One table defines their names, defaults, ranges and help texts.
+ *
+ * A node reloads them when it sees a SETTING row in the change feed. The struct is plain data
+ * and can be copied by assignment. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/sys/log.h"
+#include "base/sys/settings.h"
+
+struct statedb_view;
+
+enum {
+    CLUSTER_SETTINGS_NETWORKS_SIZE = 2048,
+    CLUSTER_SETTINGS_RESERVED_SIZE = 1024,
+    CLUSTER_SETTINGS_URL_SIZE = 256,
+    CLUSTER_SETTINGS_CONTACT_SIZE = 256,
+    CLUSTER_SETTINGS_SERVICES_SIZE = 1024,
+    CLUSTER_SETTINGS_SECRET_SIZE = 128,
+    CLUSTER_SETTINGS_CLUSTER_ID_SIZE = 51,
+};
+
+/* Contact address types (XEP-0157). */
+enum cluster_settings_contact {
+    CLUSTER_SETTINGS_CONTACT_ABUSE,
+    CLUSTER_SETTINGS_CONTACT_ADMIN,
+    CLUSTER_SETTINGS_CONTACT_FEEDBACK,
+    CLUSTER_SETTINGS_CONTACT_SALES,
+    CLUSTER_SETTINGS_CONTACT_SECURITY,
+    CLUSTER_SETTINGS_CONTACT_STATUS,
+    CLUSTER_SETTINGS_CONTACT_SUPPORT,
+    CLUSTER_SETTINGS_CONTACTS,
+};
+
+/* Which users may create rooms. */
+enum cluster_settings_create { CLUSTER_SETTINGS_CREATE_ALL, CLUSTER_SETTINGS_CREATE_ADMINS };
+
+/* Which users may search for others. */
+enum cluster_settings_search {
+    CLUSTER_SETTINGS_SEARCH_ALL,
+    CLUSTER_SETTINGS_SEARCH_ADMINS,
+    CLUSTER_SETTINGS_SEARCH_NOBODY,
+};
+
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
+struct cluster_settings {
+    uint64_t resume_window_ms;           /* xmpp.resume_window */
+    uint64_t stanza_max;                 /* xmpp.stanza_max, bytes */
+    uint64_t stanza_max_unauthenticated; /* bytes */
+    uint64_t rate;                       /* xmpp.rate, bytes per second */
+    uint64_t burst;                      /* xmpp.burst, bytes */
+    uint64_t silence_ms;                 /* idle time before a client is pinged */
+    uint64_t answer_ms;                  /* xmpp.answer_within */
+    uint64_t unread_max;                 /* xmpp.unread_max, bytes */
+    uint32_t unread_stanzas;             /* xmpp.unread_stanzas */
+    uint64_t component_rate;             /* xmpp.component_rate, bytes per second */
+    uint64_t bosh_wait_ms;               /* xmpp.bosh_wait */
+    uint32_t reach;                      /* xmpp.reach, recipients per second */
+    uint32_t work_ms;                    /* xmpp.work, per second */
+    uint32_t resources_max;              /* sessions per user */
+    uint32_t roster_max;                 /* contacts per user */
+    bool roster_auto_accept;             /* approve subscription requests automatically */
+    uint32_t block_max;                  /* blocked JIDs per user */
+    uint32_t inbox_max;                  /* waiting messages per user */
+    uint64_t unreached_ms;               /* delay before a message counts as unreached */
+    uint32_t item_nodes_max;             /* PEP nodes per user */
+    uint32_t items_max;                  /* items per PEP node */
+    uint64_t items_size_max;             /* published bytes per user */
+    bool has_rooms;                      /* rooms.enabled */
+    uint32_t rooms_create;               /* enum cluster_settings_create */
+    uint32_t rooms_max;                  /* rooms.count_max, per cluster */
+    uint32_t rooms_made_max;             /* rooms created by one user */
+    uint32_t rooms_occupants_max;        /* sessions per room */
+    uint32_t rooms_entered_max;          /* rooms.per_user_max: rooms per session */
+    uint32_t rooms_history_max;          /* history messages sent on join */
+    uint64_t upload_max;                 /* bytes per file; 0 disables uploads */
+    uint64_t upload_day_max;             /* bytes per user and day */
+    uint32_t upload_keep_days;           /* 0: forever */
+    char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
+    uint32_t archive_days;                      /* 0: forever */
+    bool has_archive;                           /* archive.enabled */
+    bool has_messages;                          /* messages.enabled */
+    bool has_offline;                           /* messages.offline */
+    uint32_t search_allowed;                    /* enum cluster_settings_search */
+    uint32_t search_results_max;                /* per search */
+    bool has_registration;                      /* registration.enabled */
+    bool has_removal;                           /* registration.removal */
+    uint32_t registrations_max;                 /* registration.per_hour, per IP address */
+    char registration_reserved[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "admin root" */
+    uint32_t auth_iterations;                                   /* for newly stored passwords */
+    bool auth_plain;                                            /* offer PLAIN (inside TLS) */
+    uint32_t auth_token_days; /* token lifetime (XEP-0484); 0 disables tokens */
+    char auth_trusted_networks[CLUSTER_SETTINGS_NETWORKS_SIZE]; /* "10.0.0.0/8 192.0.2.1" */
+    uint32_t log_level; /* enum log_level, for all nodes */
+    char contacts[CLUSTER_SETTINGS_CONTACTS][CLUSTER_SETTINGS_CONTACT_SIZE]; /* URIs */
+    char
+        calls_services[CLUSTER_SETTINGS_SERVICES_SIZE]; /* "stun:192.0.2.1 turn:turn.example" */
+    char calls_secret[CLUSTER_SETTINGS_SECRET_SIZE];    /* shared with the TURN servers */
+    uint64_t calls_credential_life_ms;
+    uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
+    uint64_t soap_session_ms;
+    uint32_t im_address_scheme; /* 0: user-id, 1: directory-uri */
+    bool oauth_enabled;
+    bool uds_requires_authentication;
+    char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
+    char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+};
+
+extern const struct settings_table cluster_settings_table;
+
+/* Sets all defaults. */
+void cluster_settings_reset(struct cluster_settings *s);
+
+/* Loads the stored values over the defaults. Unknown or invalid rows count as unset. Returns 0,
+ * or ERR_STORAGE or ERR_CORRUPT with *s holding what could be read. */
+int cluster_settings_load(struct cluster_settings *s, const struct statedb_view *view);
+
+/* This node's log level: the cluster's log.level if it is set, otherwise `standard`. */
+enum log_level cluster_settings_log_level(const struct statedb_view *view,
+                                          enum log_level standard);

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/admin_failover.h"
+
+#include <stdio.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/system/admin_status.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/utf8.h"
+#include "cluster/cluster.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/apply/apply_group.h"
+#include "replication/read/read_group.h"
+#include "replication/replica.h"
+
+/* ---- Order ------------------------------------------------------------------------------ */
+
+static const struct cluster_node *order_find(const struct admin_status_nodes *all,
+                                             const char *name)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (strcmp(all->nodes[i].name, name) == 0 && !all->nodes[i].is_removed)
+            return &all->nodes[i];
+    return NULL;
+}
+
+/* The nodes that stand in for one; read anew, for the picture of the nodes may be older. */
+struct order_group {
+    uint64_t node_id;
+    uint64_t ids[APPLY_GROUP_NODES_MAX];
+    size_t count;
+};
+
+static bool order_take_group(const Store__GroupRow *row, void *arg)
+{
+    struct order_group *group = arg;
+    bool is_its = false;
+    for (size_t i = 0; i < row->n_node_ids; i++)
+        is_its = is_its || row->node_ids[i] == group->node_id;
+    for (size_t i = 0; is_its && row->is_ha && i < row->n_node_ids; i++)
+        group->ids[group->count++] = row->node_ids[i];
+    return !is_its;
+}
+
+static bool order_is_in(const struct order_group *group, uint64_t id)
+{
+    for (size_t i = 0; i < group->count; i++)
+        if (group->ids[i] == id)
+            return true;
+    return false;
+}
+
+/* Whether another node can take its users; group NULL: any. */
+static bool order_has_other(const struct admin_status_nodes *all,
+                            const struct cluster_node *node, const struct order_group *group)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct cluster_node *other = &all->nodes[i];
+        if (other->id != node->id && !other->is_witness && !other->is_removed &&
+            !other->is_down && failover_is_serving(other->state) &&
+            (!group || order_is_in(group, other->id)))
+            return true;
+    }
+    return false;
+}
+
+struct order_fault {
+    const char *text, *hint;
+};
+
+/* Why the order makes no sense now; a NULL text: it does. */
+static struct order_fault order_check(const struct admin_status_nodes *all,
+                                      const struct cluster_node *node,
+                                      const struct order_group *group,
+                                      Presenced__Admin__V1__OrderNodeRequest__Order order)
+{
+    const struct order_fault none = {NULL, NULL};
+    const bool is_serving = !node->is_down && failover_is_serving(node->state);
+    switch (order) {
+    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER:
+    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__DRAIN: {
+        const bool is_failover =
+            order == PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER;
+        if (node->is_witness)
+            return (struct order_fault){"the node is a witness: it has no users", NULL};
+        if (!is_serving)
+            return (struct order_fault){"the node is already failed over or drained",
+                                        "presencectl cluster status"};
+        if (!order_has_other(all, node, is_failover ? group : NULL))
+            return (struct order_fault){
+                is_failover ? "no other node of its group can take its users"
+                            : "no other node can take its users",
+                is_failover ? "presencectl group list; or: presencectl node drain"
+                            : "presencectl cluster status"};
+        return none;
+    }
+    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK:
+        return is_serving ? (struct order_fault){"the node is not failed over or drained", NULL}
+                          : none;
+    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER:
+        return is_serving && node->state != FAILOVER_INITIALIZING
+                   ? (struct order_fault){"the node is not in a failed state", NULL}
+                   : none;
+    default:
+        return (struct order_fault){"unknown node operation", NULL};
+    }
+}
+
+static void order_taken(struct rpc_call *call, const Store__Result *result)
+{
+    const Presenced__Admin__V1__OrderNodeResponse answer =
+        PRESENCED__ADMIN__V1__ORDER_NODE_RESPONSE__INIT;
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
+                      "the node has just left the cluster");
+        return;
+    }
+    rpc_call_finish(call, &answer.base);
+}
+
+void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__OrderNodeRequest *ask = (const void *)request;
+    struct admin_status_nodes all;
+    char caller[64];
+    admin_status_collect(call, &all);
+    const struct cluster_node *node = order_find(&all, ask->name);
+    if (!node) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
+                      "the cluster has no node %.64s", ask->name);
+        return;
+    }
+    struct order_group group = {.node_id = node->id};
+    (void)read_group_table(replica_view(admin_api_of(call)->replica), order_take_group, &group);
+    const struct order_fault fault = order_check(&all, node, &group, ask->order);
+    if (fault.text) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, fault.hint, "%s: %s", node->name,
+                      fault.text);
+        return;
+    }
+    Store__NodeOrder body = STORE__NODE_ORDER__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
+    utf8_repair(caller);
+    body.node_id = node->id;
+    body.order = (Store__OrderKind)ask->order; /* the same numbers */
+    body.by = caller;
+    command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
+    command.node_order = &body;
+    log_info("admin: node operation requested", LOG_STR("node", node->name),
+             LOG_STR("by", caller), LOG_INT("order", ask->order));
+    admin_propose(call, &command, order_taken);
+}
+
+/* ---- Events ----------------------------------------------------------------------------- */
+
+struct event_listing {
+    struct rpc_call *call;
+    const char *name;
+    Presenced__Admin__V1__NodeEvent **events;
+    size_t count;
+};
+
+static char *event_copy(const struct event_listing *list, const char *text)
+{
+    return arena_text(&list->call->arena, span_text(text));
+}
+
+static bool event_list_add(const Store__NodeEventRow *row, void *arg)
+{
+    struct event_listing *list = arg;
+    if (list->name[0] && strcmp(list->name, row->node_name) != 0)
+        return true;
+    Presenced__Admin__V1__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
+    presenced__admin__v1__node_event__init(event);
+    event->time_us = row->stamp_us;
+    event->node = event_copy(list, row->node_name);
+    event->from = event_copy(list, failover_state_text((enum failover_state)row->from));
+    event->to = event_copy(list, failover_state_text((enum failover_state)row->to));
+    event->reason = event_copy(list, failover_reason_text((enum failover_reason)row->reason));
+    event->by = event_copy(list, row->by);
+    list->events[list->count++] = event;
+    return list->count < APPLY_GROUP_EVENTS_MAX;
+}
+
+void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListNodeEventsRequest *ask = (const void *)request;
+    Presenced__Admin__V1__ListNodeEventsResponse answer =
+        PRESENCED__ADMIN__V1__LIST_NODE_EVENTS_RESPONSE__INIT;
+    struct event_listing list = {
+        .call = call,
+        .name = ask->name,
+        .events = arena_zeroed(&call->arena, APPLY_GROUP_EVENTS_MAX * sizeof(void *))};
+    const int rc =
+        read_group_events(replica_view(admin_api_of(call)->replica), event_list_add, &list);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    answer.events = list.events;
+    answer.n_events = list.count;
+    rpc_call_finish(call, &answer.base);
+}

@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* NodeService handlers (admin_api.h): manual failover, fallback, recovery and drain, and the
- * list of recent node events. */
-#pragma once
-
-#include "proto/rpc/rpc_call.h"
-
-void admin_order_node(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_order_list_events(struct rpc_call *call, const ProtobufCMessage *request);

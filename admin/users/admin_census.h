@@ -1,7 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* UserService.Count handler: the numbers of registered and online users. */
-#pragma once
-
-#include "proto/rpc/rpc_call.h"
-
-void admin_census_count(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_user_count.h"
+
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/users/admin_sessions.h"
+#include "base/event/loop.h"
+#include "base/util/strbuf.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { CENSUS_STEP = 1000 }; /* users a turn: the loop serves others in between */
+
+struct census {
+    struct message step; /* must stay first */
+    struct rpc_call *call;
+    Presenced__Admin__V1__UserCounts counts;
+    struct strbuf last; /* user */
+    size_t seen;        /* in this step */
+};
+
+static bool census_user(struct span user, const Store__UserRow *row, void *arg)
+{
+    struct census *census = arg;
+    census->counts.registered++;
+    census->counts.disabled += row->is_disabled ? 1 : 0;
+    census->seen++;
+    strbuf_clear(&census->last);
+    strbuf_add(&census->last, user);
+    return true;
+}
+
+static void census_finish(struct census *census, int rc)
+{
+    struct rpc_call *call = census->call;
+    strbuf_done(&census->last);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the users cannot be counted");
+    else
+        rpc_call_finish(call, &census->counts.base);
+}
+
+static void census_online(struct rpc_call *call, const struct admin_hooks_ask *ask)
+{
+    struct census *census = call->user;
+    census->counts.online = ask->online_count;
+    census->counts.active = ask->active_count;
+    census_finish(census, 0);
+}
+
+static void census_go_on(struct message *message, void *owner)
+{
+    struct census *census = (struct census *)(void *)message;
+    const struct admin_api *api = admin_api_of(census->call);
+    (void)owner;
+    census->seen = 0;
+    const int rc = read_users(replica_view(api->replica),
+                              census->last.size ? strbuf_span(&census->last) : SPAN_NONE,
+                              CENSUS_STEP, census_user, census);
+    if (rc < 0 || !census->call->exchange)
+        census_finish(census, rc);
+    else if (census->seen == CENSUS_STEP)
+        loop_later(api->loop, &census->step);
+    else
+        admin_sessions_count(census->call, census_online);
+}
+
+/* The loop ends after its calls. */
+static void census_dropped(struct message *message)
+{
+    (void)message;
+}
+
+void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (!admin_api_has_people(call))
+        return;
+    struct census *census = arena_zeroed(&call->arena, sizeof(*census));
+    census->step.deliver = census_go_on;
+    census->step.discard = census_dropped;
+    census->call = call;
+    presenced__admin__v1__user_counts__init(&census->counts);
+    call->user = census;
+    loop_later(admin_api_of(call)->loop, &census->step);
+}

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/redirect.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "replication/read/read_node.h"
+
+static bool redirect_take_node(const Store__NodeRow *row, void *arg)
+{
+    struct redirect *s = arg;
+    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || !row->client_address[0])
+        return true;
+    struct redirect_node *node = &s->nodes[s->count++];
+    *node = (struct redirect_node){.id = row->node_id,
+                                   .port = (uint16_t)row->xmpp_port,
+                                   .tls_port = (uint16_t)row->xmpps_port};
+    (void)snprintf(node->name, sizeof(node->name), "%.63s", row->name);
+    (void)snprintf(node->address, sizeof(node->address), "%.45s", row->client_address);
+    return s->count < PLACEMENT_NODES_MAX;
+}
+
+int redirect_read(const struct statedb_view *view, uint64_t self, struct redirect *ret_signpost)
+{
+    struct redirect s = {.self = self};
+    int rc = read_node_table(view, redirect_take_node, &s);
+    if (rc == 0)
+        rc = placement_read(view, &s.placement);
+    if (rc == 0)
+        *ret_signpost = s;
+    return rc;
+}
+
+/* ---- Looking ---------------------------------------------------------------------------- */
+
+static const struct placement_node *redirect_standing(const struct redirect *s, uint64_t id)
+{
+    for (size_t i = 0; i < s->placement.count; i++)
+        if (s->placement.nodes[i].id == id)
+            return &s->placement.nodes[i];
+    return NULL;
+}
+
+static const struct redirect_node *redirect_find(const struct redirect *s, uint64_t id)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (s->nodes[i].id == id)
+            return &s->nodes[i];
+    return NULL;
+}
+
+/* The node, if clients of another one may be sent there. */
+static const struct redirect_node *redirect_other(const struct redirect *s, uint64_t id,
+                                                  bool is_direct_tls)
+{
+    const struct placement_node *standing = redirect_standing(s, id);
+    const struct redirect_node *node = redirect_find(s, id);
+    const bool is_good = node && standing && id != s->self &&
+                         failover_is_serving(standing->state) &&
+                         (is_direct_tls ? node->tls_port : node->port) != 0;
+    return is_good ? node : NULL;
+}
+
+/* Any other, each user's own choice. */
+static const struct redirect_node *redirect_any(const struct redirect *s, struct span key,
+                                                bool is_direct_tls)
+{
+    size_t start = 0;
+    for (size_t i = 0; i < key.size; i++)
+        start = start * 31 + (unsigned char)key.ptr[i];
+    for (size_t i = 0; i < s->count; i++) {
+        const struct redirect_node *node =
+            redirect_other(s, s->nodes[(start + i) % s->count].id, is_direct_tls);
+        if (node)
+            return node;
+    }
+    return NULL;
+}
+
+bool redirect_is_away(const struct redirect *s)
+{
+    const struct placement_node *self = redirect_standing(s, s->self);
+    if (!self || (self->state != FAILOVER_FAILING_OVER && self->state != FAILOVER_IDLE))
+        return false;
+    for (size_t i = 0; i < s->placement.count; i++)
+        if (failover_is_serving(s->placement.nodes[i].state))
+            return true;
+    return false;
+}
+
+const struct redirect_node *redirect_detour(const struct redirect *s, struct span key,
+                                            bool is_direct_tls)
+{
+    const struct placement_home home = placement_find(&s->placement, key);
+    const struct redirect_node *node = redirect_other(s, home.serving, is_direct_tls);
+    return node ? node : redirect_any(s, key, is_direct_tls);
+}
+
+const struct redirect_node *redirect_refuge(const struct redirect *s, struct span user,
+                                            bool is_direct_tls)
+{
+    const struct placement_home home = placement_find(&s->placement, user);
+    const struct redirect_node *node = redirect_other(s, home.home, is_direct_tls);
+    if (!node)
+        node = redirect_other(s, home.backup, is_direct_tls);
+    return node ? node : redirect_any(s, user, is_direct_tls);
+}
+
+size_t redirect_homes(const struct redirect *s, struct span user,
+                      const struct redirect_node *ret_nodes[2])
+{
+    const struct placement_home home = placement_find(&s->placement, user);
+    const uint64_t second = home.serving == home.home ? home.backup : home.home;
+    const struct redirect_node *first = redirect_find(s, home.serving);
+    const struct redirect_node *other = redirect_find(s, second);
+    if (!first || s->count < 2)
+        return 0;
+    ret_nodes[0] = first;
+    ret_nodes[1] = other;
+    return other && other != first ? 2 : 1;
+}
+
+size_t redirect_open(const struct redirect *s,
+                     const struct redirect_node *ret_nodes[PLACEMENT_NODES_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct placement_node *standing = redirect_standing(s, s->nodes[i].id);
+        if (!standing || !failover_is_serving(standing->state))
+            continue;
+        ret_nodes[count++] = &s->nodes[i];
+        if (s->nodes[i].id == s->self) {
+            ret_nodes[count - 1] = ret_nodes[0];
+            ret_nodes[0] = &s->nodes[i];
+        }
+    }
+    if (count > 0)
+        return count;
+    for (; count < s->count; count++)
+        ret_nodes[count] = &s->nodes[count];
+    return count;
+}
+
+void redirect_format(const struct redirect_node *node, bool is_direct_tls, struct strbuf *out)
+{
+    const bool is_v6 = strchr(node->address, ':') != NULL;
+    strbuf_printf(out, is_v6 ? "[%s]:%u" : "%s:%u", node->address,
+                  (unsigned)(is_direct_tls ? node->tls_port : node->port));
+}

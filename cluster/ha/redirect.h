@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses redirect targets for clients from the users' home nodes (placement.h) and the nodes'
+ * client addresses. Redirects are advisory: a client that ignores them is served where it
+ * connects.
+ *
+ *   before login, on a drained or failed-over node:   redirect_detour()   see-other-host
+ *   before login, when the client names its user:     redirect_homes()    home, then backup
+ *   failover target for when this node fails:         redirect_refuge()   XEP-0198 location
+ *
+ * Plain data; redirect_read() reads the store, the rest is pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "cluster/ha/placement.h"
+
+struct statedb_view;
+
+enum { REDIRECT_ADDRESS_SIZE = 46, REDIRECT_NAME_SIZE = 64 };
+
+struct redirect_node {
+    uint64_t id;
+    char name[REDIRECT_NAME_SIZE];
+    char address[REDIRECT_ADDRESS_SIZE];
+    uint16_t port;     /* with STARTTLS; 0: none */
+    uint16_t tls_port; /* with direct TLS; 0: none */
+};
+
+struct redirect {
+    uint64_t self;
+    struct placement placement;
+    struct redirect_node nodes[PLACEMENT_NODES_MAX]; /* that clients can reach */
+    size_t count;
+};
+
+/* self: this node's id. Returns 0, or an error without changing anything. Repeat it after a
+ * NODE feed row. */
+int redirect_read(const struct statedb_view *view, uint64_t self,
+                  struct redirect *ret_signpost);
+
+/* Whether new clients should be redirected: an administrator has drained this node or failed it
+ * over, and another node serves. A node that is healthy again after a failure redirects nobody,
+ * even while it waits for the fallback. */
+bool redirect_is_away(const struct redirect *s);
+
+/* Another node that serves the user and has this kind of port, or NULL. key: the bare JID or,
+ * while that is unknown, any value that differs between clients. */
+const struct redirect_node *redirect_detour(const struct redirect *s, struct span key,
+                                            bool is_direct_tls);
+
+/* The failover target: the user's home or else the backup, if that is another node and alive.
+ * Otherwise as above. */
+const struct redirect_node *redirect_refuge(const struct redirect *s, struct span user,
+                                            bool is_direct_tls);
+
+/* The node to use now and its backup. Returns how many there are; 0 if there is no choice. */
+size_t redirect_homes(const struct redirect *s, struct span user,
+                      const struct redirect_node *ret_nodes[2]);
+
+/* The nodes that serve clients now, this one first if it does; where none is known to, all.
+ * Returns how many. */
+size_t redirect_open(const struct redirect *s,
+                     const struct redirect_node *ret_nodes[PLACEMENT_NODES_MAX]);
+
+/* Adds host:port, as in XEP-0198 and RFC 6120, 4.9.3.19. */
+void redirect_format(const struct redirect_node *node, bool is_direct_tls, struct strbuf *out);

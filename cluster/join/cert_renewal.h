@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains this node's credentials and its row in the node table.
+ *
+ * The first node creates the CA and puts it in the store. A node with the store signs its own
+ * certificate, initially and after two thirds of each lifetime; a joining node is signed by the
+ * node that admits it (join_client.h). At each start the node updates its addresses, port and
+ * version in the table if they changed.
+ *
+ * When the CA is replaced (AuthorityPut; ADR 14), each node that applies the change trusts
+ * both. Once all nodes have applied it, or after an hour, they get certificates from the new
+ * CA. After another hour the old CA is no longer trusted and connections that used it must
+ * reconnect. A node that was down all that time can no longer connect: remove it and join it as
+ * a new node.
+ *
+ * Plain data of the cluster thread. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/strbuf.h"
+#include "cluster/join/join_client.h"
+#include "cluster/pki/nodecert.h"
+#include "presenced/store/v1/store.pb-c.h"
+#include "replication/raft/proposal.h"
+
+struct cluster_ca_node;
+struct links;
+struct replica;
+
+struct cert_renewal {
+    const struct join_client_self *self;
+    struct replica *replica;
+    struct nodecert cert;
+    bool is_there;             /* cert is set */
+    int64_t from_s, renewal_s; /* valid from, and due for renewal */
+    int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
+    struct proposal proposal;  /* AuthorityPut or NodePut */
+    bool is_proposed;
+};
+
+/* Loads what is on disk and hands it to the links. Returns 0 also when there is nothing. */
+int cert_renewal_open(struct cert_renewal *i, const struct join_client_self *self,
+                      struct replica *replica, struct links *links, struct strbuf *why);
+void cert_renewal_done(struct cert_renewal *i);
+
+bool cert_renewal_is_known(const struct cert_renewal *i);
+
+/* Does the work that is due. row is this node's, or NULL if there is none yet. known_index: the
+ * last log entry that all other nodes have applied. */
+void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64_t known_index,
+                       bool is_leader, struct links *links);
+
+/* Adopts the credentials from a join, which are already on disk. */
+int cert_renewal_take(struct cert_renewal *i, struct nodecert *cert, struct links *links,
+                      struct strbuf *why);
+
+/* Signs a node's key with the store's CA and fills in ret_cert except for the key. Returns 0;
+ * ERR_INVALID: the request cannot be signed; ERR_TLS: the CA is damaged. why gets a
+ * sentence. */
+int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca_node *node,
+                         struct span request, struct nodecert *ret_cert, struct strbuf *why);

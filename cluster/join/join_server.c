@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/join/join_server.h"
+
+#include <inttypes.h>
+
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/join/cert_renewal.h"
+#include "cluster/link/link_context.h"
+#include "cluster/link/linkhello.h"
+#include "cluster/pki/cluster_ca.h"
+#include "cluster/pki/jointoken.h"
+#include "presenced/link/v1/link.pb-c.h"
+#include "proto/rpc/rpc_call.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+/* One node at the door. */
+struct join_server {
+    struct proposal proposal; /* first */
+    struct rpc_call *call;
+    const Link__JoinRequest *request; /* lives as long as the call */
+};
+
+static const char new_token[] = "create a new token: presencectl node token";
+
+/* ---- Words ------------------------------------------------------------------------------ */
+
+static const struct {
+    const char *reason; /* of store.proto, NodeJoin */
+    const char *says, *hint;
+} refusals[] = {
+    {"token-unknown", "the cluster does not know this token", new_token},
+    {"token-expired", "the token has expired", new_token},
+    {"token-used", "the token was already used by another node", new_token},
+    {"name-taken", "the cluster already has a node with this name",
+     "choose another name in node.yaml, or remove the old node: presencectl node remove NAME"},
+    {"node-known", "this node is already in the cluster", "presencectl cluster status"},
+    {"node-removed", "this node was removed from the cluster",
+     "empty its data directory to join as a new node"},
+    {"cluster-full", "the cluster has the maximum number of nodes",
+     "remove one: presencectl node remove NAME"},
+};
+
+static void join_server_refuse(struct rpc_call *call, const char *reason)
+{
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(refusals[i].reason, reason) == 0) {
+            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, refusals[i].hint, "%s",
+                          refusals[i].says);
+            return;
+        }
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                  "the cluster refused the join: %s", reason);
+}
+
+static struct cluster_ca_node join_server_node(const Link__JoinRequest *request)
+{
+    return (struct cluster_ca_node){.id = request->node_id,
+                                    .name = request->node_name,
+                                    .addresses = (const char *const *)request->addresses,
+                                    .address_count = request->n_addresses};
+}
+
+/* ---- After the store has said yes ------------------------------------------------------- */
+
+static void join_server_free_cluster(Store__ClusterRow **row)
+{
+    store__cluster_row__free_unpacked(*row, NULL);
+}
+
+/* Signs the node; the leader dials it as soon as it is in the table. */
+static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *request)
+{
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
+    CLEANUP(join_server_free_cluster) Store__ClusterRow *cluster = NULL;
+    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const struct cluster_ca_node node = join_server_node(request);
+    if (read_node_authority(view, &authority) != 1 || read_cluster(view, &cluster) != 1) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the cluster's CA cannot be read");
+        return;
+    }
+    const int rc =
+        cert_renewal_certify(authority, &node, span_text(request->request), &cert, &why);
+    if (rc < 0) {
+        rpc_call_fail(call,
+                      rc == ERR_INVALID ? RPC_STATUS_INVALID_ARGUMENT : RPC_STATUS_INTERNAL,
+                      NULL, "%s", why.data);
+        return;
+    }
+    Link__JoinResponse answer = LINK__JOIN_RESPONSE__INIT;
+    answer.cluster_id = cluster->cluster_id;
+    answer.domain = cluster->domain;
+    answer.authority = cert.authority.data;
+    answer.certificate = cert.certificate.data;
+    log_info("cluster: node is joining", LOG_STR("node", request->node_name),
+             LOG_STR("address", request->n_addresses ? request->addresses[0] : ""));
+    rpc_call_finish(call, &answer.base);
+}
+
+static void join_server_answered(struct proposal *p, void *owner)
+{
+    struct join_server *a = (struct join_server *)p;
+    (void)owner;
+    if (p->rc < 0)
+        rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the cluster cannot accept changes now: %s", err_name(p->rc));
+    else if (p->result->outcome == STORE__RESULT__OUTCOME__DONE)
+        join_server_welcome(a->call, a->request);
+    else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+        join_server_refuse(a->call, p->result->reason);
+    else
+        rpc_call_fail(a->call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the node's name, addresses or port are invalid");
+    proposal_release(p);
+    free(a);
+}
+
+/* ---- Before ----------------------------------------------------------------------------- */
+
+/* Why its token lets nobody in, or NULL, as far as this node has heard: a token that was used
+ * stays so. */
+static const char *join_server_token_fault(const struct rpc_call *call,
+                                           const Link__JoinRequest *request,
+                                           uint8_t hash[JOINTOKEN_HASH_SIZE])
+{
+    const struct statedb_view *view = replica_view(link_context_of(call)->replica);
+    Store__JoinTokenRow *token = NULL;
+    if (request->secret.len != JOINTOKEN_SECRET_SIZE)
+        return "token-unknown";
+    jointoken_hash(request->secret.data, hash);
+    if (read_node_token(view, span_of(hash, JOINTOKEN_HASH_SIZE), &token) != 1)
+        return "token-unknown";
+    const bool is_used = token->node_id != 0 && token->node_id != request->node_id;
+    store__join_token_row__free_unpacked(token, NULL);
+    return is_used ? "token-used" : NULL;
+}
+
+/* Whatever can be known without the log, so that strangers cannot fill it, and nobody is put
+ * into the node table who gets no certificate then. */
+static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request,
+                              uint8_t hash[JOINTOKEN_HASH_SIZE])
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const struct cluster_ca_node node = join_server_node(request);
+    const int64_t apart_ms = ((int64_t)request->now_us - (int64_t)monoclock_wall_us()) / 1000;
+    const char *fault = join_server_token_fault(call, request, hash);
+
+    if (fault) {
+        join_server_refuse(call, fault);
+        return false;
+    }
+    if (!linkhello_kinds_match(link_context_of(call)->kind, request->kind)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "give all nodes of a cluster the same `kind` in node.yaml",
+                      "a %.16s node cannot join a %s cluster", request->kind,
+                      link_context_of(call)->kind);
+        return false;
+    }
+    if (request->version_max < LINKHELLO_VERSION_MIN ||
+        request->version_min > LINKHELLO_VERSION_MAX) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "install the same version on all nodes",
+                      "the node (%s) and the cluster have no protocol version in common",
+                      request->product);
+        return false;
+    }
+    if (apart_ms > JOIN_SERVER_CLOCK_MS || apart_ms < -JOIN_SERVER_CLOCK_MS) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "synchronise the clocks with NTP, then join again",
+                      "the node's clock is %" PRId64 " s %s the cluster's",
+                      (apart_ms < 0 ? -apart_ms : apart_ms) / 1000,
+                      apart_ms < 0 ? "behind" : "ahead of");
+        return false;
+    }
+    if (cluster_ca_check_node(&node, &why) < 0 ||
+        cluster_ca_check_request(span_text(request->request), &why) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", why.data);
+        return false;
+    }
+    return true;
+}
+
+void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
+{
+    const Link__JoinRequest *request = (const Link__JoinRequest *)message;
+    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    if (!join_server_check(call, request, hash))
+        return;
+
+    Store__NodeData data = STORE__NODE_DATA__INIT;
+    Store__NodeJoin join = STORE__NODE_JOIN__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    data.addresses = request->addresses;
+    data.n_addresses = request->n_addresses;
+    data.port = request->port;
+    data.version = request->product;
+    join.token_hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
+    join.node_id = request->node_id;
+    join.node_name = request->node_name;
+    join.role =
+        request->is_witness ? STORE__NODE_ROLE__NODE_WITNESS : STORE__NODE_ROLE__NODE_FULL;
+    join.node = &data;
+    command.body_case = STORE__COMMAND__BODY_NODE_JOIN;
+    command.node_join = &join;
+
+    struct join_server *a = mem_zeroed(1, sizeof(*a));
+    a->call = call;
+    a->request = request;
+    a->proposal.home = link_context_of(call)->loop;
+    a->proposal.answered = join_server_answered;
+    proposal_fill(&a->proposal, &command);
+    const int rc = replica_propose(link_context_of(call)->replica, &a->proposal);
+    if (rc < 0) {
+        a->proposal.rc = rc;
+        join_server_answered(&a->proposal, NULL);
+    }
+}

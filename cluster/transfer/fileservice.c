@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/transfer/fileservice.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/ha/nodeview.h"
+#include "cluster/link/link_context.h"
+#include "cluster/link/links.h"
+#include "proto/rpc/rpc_call.h"
+
+/* ---- Who has what ----------------------------------------------------------------------- */
+
+/* FNV-1a and a last stir: the same on every node, for ever. */
+static uint64_t desk_weight(struct span id, uint64_t node)
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ node;
+    for (size_t i = 0; i < id.size; i++)
+        hash = (hash ^ (unsigned char)id.ptr[i]) * UINT64_C(0x100000001b3);
+    hash ^= hash >> 32U;
+    return hash * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+void fileservice_order(struct span id, uint64_t *nodes, size_t count)
+{
+    for (size_t i = 1; i < count; i++) { /* few: by insertion */
+        const uint64_t node = nodes[i], weight = desk_weight(id, node);
+        size_t at = i;
+        for (; at > 0 && desk_weight(id, nodes[at - 1]) < weight; at--)
+            nodes[at] = nodes[at - 1];
+        nodes[at] = node;
+    }
+}
+
+/* The other nodes that can be reached and keep files; a witness does not. */
+static size_t desk_nodes(const struct fileservice *desk, struct span id,
+                         uint64_t ret_nodes[FILEPULL_SOURCES_MAX])
+{
+    const struct nodeview *view = desk->view;
+    size_t count = 0;
+    for (size_t i = 0; i < view->row_count && *desk->pulls.links; i++) {
+        const Store__NodeRow *row = view->rows[i];
+        if (row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
+            !row->is_removed && count < FILEPULL_SOURCES_MAX &&
+            links_is_up(*desk->pulls.links, row->node_id))
+            ret_nodes[count++] = row->node_id;
+    }
+    fileservice_order(id, ret_nodes, count);
+    return count;
+}
+
+/* What this node says of a file to others. id: with its NUL; all is borrowed. */
+static Link__FileLabel desk_label(char *id, const struct filestore_label *label)
+{
+    Link__FileLabel m = LINK__FILE_LABEL__INIT;
+    m.id = id;
+    m.size = label->size;
+    m.created_us = label->created_us;
+    m.origin = label->origin;
+    m.type = (char *)(uintptr_t)label->type;
+    return m;
+}
+
+int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_label)
+{
+    struct filestore_label label = {
+        .size = m->size, .created_us = m->created_us, .origin = m->origin};
+    const size_t size = strlen(m->type);
+    if (m->size == 0 || size >= sizeof(label.type))
+        return ERR_PROTOCOL;
+    memcpy(label.type, m->type, size);
+    *ret_label = label;
+    return 0;
+}
+
+/* ---- Wishes of this node ---------------------------------------------------------------- */
+
+static void ask_came_home(struct message *self, void *owner)
+{
+    struct fileservice_ask *ask = (struct fileservice_ask *)self;
+    ask->answered(ask, owner);
+}
+
+static void ask_lost(struct message *self)
+{
+    (void)self; /* its home has ended, and who asked with it */
+}
+
+static void ask_answer(struct fileservice_ask *ask, int rc)
+{
+    ask->rc = rc;
+    ask->message = (struct message){.deliver = ask_came_home, .discard = ask_lost};
+    loop_reply(ask->home, &ask->message);
+}
+
+static void ask_refused(struct message *self)
+{
+    ask_answer((struct fileservice_ask *)self, ERR_CLOSED);
+}
+
+static void ask_fetched(int rc, void *arg)
+{
+    ask_answer(arg, rc);
+}
+
+static void ask_share(struct fileservice_ask *ask);
+
+static void ask_shared(const struct nodecall_answer *answer, void *arg)
+{
+    struct fileservice_ask *ask = arg;
+    if (answer->status == RPC_STATUS_OK) {
+        ask_answer(ask, 0);
+    } else if (answer->status == RPC_STATUS_ALREADY_EXISTS) {
+        ask_answer(ask, ERR_EXISTS);
+    } else {
+        ask->node_at++;
+        ask_share(ask);
+    }
+}
+
+static void ask_share(struct fileservice_ask *ask)
+{
+    struct links *links = *ask->desk->pulls.links;
+    char id[FILESTORE_ID_SIZE + 1] = "";
+    if (!links || ask->node_at == ask->node_count) {
+        ask_answer(ask, ERR_NOT_FOUND);
+        return;
+    }
+    memcpy(id, ask->id, sizeof(ask->id));
+    const Link__FileLabel label = desk_label(id, &ask->label);
+    links_call(links, ask->nodes[ask->node_at], FILESERVICE_COPY, &label.base,
+               FILESERVICE_COPY_MS, ask_shared, ask);
+}
+
+static void ask_came(struct message *self, void *owner)
+{
+    struct fileservice_ask *ask = (struct fileservice_ask *)self;
+    const struct span id = span_of(ask->id, sizeof(ask->id));
+    (void)owner;
+    ask->node_at = 0;
+    ask->node_count = desk_nodes(ask->desk, id, ask->nodes);
+    if (ask->wish == FILESERVICE_SHARE) {
+        ask_share(ask);
+        return;
+    }
+    const int rc =
+        filepull_start(&ask->desk->pulls, id, ask->nodes, ask->node_count, ask_fetched, ask);
+    if (rc < 0)
+        ask_answer(ask, rc);
+}
+
+void fileservice_ask(struct fileservice *desk, struct fileservice_ask *ask)
+{
+    ask->desk = desk;
+    ask->message = (struct message){.deliver = ask_came, .discard = ask_refused};
+    loop_reply(desk->pulls.loop, &ask->message);
+}
+
+/* ---- Questions of other nodes ----------------------------------------------------------- */
+
+struct deskjob {
+    uv_work_t work; /* must stay first */
+    struct rpc_call *call;
+    struct fileservice *desk;
+    char id[FILESTORE_ID_SIZE + 1];
+    uint64_t offset;
+    struct filestore_label label, wanted;
+    struct strbuf piece;
+    bool is_pulled; /* once is enough */
+    int rc;
+};
+
+static struct deskjob *deskjob_new(struct rpc_call *call, const char *id)
+{
+    struct deskjob *job = mem_zeroed(1, sizeof(*job));
+    job->call = call;
+    job->desk = link_context_of(call)->files;
+    if (strlen(id) == FILESTORE_ID_SIZE) /* else it is no id, and nothing is found */
+        memcpy(job->id, id, FILESTORE_ID_SIZE);
+    return job;
+}
+
+static void deskjob_free(struct deskjob *job)
+{
+    strbuf_done(&job->piece);
+    free(job);
+}
+
+static void deskjob_fail(struct deskjob *job)
+{
+    rpc_call_fail(job->call, rpc_status_of_err(job->rc), NULL, "the file is not available: %s",
+                  err_name(job->rc));
+    deskjob_free(job);
+}
+
+static void deskjob_read(uv_work_t *work)
+{
+    struct deskjob *job = (struct deskjob *)work;
+    int fd = -1;
+    job->rc = filestore_open(job->desk->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    if (job->rc < 0)
+        return;
+    char *room = strbuf_reserve(&job->piece, FILEPULL_PIECE_SIZE);
+    const long size = filestore_read(fd, job->offset, room, FILEPULL_PIECE_SIZE);
+    (void)close(fd);
+    job->piece.size = size > 0 ? (size_t)size : 0;
+    job->rc = size < 0 ? (int)size : 0;
+}
+
+static void deskjob_read_done(uv_work_t *work, int status)
+{
+    struct deskjob *job = (struct deskjob *)work;
+    Link__FilePiece piece = LINK__FILE_PIECE__INIT;
+    (void)status;
+    if (job->rc < 0) {
+        deskjob_fail(job);
+        return;
+    }
+    Link__FileLabel label = desk_label(job->id, &job->label);
+    piece.label = &label;
+    piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    rpc_call_finish(job->call, &piece.base);
+    deskjob_free(job);
+}
+
+void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Link__FileRequest *asked = (const Link__FileRequest *)request;
+    struct deskjob *job = deskjob_new(call, asked->id);
+    job->offset = asked->offset;
+    (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_read,
+                        deskjob_read_done);
+}
+
+/* Whether the file of that id is the one that the caller has. */
+static void deskjob_compare(uv_work_t *work)
+{
+    struct deskjob *job = (struct deskjob *)work;
+    int fd = -1;
+    job->rc = filestore_open(job->desk->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    if (job->rc < 0)
+        return;
+    (void)close(fd);
+    if (!filestore_is_same(&job->label, &job->wanted))
+        job->rc = ERR_EXISTS;
+}
+
+static void deskjob_compared(uv_work_t *work, int status);
+
+static void deskjob_copied(int rc, void *arg)
+{
+    struct deskjob *job = arg;
+    job->rc = rc;
+    job->is_pulled = true;
+    if (rc < 0 && rc != ERR_EXISTS)
+        deskjob_fail(job);
+    else /* somebody else's may have been faster */
+        (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_compare,
+                            deskjob_compared);
+}
+
+static void deskjob_compared(uv_work_t *work, int status)
+{
+    struct deskjob *job = (struct deskjob *)work;
+    const uint64_t caller = job->call->caller.node_id;
+    (void)status;
+    if (job->rc == 0) {
+        const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
+        rpc_call_finish(job->call, &copied.base);
+        deskjob_free(job);
+        return;
+    }
+    if (job->rc == ERR_NOT_FOUND && job->is_pulled)
+        job->rc = ERR_EXISTS; /* one is on its way from somebody else */
+    else if (job->rc == ERR_NOT_FOUND)
+        job->rc = filepull_start(&job->desk->pulls, span_text(job->id), &caller, 1,
+                                 deskjob_copied, job);
+    if (job->rc < 0)
+        deskjob_fail(job);
+}
+
+void fileservice_copy(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Link__FileLabel *asked = (const Link__FileLabel *)request;
+    struct deskjob *job = deskjob_new(call, asked->id);
+    job->rc = fileservice_label(asked, &job->wanted);
+    if (job->rc < 0)
+        deskjob_fail(job);
+    else
+        (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_compare,
+                            deskjob_compared);
+}

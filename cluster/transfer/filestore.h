@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Local storage of uploaded files. Each is stored under its random id, after a metadata header
+ * (the label). It is written under a temporary name, so it appears atomically, and it never
+ * changes. The first writer of an id wins.
+ *
+ *   DATA/uploads/ab/abcdef…         the label (FILESTORE_LABEL_SIZE bytes), then the content
+ *   DATA/uploads/ab/abcdef….part    a file being written
+ *
+ * All calls block on the disk: use libuv's thread pool, not a loop. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+enum {
+    FILESTORE_ID_SIZE = 32, /* hexadecimal digits, lower case */
+    FILESTORE_TYPE_SIZE = 200,
+    FILESTORE_LABEL_SIZE = 256,
+    FILESTORE_PATH_SIZE = 1200,
+};
+
+struct filestore_label {
+    uint64_t size;                  /* bytes of the file */
+    uint64_t created_us;            /* wall clock of the receiving node */
+    uint64_t origin;                /* its id; both distinguish two files with one id */
+    char type[FILESTORE_TYPE_SIZE]; /* content type */
+};
+
+/* Whether two files of one id are the same. */
+static inline bool filestore_is_same(const struct filestore_label *a,
+                                     const struct filestore_label *b)
+{
+    return a->created_us == b->created_us && a->origin == b->origin;
+}
+
+/* A file that is being written. Zeroed is none. */
+struct filestore_draft {
+    char path[FILESTORE_PATH_SIZE];
+    int fd;
+    bool is_open;
+};
+
+/* ERR_EXISTS: a file with this id exists or is being written; ERR_NO_SPACE: the disk is nearly
+ * full; ERR_INVALID: malformed id; else -errno. data_dir: the node's. */
+int filestore_create(const char *data_dir, struct span id, const struct filestore_label *label,
+                     struct filestore_draft *ret_draft);
+/* offset: in the file, without its label. */
+int filestore_write(const struct filestore_draft *draft, uint64_t offset, struct span bytes);
+/* Makes the file visible and durable. Releases the draft even on failure. */
+int filestore_finish(struct filestore_draft *draft);
+/* Deletes the draft. A zeroed one is fine. */
+void filestore_drop(struct filestore_draft *draft);
+
+/* *ret_fd is the caller's to close. ERR_NOT_FOUND; ERR_CORRUPT: it is damaged. */
+int filestore_open(const char *data_dir, struct span id, struct filestore_label *ret_label,
+                   int *ret_fd);
+/* Bytes read, fewer only at the end of the file; or -errno. */
+long filestore_read(int fd, uint64_t offset, void *bytes, size_t size);
+
+void filestore_remove(const char *data_dir, struct span id);
+
+/* Removes files uploaded before before_us (0: none), and drafts not written to since
+ * drafts_before_us. Returns the number of files. */
+uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us);
+
+/* Whether the disk has room for uploads: the store keeps as much again for itself. */
+bool filestore_has_room(const char *data_dir, uint64_t size);

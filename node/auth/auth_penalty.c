@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/auth_penalty.h"
+
+#include <stdbool.h>
+
+#include "base/event/rwlock.h"
+#include "base/net/cidr.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+
+enum { ADDRESS_SIZE = CIDR_ADDRESS_SIZE };
+
+/* What is known of a pair or of an address. In a list from the last touched to the first. */
+struct guess_entry {
+    struct guess_entry *newer, *older;
+    uint64_t next_ms;      /* no try before */
+    uint64_t touched_ms;   /* last failure or success */
+    uint64_t succeeded_ms; /* 0: never */
+    unsigned failures;     /* of a pair: since its last success */
+    size_t key_size;
+    char key[];
+};
+
+struct auth_penalty {
+    struct rwlock lock;
+    struct hashmap entries;
+    struct guess_entry *newest, *oldest;
+    struct cidr networks[AUTH_PENALTY_NETWORKS_MAX];
+    size_t network_count;
+};
+
+struct auth_penalty *auth_penalty_new(void)
+{
+    struct auth_penalty *g = mem_zeroed(1, sizeof(*g));
+    rwlock_init(&g->lock);
+    return g;
+}
+
+static void guess_unlink(struct auth_penalty *g, struct guess_entry *e)
+{
+    *(e->newer ? &e->newer->older : &g->newest) = e->older;
+    *(e->older ? &e->older->newer : &g->oldest) = e->newer;
+}
+
+static void guess_link(struct auth_penalty *g, struct guess_entry *e)
+{
+    e->newer = NULL;
+    e->older = g->newest;
+    *(g->newest ? &g->newest->newer : &g->oldest) = e;
+    g->newest = e;
+}
+
+static void guess_drop(struct auth_penalty *g, struct guess_entry *e)
+{
+    guess_unlink(g, e);
+    (void)hashmap_remove(&g->entries, span_of(e->key, e->key_size));
+    free(e);
+}
+
+void auth_penalty_free(struct auth_penalty *g)
+{
+    if (!g)
+        return;
+    while (g->oldest)
+        guess_drop(g, g->oldest);
+    hashmap_done(&g->entries);
+    rwlock_done(&g->lock);
+    free(g);
+}
+
+static bool is_trusted(const struct auth_penalty *g, const uint8_t address[ADDRESS_SIZE])
+{
+    for (size_t i = 0; i < g->network_count; i++)
+        if (cidr_has(&g->networks[i], address))
+            return true;
+    return false;
+}
+
+int auth_penalty_trust_list(struct auth_penalty *g, struct span list)
+{
+    int rc = 0;
+    rwlock_write(&g->lock);
+    g->network_count = 0;
+    for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
+        if (g->network_count == AUTH_PENALTY_NETWORKS_MAX)
+            rc = ERR_FULL;
+        else if (cidr_parse(next, &g->networks[g->network_count]) < 0)
+            rc = ERR_INVALID;
+        else
+            g->network_count++;
+    }
+    rwlock_leave(&g->lock);
+    return rc;
+}
+
+static bool is_forgotten(const struct guess_entry *e, uint64_t now_ms)
+{
+    const bool is_known = e->succeeded_ms && now_ms < e->succeeded_ms + AUTH_PENALTY_KNOWN_MS;
+    return now_ms >= e->touched_ms + AUTH_PENALTY_FORGET_MS && !is_known;
+}
+
+/* The entry of a key; NULL when there is none, or none that still counts. */
+static struct guess_entry *guess_find(struct auth_penalty *g, struct span key, uint64_t now_ms)
+{
+    struct guess_entry *e = hashmap_find(&g->entries, key);
+    if (e && is_forgotten(e, now_ms)) {
+        guess_drop(g, e);
+        return NULL;
+    }
+    if (e && now_ms >= e->touched_ms + AUTH_PENALTY_FORGET_MS)
+        e->failures = 0; /* long ago, and since then known as one who can */
+    return e;
+}
+
+static struct guess_entry *guess_touch(struct auth_penalty *g, struct span key, uint64_t now_ms)
+{
+    struct guess_entry *e = guess_find(g, key, now_ms);
+    if (e) {
+        guess_unlink(g, e);
+    } else {
+        if (hashmap_count(&g->entries) >= AUTH_PENALTY_ENTRIES_MAX)
+            guess_drop(g, g->oldest);
+        e = mem_zeroed(1, sizeof(*e) + key.size);
+        e->key_size = key.size;
+        memcpy(e->key, key.ptr, key.size);
+        (void)hashmap_set(&g->entries, key, e);
+    }
+    e->touched_ms = now_ms;
+    guess_link(g, e);
+    return e;
+}
+
+/* What one more try costs after so many failures. */
+static uint64_t guess_delay(unsigned failures, unsigned free_count)
+{
+    if (failures < free_count)
+        return 0;
+    const unsigned doublings = failures - free_count;
+    return doublings >= 6 ? AUTH_PENALTY_DELAY_MAX_MS : 1000ULL << doublings;
+}
+
+static uint64_t guess_wait(const struct guess_entry *e, uint64_t now_ms)
+{
+    return e && e->next_ms > now_ms ? e->next_ms - now_ms : 0;
+}
+
+/* The next try after this one queues behind it. */
+static void guess_queue(struct guess_entry *e, uint64_t wait_ms, unsigned free_count,
+                        uint64_t now_ms)
+{
+    const uint64_t delay_ms = e ? guess_delay(e->failures, free_count) : 0;
+    if (delay_ms) /* what holds back the pair is no delay of its whole address */
+        e->next_ms = now_ms + wait_ms + delay_ms;
+}
+
+/* Keys: the address by what is dealt out to one customer, then the account. */
+static void guess_keys(const struct auth_penalty *g, struct span account,
+                       const struct sockaddr_storage *peer, struct strbuf *key,
+                       bool *ret_is_trusted)
+{
+    uint8_t address[ADDRESS_SIZE];
+    cidr_address(peer, address);
+    *ret_is_trusted = is_trusted(g, address);
+    cidr_customer(address);
+    strbuf_add(key, span_of(address, sizeof(address)));
+    strbuf_add(key, account);
+}
+
+int auth_penalty_ask_within(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms,
+                            uint64_t wait_max_ms, uint64_t *ret_delay_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_exempt = false;
+    rwlock_write(&g->lock);
+    guess_keys(g, account, peer, &key, &is_exempt);
+    struct guess_entry *pair = guess_find(g, strbuf_span(&key), now_ms);
+    is_exempt = is_exempt || (pair && pair->succeeded_ms);
+    struct guess_entry *address =
+        is_exempt ? NULL : guess_find(g, span_first(strbuf_span(&key), ADDRESS_SIZE), now_ms);
+
+    const uint64_t pair_ms = guess_wait(pair, now_ms);
+    const uint64_t address_ms = guess_wait(address, now_ms);
+    const uint64_t wait_ms = pair_ms > address_ms ? pair_ms : address_ms;
+    const bool is_admitted = wait_ms <= wait_max_ms;
+    if (is_admitted) {
+        guess_queue(pair, wait_ms, AUTH_PENALTY_PAIR_FREE, now_ms);
+        guess_queue(address, wait_ms, AUTH_PENALTY_ADDRESS_FREE, now_ms);
+        *ret_delay_ms = wait_ms;
+    }
+    rwlock_leave(&g->lock);
+    return is_admitted ? 0 : ERR_FULL;
+}
+
+int auth_penalty_ask(struct auth_penalty *g, struct span account,
+                     const struct sockaddr_storage *peer, uint64_t now_ms,
+                     uint64_t *ret_delay_ms)
+{
+    return auth_penalty_ask_within(g, account, peer, now_ms, AUTH_PENALTY_DELAY_MAX_MS,
+                                   ret_delay_ms);
+}
+
+/* One more failure; the next try waits from now on. */
+static void guess_count(struct guess_entry *e, unsigned free_count, uint64_t now_ms)
+{
+    if (e->failures < UINT32_MAX)
+        e->failures++;
+    const uint64_t next_ms = now_ms + guess_delay(e->failures, free_count);
+    if (next_ms > e->next_ms)
+        e->next_ms = next_ms;
+}
+
+void auth_penalty_failed(struct auth_penalty *g, struct span account,
+                         const struct sockaddr_storage *peer, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_exempt = false;
+    rwlock_write(&g->lock);
+    guess_keys(g, account, peer, &key, &is_exempt);
+    guess_count(guess_touch(g, strbuf_span(&key), now_ms), AUTH_PENALTY_PAIR_FREE, now_ms);
+    if (!is_exempt)
+        guess_count(guess_touch(g, span_first(strbuf_span(&key), ADDRESS_SIZE), now_ms),
+                    AUTH_PENALTY_ADDRESS_FREE, now_ms);
+    rwlock_leave(&g->lock);
+}
+
+void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    bool is_exempt = false;
+    rwlock_write(&g->lock);
+    guess_keys(g, account, peer, &key, &is_exempt);
+    struct guess_entry *pair = guess_touch(g, strbuf_span(&key), now_ms);
+    pair->failures = 0;
+    pair->next_ms = 0;
+    pair->succeeded_ms = now_ms ? now_ms : 1;
+    rwlock_leave(&g->lock);
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Exponential backoff after failed logins, per (account, IP address) and per IP address. It
+ * counts failures, not connections, and never locks an account for other addresses.
+ *
+ * A few failures are free; each further one doubles the delay, up to AUTH_PENALTY_DELAY_MAX_MS.
+ * Attempts queue behind each other, so a hundred connections guess no faster than one. An
+ * attempt that would wait longer than the maximum is refused at once. The per-address count
+ * does not delay accounts that have logged in from that address before, or trusted networks
+ * (NAT, load balancers, Expressway-C). IPv6 addresses are grouped by /64.
+ *
+ * Call auth_penalty_ask() before the check, and auth_penalty_failed() or
+ * auth_penalty_succeeded() after it. Call neither if the attempt ends without a result.
+ *
+ * The table is bounded, with LRU eviction. The caller passes the time.
+ *
+ * Threads: any. It has its own lock, so one table serves all interfaces of a node. */
+#pragma once
+
+#include <stdint.h>
+#include <sys/socket.h>
+
+#include "base/util/span.h"
+
+#define AUTH_PENALTY_DELAY_MAX_MS 60000
+#define AUTH_PENALTY_PAIR_FREE    4     /* failures of an (account, address) without delay */
+#define AUTH_PENALTY_ADDRESS_FREE 20    /* per address, which many users may share */
+#define AUTH_PENALTY_ENTRIES_MAX  50000 /* about 200 bytes each */
+#define AUTH_PENALTY_NETWORKS_MAX 64
+#define AUTH_PENALTY_FORGET_MS    900000   /* expiry after 15 minutes without a failure */
+#define AUTH_PENALTY_KNOWN_MS     86400000 /* a success is remembered for a day */
+
+struct auth_penalty; /* opaque */
+
+struct auth_penalty *auth_penalty_new(void);
+void auth_penalty_free(struct auth_penalty *g);
+
+/* Replaces the trusted networks by a list such as "10.1.0.0/16 2001:db8::/32 192.0.2.1".
+ * Returns 0, or ERR_INVALID or ERR_FULL if an item was left out: not a network, or one too
+ * many. */
+int auth_penalty_trust_list(struct auth_penalty *g, struct span list);
+
+/* Whether peer may attempt a login to account (normalized bare JID). Returns 0 and the delay,
+ * usually 0 ms; or ERR_FULL: retry later. */
+int auth_penalty_ask(struct auth_penalty *g, struct span account,
+                     const struct sockaddr_storage *peer, uint64_t now_ms,
+                     uint64_t *ret_delay_ms);
+
+/* The same for a caller that cannot wait longer than wait_max_ms. */
+int auth_penalty_ask_within(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms,
+                            uint64_t wait_max_ms, uint64_t *ret_delay_ms);
+
+void auth_penalty_failed(struct auth_penalty *g, struct span account,
+                         const struct sockaddr_storage *peer, uint64_t now_ms);
+void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
+                            const struct sockaddr_storage *peer, uint64_t now_ms);

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/fake_verifier.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
+#include "base/util/cursor.h"
+#include "replication/read/read.h"
+
+enum { FAKE_VERIFIER_KEY_SIZE = 32, FAKE_VERIFIER_SHARES_MAX = 16 };
+
+static void fake_verifier_hash(struct span key, struct span text,
+                               uint8_t hash[FAKE_VERIFIER_KEY_SIZE])
+{
+    HMAC(EVP_sha256(), key.ptr, (int)key.size, (const uint8_t *)text.ptr, text.size, hash,
+         NULL);
+}
+
+/* The key of all decoys: the same on every node, known to none but them. */
+static int fake_verifier_key(const struct statedb_view *view,
+                             uint8_t key[FAKE_VERIFIER_KEY_SIZE])
+{
+    Store__ClusterRow *row = NULL;
+    const int rc = read_cluster(view, &row);
+    if (rc < 0)
+        return rc;
+    fake_verifier_hash(rc ? span_of(row->cluster_id.data, row->cluster_id.len) : SPAN(""),
+                       SPAN("verifiers of unknown users"), key);
+    if (rc)
+        store__cluster_row__free_unpacked(row, NULL);
+    return 0;
+}
+
+struct fake_verifier_shares {
+    uint64_t iterations[FAKE_VERIFIER_SHARES_MAX], users[FAKE_VERIFIER_SHARES_MAX], sum;
+    size_t count;
+};
+
+static bool fake_verifier_share(uint64_t iterations, uint64_t users, void *arg)
+{
+    struct fake_verifier_shares *shares = arg;
+    shares->iterations[shares->count] = iterations;
+    shares->users[shares->count++] = users;
+    shares->sum += users;
+    return shares->count < FAKE_VERIFIER_SHARES_MAX;
+}
+
+/* Of as many decoys as there are users about as many have each number. Where users move on to
+ * another one, decoys follow, each once. */
+static int fake_verifier_iterations(const struct statedb_view *view, uint32_t dice,
+                                    uint32_t *ret_iterations)
+{
+    struct fake_verifier_shares shares = {.count = 0};
+    const int rc = read_iterations(view, fake_verifier_share, &shares);
+    uint64_t left = dice * shares.sum >> 32;
+    *ret_iterations = SCRAM_VERIFIER_ITERATIONS; /* there is nobody at all */
+    for (size_t i = 0; i < shares.count; i++) {
+        *ret_iterations = (uint32_t)shares.iterations[i];
+        if (left < shares.users[i])
+            break;
+        left -= shares.users[i];
+    }
+    return rc;
+}
+
+int fake_verifier_make(const struct statedb_view *view, struct span user,
+                       enum scram_verifier_kind kind, struct scram_verifier *ret_verifier)
+{
+    uint8_t key[FAKE_VERIFIER_KEY_SIZE], hash[FAKE_VERIFIER_KEY_SIZE];
+    uint32_t iterations = 0;
+    int rc = fake_verifier_key(view, key);
+    if (rc < 0)
+        return rc;
+    fake_verifier_hash(span_of(key, sizeof(key)), user, hash);
+    struct cursor dice = cursor_of(hash, sizeof(hash));
+    rc = fake_verifier_iterations(view, cursor_u32be(&dice), &iterations);
+    if (rc == 0)
+        scram_verifier_fake(kind, span_of(key, sizeof(key)), user, iterations, ret_verifier);
+    OPENSSL_cleanse(key, sizeof(key));
+    return rc;
+}

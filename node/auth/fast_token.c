@@ -1,0 +1,395 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/fast_token.h"
+
+#include <assert.h>
+#include <openssl/crypto.h>
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/auth/auth_account.h"
+#include "proto/auth/user_agent.h"
+#include "replication/raft/proposal.h"
+#include "replication/raft/readindex.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+#define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
+#define TOKEN_LDAP_US (UINT64_C(1000000) * FAST_TOKEN_LDAP_LIFETIME_S)
+#define TOKEN_DAYS    30 /* unless the setting says otherwise */
+#define TOKEN_CLIENTS 20 /* of a user that have one */
+
+/* The steps of a check; an issue is a proposal and its answer.
+ *
+ *     check -> look -> finish                       by what the store has here
+ *                   -> used -> finish               after a TokenUse
+ *                   -> caught_up -> look            once, for a proof that fits nothing
+ */
+struct token_call {
+    struct proposal proposal; /* must stay first */
+    struct readindex_read read;
+    struct message later; /* a verdict that needs nothing else */
+    struct fast_token *desk;
+    struct token_call *next, *former;
+    void *arg;
+    bool is_cancelled;
+
+    fast_token_checked_fn checked; /* of a check */
+    struct sasl_exchange *exchange;
+    uint64_t question;
+    char *user;
+    uint8_t agent[USER_AGENT_KEY_SIZE];
+    uint64_t count;
+    bool is_invalidated, has_caught_up, is_old, uses_ldap;
+    enum sasl_exchange_verdict verdict;
+    uint8_t key[HASHED_TOKEN_KEY_SIZE];
+
+    fast_token_issued_fn issued; /* of an issue */
+    struct fast_token_grant grant;
+};
+
+struct fast_token {
+    struct replica *replica;
+    struct loop *loop;
+    struct token_call *first; /* that are not answered */
+};
+
+/* ---- Desk and calls --------------------------------------------------------------------- */
+
+struct fast_token *fast_token_new(struct replica *replica, struct loop *loop)
+{
+    struct fast_token *desk = mem_zeroed(1, sizeof(*desk));
+    desk->replica = replica;
+    desk->loop = loop;
+    return desk;
+}
+
+static void token_call_release(struct token_call *call)
+{
+    proposal_release(&call->proposal);
+    free(call->user);
+    OPENSSL_cleanse(call, sizeof(*call));
+    free(call);
+}
+
+static void token_call_free(struct token_call *call)
+{
+    if (call->former)
+        call->former->next = call->next;
+    else
+        call->desk->first = call->next;
+    if (call->next)
+        call->next->former = call->former;
+    token_call_release(call);
+}
+
+void fast_token_free(struct fast_token *desk)
+{
+    if (!desk)
+        return;
+    while (desk->first) {
+        struct token_call *call = desk->first;
+        desk->first = call->next;
+        token_call_release(call);
+    }
+    free(desk);
+}
+
+static struct token_call *token_call_new(struct fast_token *desk, struct span user,
+                                         struct span agent, void *arg)
+{
+    struct token_call *call = mem_zeroed(1, sizeof(*call));
+    *call = (struct token_call){.desk = desk, .next = desk->first, .arg = arg};
+    call->proposal.home = desk->loop;
+    call->user = mem_text(user.ptr, user.size);
+    user_agent_key(user, agent, call->agent);
+    if (desk->first)
+        desk->first->former = call;
+    desk->first = call;
+    return call;
+}
+
+void fast_token_cancel(struct token_call *call)
+{
+    if (call)
+        call->is_cancelled = true; /* what is under way brings it back */
+}
+
+static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
+{
+    return (ProtobufCBinaryData){.len = size, .data = (uint8_t *)(uintptr_t)bytes};
+}
+
+/* ---- What the store says ---------------------------------------------------------------- */
+
+static uint64_t fast_token_days(const struct fast_token *desk)
+{
+    Store__SettingRow *row = NULL;
+    uint64_t days = TOKEN_DAYS;
+    if (read_setting(replica_view(desk->replica), "auth.token_days", &row) == 1) {
+        days = strtoull(row->value, NULL, 10);
+        store__setting_row__free_unpacked(row, NULL);
+    }
+    return days;
+}
+
+bool fast_token_is_open(const struct fast_token *desk)
+{
+    return fast_token_days(desk) > 0;
+}
+
+uint64_t fast_token_credentials(const struct fast_token *desk, struct span user)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(replica_view(desk->replica), user, &row) != 1)
+        return 0;
+    const uint64_t index = row->credentials_index;
+    store__user_row__free_unpacked(row, NULL);
+    return index;
+}
+
+bool fast_token_is_renewable(const struct fast_token *desk, struct span user)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct auth_account account;
+    return auth_account_find(replica_view(desk->replica), AUTH_ACCOUNT_ADDRESS, user, &arena,
+                             &account) == 1 &&
+           !account.uses_ldap;
+}
+
+/* ---- Checking --------------------------------------------------------------------------- */
+
+static void token_finish(struct token_call *call)
+{
+    if (call->is_cancelled) {
+        token_call_free(call);
+        return;
+    }
+    const fast_token_checked_fn checked = call->checked;
+    void *const arg = call->arg;
+    const bool is_old = call->is_old;
+    const enum sasl_exchange_action next =
+        sasl_exchange_token(call->exchange, call->question, call->verdict, call->key);
+    token_call_free(call);
+    checked(next, is_old, arg);
+}
+
+static void token_later_ran(struct message *message, void *owner)
+{
+    (void)owner;
+    token_finish((struct token_call *)((char *)message - offsetof(struct token_call, later)));
+}
+
+static void token_later_dropped(struct message *message)
+{
+    (void)message; /* fast_token_free() has it */
+}
+
+/* Ends the check, from inside a call of the owner's perhaps. */
+static void token_decide(struct token_call *call, enum sasl_exchange_verdict verdict)
+{
+    call->verdict = verdict;
+    call->later = (struct message){.deliver = token_later_ran, .discard = token_later_dropped};
+    loop_later(call->desk->loop, &call->later);
+}
+
+/* The store takes no note of the use, for want of a leader perhaps. That a new token was used
+ * can be noted the next time; a count and a last use are worth nothing without it. */
+static enum sasl_exchange_verdict token_unnoted(const struct token_call *call)
+{
+    return call->count || call->is_invalidated ? SASL_EXCHANGE_UNAVAILABLE
+                                               : SASL_EXCHANGE_RIGHT;
+}
+
+static void token_used(struct proposal *proposal, void *owner)
+{
+    struct token_call *call = (struct token_call *)proposal;
+    (void)owner;
+    if (proposal->rc < 0)
+        call->verdict = token_unnoted(call);
+    else if (proposal->result->outcome == STORE__RESULT__OUTCOME__DONE)
+        call->verdict = SASL_EXCHANGE_RIGHT;
+    else
+        call->verdict = SASL_EXCHANGE_WRONG; /* replayed, or gone meanwhile */
+    token_finish(call);
+}
+
+static void token_propose_use(struct token_call *call, uint64_t index)
+{
+    Store__TokenUse use = STORE__TOKEN_USE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    use.user = call->user;
+    use.agent = token_bytes(call->agent, sizeof(call->agent));
+    use.index = index;
+    use.count = call->count;
+    use.is_invalidated = call->is_invalidated;
+    command.body_case = STORE__COMMAND__BODY_TOKEN_USE;
+    command.token_use = &use;
+    call->proposal.answered = token_used;
+    proposal_fill(&call->proposal, &command);
+    if (replica_propose(call->desk->replica, &call->proposal) < 0)
+        token_decide(call, token_unnoted(call));
+}
+
+static bool token_fits(const struct token_call *call, const Store__Token *t)
+{
+    return t && (int)t->mechanism == (int)call->exchange->token &&
+           t->key.len == HASHED_TOKEN_KEY_SIZE &&
+           sasl_exchange_proves(call->exchange, t->key.data);
+}
+
+bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us)
+{
+    return now_us > created_us + FAST_TOKEN_RENEW_DAYS * TOKEN_DAY_US ||
+           now_us > created_us / 2 + expires_us / 2;
+}
+
+/* Takes the proof for that of this token. */
+static void token_judge(struct token_call *call, const Store__Token *t, bool is_fresh)
+{
+    const uint64_t now_us = monoclock_wall_us();
+    memcpy(call->key, t->key.data, sizeof(call->key));
+    call->is_old = fast_token_is_old(t->created_us, t->expires_us, now_us);
+    if (t->expires_us <= now_us || (call->uses_ldap && t->created_us + TOKEN_LDAP_US <= now_us))
+        token_decide(call, SASL_EXCHANGE_EXPIRED);
+    else if (is_fresh || call->count || call->is_invalidated)
+        token_propose_use(call, t->index);
+    else
+        token_decide(call, SASL_EXCHANGE_RIGHT);
+}
+
+static void token_look(struct token_call *call);
+
+static void token_caught_up(struct readindex_read *read, void *owner)
+{
+    struct token_call *call =
+        (struct token_call *)((char *)read - offsetof(struct token_call, read));
+    (void)owner;
+    call->has_caught_up = true;
+    if (call->is_cancelled)
+        token_call_free(call);
+    else if (read->rc < 0)
+        token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
+    else
+        token_look(call);
+}
+
+static void token_catch_up(struct token_call *call)
+{
+    call->read.home = call->desk->loop;
+    call->read.ready = token_caught_up;
+    if (replica_read(call->desk->replica, &call->read) < 0)
+        token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
+}
+
+/* M22: the account first. */
+static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct auth_account account;
+    const int rc = auth_account_find(replica_view(call->desk->replica), AUTH_ACCOUNT_ADDRESS,
+                                     span_text(call->user), &arena, &account);
+    if (rc < 1)
+        return rc < 0 ? SASL_EXCHANGE_UNAVAILABLE : SASL_EXCHANGE_WRONG;
+    call->uses_ldap = account.uses_ldap;
+    return account.is_disabled || !account.is_im_enabled ? SASL_EXCHANGE_WRONG
+                                                         : SASL_EXCHANGE_RIGHT;
+}
+
+static void token_look(struct token_call *call)
+{
+    Store__TokenRow *row = NULL;
+    const enum sasl_exchange_verdict account = token_look_at_user(call);
+    const int rc = read_token(replica_view(call->desk->replica), span_text(call->user),
+                              span_of(call->agent, sizeof(call->agent)), &row);
+    if (rc < 0 || account == SASL_EXCHANGE_UNAVAILABLE)
+        token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
+    else if (account == SASL_EXCHANGE_RIGHT && row && token_fits(call, row->fresh))
+        token_judge(call, row->fresh, true);
+    else if (account == SASL_EXCHANGE_RIGHT && row && token_fits(call, row->current))
+        token_judge(call, row->current, false);
+    else if (!call->has_caught_up)
+        token_catch_up(call);
+    else
+        token_decide(call, SASL_EXCHANGE_WRONG);
+    if (row)
+        store__token_row__free_unpacked(row, NULL);
+}
+
+struct token_call *fast_token_check(struct fast_token *desk, struct sasl_exchange *x,
+                                    const struct fast_token_use *use,
+                                    fast_token_checked_fn checked, void *arg)
+{
+    assert(x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->asked == SASL_EXCHANGE_NEED_TOKEN);
+    struct token_call *call = token_call_new(desk, use->user, use->agent, arg);
+    call->exchange = x;
+    call->question = x->question;
+    call->checked = checked;
+    call->count = use->count;
+    call->is_invalidated = use->is_invalidated;
+    if (use->agent.size && fast_token_is_open(desk))
+        token_look(call);
+    else
+        token_decide(call, SASL_EXCHANGE_WRONG);
+    return call;
+}
+
+/* ---- Issuing ---------------------------------------------------------------------------- */
+
+static void token_put(struct proposal *proposal, void *owner)
+{
+    struct token_call *call = (struct token_call *)proposal;
+    (void)owner;
+    const bool is_done =
+        proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
+    if (!call->is_cancelled)
+        call->issued(is_done ? &call->grant : NULL, call->arg);
+    token_call_free(call);
+}
+
+static void token_not_put(struct message *message, void *owner)
+{
+    struct token_call *call =
+        (struct token_call *)((char *)message - offsetof(struct token_call, later));
+    call->proposal.rc = -1;
+    token_put(&call->proposal, owner);
+}
+
+struct token_call *fast_token_issue(struct fast_token *desk, struct span user,
+                                    struct span agent, enum hashed_token_kind kind,
+                                    uint64_t credentials, fast_token_issued_fn issued,
+                                    void *arg)
+{
+    struct token_call *call = token_call_new(desk, user, agent, arg);
+    uint8_t random[HASHED_TOKEN_RANDOM_SIZE];
+    entropy_fill(random, sizeof(random));
+    hashed_token_make(random, call->grant.text, call->key);
+    OPENSSL_cleanse(random, sizeof(random));
+    call->grant.expires_us = monoclock_wall_us() + (fast_token_is_renewable(desk, user)
+                                                        ? fast_token_days(desk) * TOKEN_DAY_US
+                                                        : TOKEN_LDAP_US);
+    call->issued = issued;
+
+    Store__TokenPut put = STORE__TOKEN_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    put.user = call->user;
+    put.agent = token_bytes(call->agent, sizeof(call->agent));
+    put.mechanism = (Store__TokenMechanism)kind;
+    put.key = token_bytes(call->key, sizeof(call->key));
+    put.expires_us = call->grant.expires_us;
+    put.credentials_index = credentials;
+    put.tokens_max = TOKEN_CLIENTS;
+    command.body_case = STORE__COMMAND__BODY_TOKEN_PUT;
+    command.token_put = &put;
+    call->proposal.answered = token_put;
+    proposal_fill(&call->proposal, &command);
+    if (replica_propose(desk->replica, &call->proposal) < 0) {
+        call->later =
+            (struct message){.deliver = token_not_put, .discard = token_later_dropped};
+        loop_later(desk->loop, &call->later);
+    }
+    return call;
+}

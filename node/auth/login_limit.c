@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/login_limit.h"
+
+#include <assert.h>
+
+enum { TOKEN = 1000 };
+
+void login_limit_init(struct login_limit *p, uint64_t now_ms)
+{
+    *p = (struct login_limit){
+        .rate = LOGIN_LIMIT_RATE, .filled_ms = now_ms, .looked_ms = now_ms};
+    p->tokens = p->rate * LOGIN_LIMIT_BURST_MS;
+}
+
+bool login_limit_is_idle(const struct login_limit *p)
+{
+    return p->queues[LOGIN_LIMIT_PASSWORD].count + p->queues[LOGIN_LIMIT_HANDSHAKE].count == 0;
+}
+
+/* ---- Tokens ----------------------------------------------------------------------------- */
+
+static bool login_limit_take(struct login_limit *p, uint64_t now_ms)
+{
+    const uint64_t tokens_max =
+        p->rate * LOGIN_LIMIT_BURST_MS > TOKEN ? p->rate * LOGIN_LIMIT_BURST_MS : TOKEN;
+    const uint64_t passed_ms = now_ms - p->filled_ms;
+    p->filled_ms = now_ms;
+    p->tokens += (passed_ms < 1000 ? passed_ms : 1000) * p->rate;
+    if (p->tokens > tokens_max)
+        p->tokens = tokens_max;
+    if (p->tokens < TOKEN)
+        return false;
+    p->tokens -= TOKEN;
+    p->taken++;
+    return true;
+}
+
+void login_limit_measure(struct login_limit *p, uint64_t turn_us, size_t job_count,
+                         uint64_t now_ms)
+{
+    const uint64_t passed_ms = now_ms - p->looked_ms;
+    p->worked_us += turn_us;
+    p->is_strained =
+        p->is_strained || turn_us > LOGIN_LIMIT_TURN_US || job_count > LOGIN_LIMIT_JOBS;
+    if (passed_ms < LOGIN_LIMIT_LOOK_MS)
+        return;
+    p->is_strained = p->is_strained || p->worked_us > passed_ms * 10 * LOGIN_LIMIT_BUSY;
+    if (p->is_strained && p->taken > 0) /* else it is not their fault */
+        p->rate -= p->rate / 4;
+    else if (!p->is_strained && p->has_waited)
+        p->rate += p->rate / 8;
+    if (p->rate < LOGIN_LIMIT_RATE_MIN)
+        p->rate = LOGIN_LIMIT_RATE_MIN;
+    if (p->rate > LOGIN_LIMIT_RATE_MAX)
+        p->rate = LOGIN_LIMIT_RATE_MAX;
+    p->looked_ms = now_ms;
+    p->taken = p->worked_us = 0;
+    p->is_strained = false;
+    p->has_waited = !login_limit_is_idle(p);
+}
+
+/* ---- Turns ------------------------------------------------------------------------------ */
+
+/* One more than the address had last, so that it gets one in each round. */
+static uint64_t queue_turn(const struct login_limit_queue *q, uint64_t address)
+{
+    const uint64_t last = q->turns[address % LOGIN_LIMIT_SLOTS];
+    return (last > q->turn ? last : q->turn) + 1;
+}
+
+/* Who is the last to go before that turn; NULL: nobody. */
+static struct login_limit_place *queue_before(const struct login_limit_queue *q, uint64_t turn,
+                                              size_t *ret_count)
+{
+    struct login_limit_place *before = q->last;
+    *ret_count = q->count;
+    for (; before && before->turn > turn; before = before->former)
+        (*ret_count)--;
+    return before;
+}
+
+static void queue_add(struct login_limit_queue *q, struct login_limit_place *place,
+                      uint64_t address)
+{
+    size_t count = 0;
+    place->turn = q->turns[address % LOGIN_LIMIT_SLOTS] = queue_turn(q, address);
+    place->former = queue_before(q, place->turn, &count);
+    place->next = place->former ? place->former->next : q->first;
+    *(place->former ? &place->former->next : &q->first) = place;
+    *(place->next ? &place->next->former : &q->last) = place;
+    place->is_waiting = true;
+    q->count++;
+}
+
+void login_limit_leave(struct login_limit *p, struct login_limit_place *place)
+{
+    struct login_limit_queue *q = &p->queues[place->step];
+    if (!place->is_waiting)
+        return;
+    *(place->former ? &place->former->next : &q->first) = place->next;
+    *(place->next ? &place->next->former : &q->last) = place->former;
+    q->count--;
+    place->is_waiting = false;
+}
+
+bool login_limit_join(struct login_limit *p, struct login_limit_place *place,
+                      enum login_limit_step step, uint64_t address, uint64_t now_ms)
+{
+    assert(!place->is_waiting);
+    place->step = step;
+    bool is_free = true;
+    for (int i = 0; i <= (int)step; i++)
+        is_free = is_free && p->queues[i].count == 0;
+    if (is_free && login_limit_take(p, now_ms))
+        return true;
+    p->has_waited = true;
+    queue_add(&p->queues[step], place, address);
+    return false;
+}
+
+struct login_limit_place *login_limit_next(struct login_limit *p, uint64_t now_ms)
+{
+    for (int i = 0; i < LOGIN_LIMIT_STEPS; i++) {
+        struct login_limit_queue *q = &p->queues[i];
+        struct login_limit_place *first = q->first;
+        if (!first)
+            continue;
+        if (!login_limit_take(p, now_ms))
+            return NULL;
+        q->turn = first->turn;
+        login_limit_leave(p, first);
+        return first;
+    }
+    return NULL;
+}
+
+uint64_t login_limit_wait_ms(const struct login_limit *p, uint64_t address)
+{
+    const struct login_limit_queue *q = &p->queues[LOGIN_LIMIT_HANDSHAKE];
+    size_t ahead = 0;
+    (void)queue_before(q, queue_turn(q, address), &ahead);
+    /* Each of them needs a token for its password, too. */
+    return (p->queues[LOGIN_LIMIT_PASSWORD].count + 2 * ahead) * 1000 / p->rate;
+}
+
+bool login_limit_is_full(const struct login_limit *p)
+{
+    return (p->queues[LOGIN_LIMIT_PASSWORD].count +
+            2 * p->queues[LOGIN_LIMIT_HANDSHAKE].count) *
+               1000 >
+           p->rate * LOGIN_LIMIT_WAIT_MS;
+}

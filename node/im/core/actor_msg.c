@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/actor_msg.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+#include "node/im/message/delivery.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/sync/feed.h"
+#include "node/im/sync/session_mirror.h"
+
+enum { RETRY_MS = 50 };
+
+static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
+{
+    struct im_worker *w = n->worker;
+    if (!im_is_local(w->im, user)) {
+        remote_domain_take(w, user, n);
+        return;
+    }
+    switch (n->kind) {
+    case ACTOR_MSG_PACKET:
+        delivery_live(w, user, n->packet, n->after_index);
+        break;
+    case ACTOR_MSG_BOUNCE:
+        delivery_bounced(w, user, n->packet, n->reason);
+        break;
+    case ACTOR_MSG_PRESENCE:
+        availability_received(w, user, n->presence, n->is_directed);
+        break;
+    case ACTOR_MSG_PROBE:
+        availability_probed(w, user, n->presence->from, n->since_ms);
+        break;
+    case ACTOR_MSG_EVENT:
+        pep_notify_received(w, user, n->packet);
+        break;
+    case ACTOR_MSG_TAKEN:
+        session_mirror_taken(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, &n->by);
+        break;
+    }
+}
+
+static void actor_msg_deliver(struct message *m, void *owner)
+{
+    (void)owner;
+    struct actor_msg *n = (struct actor_msg *)m;
+    struct im_worker *w = n->worker;
+    if (w->is_open) {
+        if (n->after_index > w->feed.position)
+            feed_follow(w, n->after_index);
+        struct span rest = strbuf_span(&n->users);
+        while (rest.size) {
+            const struct span user = span_first(rest, span_index(rest, '\0'));
+            actor_msg_deliver_to(n, user);
+            rest = span_from(rest, user.size + 1);
+        }
+    }
+    actor_msg_free(n);
+}
+
+static void actor_msg_discard(struct message *m)
+{
+    actor_msg_free((struct actor_msg *)m);
+}
+
+struct actor_msg *actor_msg_new(enum actor_msg_kind kind)
+{
+    struct actor_msg *n = mem_zeroed(1, sizeof(*n));
+    n->message.deliver = actor_msg_deliver;
+    n->message.discard = actor_msg_discard;
+    n->kind = kind;
+    return n;
+}
+
+void actor_msg_add_user(struct actor_msg *n, struct span user)
+{
+    strbuf_add(&n->users, user);
+    strbuf_add_byte(&n->users, '\0');
+}
+
+struct span actor_msg_user(const struct actor_msg *n)
+{
+    const struct span users = strbuf_span(&n->users);
+    return span_first(users, span_index(users, '\0'));
+}
+
+void actor_msg_free(struct actor_msg *n)
+{
+    if (!n)
+        return;
+    strbuf_done(&n->users);
+    packet_unref(n->packet);
+    presence_unref(n->presence);
+    free(n);
+}
+
+/* References are counted without atomics: what leaves its thread travels as a copy. */
+static void actor_msg_own(struct actor_msg *n)
+{
+    if (n->packet && n->packet->ref_count > 1) {
+        struct packet *copy = packet_new(n->packet);
+        packet_unref(n->packet);
+        n->packet = copy;
+    }
+    if (n->presence && n->presence->ref_count > 1) {
+        struct presence *copy = presence_new(n->presence);
+        presence_unref(n->presence);
+        n->presence = copy;
+    }
+}
+
+static struct im_worker *actor_msg_worker(struct im *im, struct span user)
+{
+    return im_worker_of(im, im_actor(im, user));
+}
+
+int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n)
+{
+    n->worker = actor_msg_worker(im, actor_msg_user(n));
+    if (n->worker == from) {
+        loop_later(from->loop, &n->message);
+        return 0;
+    }
+    actor_msg_own(n);
+    return loop_post(n->worker->loop, &n->message);
+}
+
+static void actor_msg_retry(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    actor_msg_flush(arg);
+}
+
+static void actor_msg_keep(struct im_worker *from, struct actor_msg *n)
+{
+    struct actor_msg_outbox *box = &from->outboxes[n->worker->index];
+    if (box->count >= ACTOR_MSG_OUTBOX_MAX) {
+        log_warn("im: presence dropped, a worker is overloaded",
+                 LOG_U64("waiting", box->count));
+        actor_msg_free(n);
+        return;
+    }
+    n->next = NULL;
+    if (box->tail)
+        box->tail->next = n;
+    else
+        box->head = n;
+    box->tail = n;
+    box->count++;
+    if (!wheel_is_set(&from->outbox_timer)) {
+        from->outbox_timer.expired = actor_msg_retry;
+        from->outbox_timer.arg = from;
+        wheel_set(loop_wheel(from->loop), &from->outbox_timer,
+                  im_worker_now_ms(from) + RETRY_MS);
+    }
+}
+
+void actor_msg_send(struct im_worker *from, struct actor_msg *n)
+{
+    n->worker = actor_msg_worker(from->im, actor_msg_user(n));
+    if (from->outboxes[n->worker->index].count) {
+        actor_msg_keep(from, n); /* behind what waits: presence keeps its order */
+        return;
+    }
+    const int rc = actor_msg_post(from->im, from, n);
+    if (rc == ERR_FULL)
+        actor_msg_keep(from, n);
+    else if (rc < 0)
+        actor_msg_free(n); /* the other worker has stopped; so has everybody on it */
+}
+
+bool actor_msg_flush(struct im_worker *from)
+{
+    bool is_empty = true;
+    for (unsigned i = 0; i < from->im->config.worker_count; i++) {
+        struct actor_msg_outbox *box = &from->outboxes[i];
+        while (box->head) {
+            struct actor_msg *n = box->head;
+            struct actor_msg *next = n->next;
+            const int rc = actor_msg_post(from->im, from, n);
+            if (rc == ERR_FULL && from->is_open)
+                break;
+            if (rc < 0)
+                actor_msg_free(n);
+            box->head = next;
+            if (!next)
+                box->tail = NULL;
+            box->count--;
+        }
+        is_empty = is_empty && !box->head;
+    }
+    if (!is_empty)
+        wheel_set(loop_wheel(from->loop), &from->outbox_timer,
+                  im_worker_now_ms(from) + RETRY_MS);
+    return is_empty;
+}
+
+/* ---- Broadcast ------------------------------------------------------------------------ */
+
+void actor_msg_fan_open(struct actor_msg_fan *fan)
+{
+    fan->notes =
+        (struct actor_msg **)mem_zeroed(fan->from->im->config.worker_count, sizeof(void *));
+}
+
+void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user)
+{
+    struct actor_msg **at = &fan->notes[actor_msg_worker(fan->from->im, user)->index];
+    if (!*at) {
+        *at = actor_msg_new(fan->kind);
+        (*at)->presence = fan->presence ? presence_ref(fan->presence) : NULL;
+        (*at)->packet = fan->packet ? packet_ref(fan->packet) : NULL;
+        (*at)->after_index = fan->after_index;
+        (*at)->since_ms = fan->since_ms;
+        (*at)->is_directed = fan->is_directed;
+    }
+    actor_msg_add_user(*at, user);
+}
+
+void actor_msg_fan_close(struct actor_msg_fan *fan)
+{
+    for (unsigned i = 0; i < fan->from->im->config.worker_count; i++)
+        if (fan->notes[i])
+            actor_msg_send(fan->from, fan->notes[i]);
+    free(fan->notes);
+    fan->notes = NULL;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Actor message (note) from one user's actor to another's, on the same or another worker; both
+ * cases share one code path.
+ *
+ * The receiving worker follows its feed up to after_index before it handles the note, so a
+ * transient stanza never overtakes a stored one (rules.md: M2).
+ *
+ * Threads: actor_msg_post() on the sending worker, or on any thread if `from` is NULL. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/util/strbuf.h"
+#include "node/im/session/session.h"
+#include "node/im/stream/sendmarks.h"
+
+struct im;
+struct im_worker;
+struct packet;
+struct presence;
+
+enum actor_msg_kind {
+    ACTOR_MSG_PACKET,   /* a transient packet */
+    ACTOR_MSG_BOUNCE,   /* a packet from this user bounced; see reason */
+    ACTOR_MSG_PRESENCE, /* another entity's presence */
+    ACTOR_MSG_PROBE,    /* presence->from (full JID) probes this user */
+    ACTOR_MSG_EVENT,    /* a PACKET_EVENT from a contact that this user is subscribed to */
+    ACTOR_MSG_TAKEN,    /* a session was sent the early copy of this user's message */
+};
+
+struct actor_msg {
+    struct message message; /* must be first */
+    enum actor_msg_kind kind;
+    struct im_worker *worker; /* the recipients' worker; set when posted */
+    struct strbuf users;      /* NUL-terminated bare JIDs, local or remote */
+    struct packet *packet;
+    struct presence *presence;
+    uint64_t after_index;
+    const char *reason; /* static */
+    uint64_t since_ms;  /* probe: see availability_probed() */
+    bool is_directed;   /* presence: deliver regardless of subscription */
+    /* ACTOR_MSG_TAKEN: stanza n of session sender_id, and the recipient and its sequence
+     * number. */
+    char sender_id[SESSION_ID_SIZE];
+    uint64_t n;
+    struct sendmarks_mark by;
+    struct actor_msg *next; /* in an outbox */
+};
+
+/* Retry queue for presence that a full mailbox refused. One per receiving worker. */
+struct actor_msg_outbox {
+    struct actor_msg *head, *tail;
+    size_t count;
+};
+enum { ACTOR_MSG_OUTBOX_MAX = 100000 }; /* beyond it presence is dropped and this is logged */
+
+struct actor_msg *actor_msg_new(enum actor_msg_kind kind);
+void actor_msg_add_user(struct actor_msg *n, struct span user);
+void actor_msg_free(struct actor_msg *n); /* accepts NULL */
+/* The first recipient, which selects the worker. Points into the note. */
+struct span actor_msg_user(const struct actor_msg *n);
+
+/* Posts to the worker of the first recipient; all recipients must be on it. Returns 0 and takes
+ * ownership, or ERR_FULL or ERR_CLOSED and the caller keeps the note. */
+int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n);
+
+/* Posts presence or a probe, and queues it for retry if the mailbox is full. */
+void actor_msg_send(struct im_worker *from, struct actor_msg *n);
+/* Retries the queued notes. Returns false if some remain. */
+bool actor_msg_flush(struct im_worker *from);
+
+/* Fan-out of one presence or event, batched into one note per worker. */
+struct actor_msg_fan {
+    struct im_worker *from;
+    enum actor_msg_kind kind;
+    struct presence *presence; /* borrowed, or NULL */
+    struct packet *packet;     /* borrowed, or NULL */
+    uint64_t after_index, since_ms;
+    bool is_directed;
+    struct actor_msg **notes; /* indexed by worker */
+};
+void actor_msg_fan_open(struct actor_msg_fan *fan);
+void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user);
+void actor_msg_fan_close(struct actor_msg_fan *fan); /* sends the notes */

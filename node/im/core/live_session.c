@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/core/live_session.h"
+
+#include <limits.h>
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+
+void live_session_set_address(struct live_session *l, struct span bare, struct span resource)
+{
+    l->address = mem_zeroed(bare.size + resource.size + 2, 1);
+    memcpy(l->address, bare.ptr, bare.size);
+    l->address[bare.size] = '/';
+    memcpy(l->address + bare.size + 1, resource.ptr, resource.size);
+    l->bare = span_of(l->address, bare.size);
+    l->resource = span_of(l->address + bare.size + 1, resource.size);
+}
+
+static void live_session_forget_directed(struct live_session *l)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&l->directed, &position, NULL, &value);)
+        free(value);
+    hashmap_done(&l->directed);
+}
+
+void live_session_done(struct live_session *l)
+{
+    live_session_forget_directed(l);
+    presence_unref(l->shown);
+    l->shown = NULL;
+    free(l->address);
+    l->address = NULL;
+    free(l->events);
+    l->events = NULL;
+}
+
+/* Its place: where it stands, a free one, or that of the oldest, which has to be older. */
+static struct live_session_event *live_session_event_place(struct live_session *l,
+                                                           uint64_t number)
+{
+    struct live_session_event *oldest = &l->events[0];
+    for (size_t i = 0; i < l->event_count; i++) {
+        if (l->events[i].number == number)
+            return &l->events[i];
+        if (l->events[i].number < oldest->number)
+            oldest = &l->events[i];
+    }
+    if (l->event_count < LIVE_SESSION_EVENTS_MAX)
+        return &l->events[l->event_count++];
+    return oldest->number < number ? oldest : NULL;
+}
+
+void live_session_add_event(struct live_session *l, uint64_t number, uint64_t seq)
+{
+    if (!l->events)
+        l->events = mem_zeroed(LIVE_SESSION_EVENTS_MAX, sizeof(*l->events));
+    struct live_session_event *place = live_session_event_place(l, number);
+    if (place)
+        *place = (struct live_session_event){number, seq};
+}
+
+bool live_session_has_event(const struct live_session *l, uint64_t number, uint64_t h)
+{
+    for (size_t i = 0; i < l->event_count; i++)
+        if (l->events[i].number == number)
+            return l->events[i].seq <= h;
+    return false;
+}
+
+void live_session_direct(struct live_session *l, struct span to, bool is_available)
+{
+    if (!is_available)
+        free(hashmap_remove(&l->directed, to));
+    else if (hashmap_count(&l->directed) < LIVE_SESSION_DIRECTED_MAX)
+        free(hashmap_set(&l->directed, to, mem_text(to.ptr, to.size)));
+}
+
+void live_session_inherit(struct live_session *l, struct live_session *former)
+{
+    struct span to;
+    void *value = NULL;
+    if (!l->shown) {
+        l->shown = former->shown;
+        l->is_hidden = former->is_hidden;
+        former->shown = NULL;
+    }
+    for (size_t position = 0; hashmap_next(&former->directed, &position, &to, &value);)
+        free(hashmap_set(&l->directed, to, value));
+    hashmap_done(&former->directed);
+    former->directed = (struct hashmap){0};
+    former->is_available = false;
+    l->last_put = former->last_put > l->last_put ? former->last_put : l->last_put;
+}
+
+/* ---- On the wire ------------------------------------------------------------------------ */
+
+void live_session_fill_presence(const struct presence *p, Live__Presence *ret)
+{
+    live__presence__init(ret);
+    ret->kind = (uint32_t)p->kind;
+    ret->priority = p->priority;
+    ret->from = packet_borrowed(p->from);
+    ret->to = packet_borrowed(p->to);
+    ret->id = packet_borrowed(p->id);
+    ret->lang = packet_borrowed(p->lang);
+    ret->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
+    ret->stamp_us = p->stamp_us;
+}
+
+static ProtobufCBinaryData live_session_id(const struct live_session *l)
+{
+    return (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)l->id};
+}
+
+void live_session_pack_for(struct span user, Live__Note *note, struct strbuf *out)
+{
+    CLEANUP(mem_release) char *text = mem_text(user.ptr, user.size);
+    note->user = text;
+    const size_t size = live__note__get_packed_size(note);
+    live__note__pack(note, (uint8_t *)strbuf_reserve(out, size));
+    out->size += size;
+    out->data[out->size] = '\0';
+}
+
+static void live_session_pack_note(const struct live_session *l, Live__Note *note,
+                                   struct strbuf *out)
+{
+    live_session_pack_for(l->bare, note, out);
+}
+
+void live_session_pack(const struct live_session *l, const struct presence *left,
+                       struct live_session_after after, struct strbuf *out)
+{
+    CLEANUP(mem_release)
+    char **directed = (char **)mem_zeroed(hashmap_count(&l->directed) + 1, sizeof(*directed));
+    Live__Session m = LIVE__SESSION__INIT;
+    Live__Presence shown;
+    void *value = NULL;
+
+    m.session_id = live_session_id(l);
+    m.epoch = l->epoch;
+    m.version = l->version;
+    m.address = l->address;
+    m.node_id = l->node_id;
+    m.node_epoch = l->node_epoch;
+    if (l->shown || left) {
+        live_session_fill_presence(l->shown ? l->shown : left, &shown);
+        m.shown = &shown;
+    }
+    m.is_available = l->is_available;
+    for (size_t position = 0; hashmap_next(&l->directed, &position, NULL, &value);)
+        directed[m.n_directed++] = value;
+    m.directed = directed;
+    m.has_carbons = l->has_carbons;
+    m.wants_roster = l->wants_roster;
+    m.wants_blocks = l->wants_blocks;
+    m.bound_us = l->bound_us;
+    m.bound_index = l->bound_index;
+    m.has_client = l->has_client;
+    m.last_put = l->last_put;
+    m.presence_n = l->presence_n;
+    uint64_t events[LIVE_SESSION_EVENTS_MAX], seqs[LIVE_SESSION_EVENTS_MAX];
+    for (size_t i = 0; i < l->event_count; i++) {
+        events[i] = l->events[i].number;
+        seqs[i] = l->events[i].seq;
+    }
+    m.events = events;
+    m.event_seqs = seqs;
+    m.n_events = m.n_event_seqs = l->event_count;
+
+    Live__Note note = LIVE__NOTE__INIT;
+    note.after_index = after.index;
+    note.after_n = after.n;
+    note.body_case = LIVE__NOTE__BODY_SESSION;
+    note.session = &m;
+    live_session_pack_note(l, &note, out);
+}
+
+void live_session_pack_directed(const struct live_session *l, const struct presence *p,
+                                struct live_session_after after, struct strbuf *out)
+{
+    Live__Directed m = LIVE__DIRECTED__INIT;
+    Live__Presence presence;
+    live_session_fill_presence(p, &presence);
+    m.session_id = live_session_id(l);
+    m.epoch = l->epoch;
+    m.version = l->version;
+    m.presence = &presence;
+    Live__Note note = LIVE__NOTE__INIT;
+    note.after_index = after.index;
+    note.after_n = after.n;
+    note.body_case = LIVE__NOTE__BODY_DIRECTED;
+    note.directed = &m;
+    live_session_pack_note(l, &note, out);
+}
+
+void live_session_pack_packet(const struct live_session *l, const struct packet *p,
+                              enum packet_wrap wrap, uint64_t after_index, struct strbuf *out)
+{
+    struct packet_row stanza;
+    Live__Packet m = LIVE__PACKET__INIT;
+    packet_borrow_row(p, &stanza);
+    m.session_id = live_session_id(l);
+    m.wrap = (uint32_t)wrap;
+    m.former_n = p->former_n;
+    m.bound_index = p->bound_index;
+    m.stanza = &stanza.message;
+    Live__Note note = LIVE__NOTE__INIT;
+    note.after_index = after_index;
+    note.body_case = LIVE__NOTE__BODY_PACKET;
+    note.packet = &m;
+    live_session_pack_note(l, &note, out);
+}
+
+void live_session_pack_bounce(const struct live_session *l, const struct packet *p,
+                              const char *reason, struct strbuf *out)
+{
+    struct packet_row stanza;
+    Live__Bounce m = LIVE__BOUNCE__INIT;
+    packet_borrow_row(p, &stanza);
+    m.session_id = live_session_id(l);
+    m.reason = (char *)(uintptr_t)reason;
+    m.stanza = &stanza.message;
+    Live__Note note = LIVE__NOTE__INIT;
+    note.body_case = LIVE__NOTE__BODY_BOUNCE;
+    note.bounce = &m;
+    live_session_pack_note(l, &note, out);
+}
+
+void live_session_pack_taken(const struct live_session *l, uint64_t n,
+                             const struct sendmarks_mark *by, struct strbuf *out)
+{
+    Store__SendMark mark = STORE__SEND_MARK__INIT;
+    Live__Taken m = LIVE__TAKEN__INIT;
+    mark.session_id =
+        (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)by->session_id};
+    mark.epoch = by->epoch;
+    mark.seq = by->seq;
+    m.session_id = live_session_id(l);
+    m.n = n;
+    m.by = &mark;
+    Live__Note note = LIVE__NOTE__INIT;
+    note.body_case = LIVE__NOTE__BODY_TAKEN;
+    note.taken = &m;
+    live_session_pack_note(l, &note, out);
+}
+
+void live_session_pack_echo(struct span user, uint64_t ticket, bool is_answer,
+                            struct strbuf *out)
+{
+    Live__Echo m = LIVE__ECHO__INIT;
+    m.ticket = ticket;
+    m.is_answer = is_answer;
+    Live__Note note = LIVE__NOTE__INIT;
+    note.body_case = LIVE__NOTE__BODY_ECHO;
+    note.echo = &m;
+    live_session_pack_for(user, &note, out);
+}
+
+bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_t version)
+{
+    return l->epoch != epoch ? l->epoch < epoch : l->version < version;
+}
+
+void live_session_take(struct live_session *l, const Live__Session *m)
+{
+    l->epoch = m->epoch;
+    l->version = m->version;
+    l->node_id = m->node_id;
+    l->node_epoch = m->node_epoch;
+    l->bound_us = m->bound_us;
+    l->bound_index = m->bound_index;
+    l->last_put = m->last_put;
+    l->has_client = m->has_client;
+    l->has_carbons = m->has_carbons;
+    l->wants_roster = m->wants_roster;
+    l->wants_blocks = m->wants_blocks;
+    l->event_count = 0;
+    for (size_t i = 0; i < m->n_events && i < m->n_event_seqs; i++)
+        live_session_add_event(l, m->events[i], m->event_seqs[i]);
+}
+
+struct presence *live_session_presence(const Live__Presence *m)
+{
+    if (!m || m->kind >= PRESENCE_KINDS || m->priority < SCHAR_MIN || m->priority > SCHAR_MAX)
+        return NULL;
+    const struct presence fields = {
+        .kind = (enum presence_kind)m->kind,
+        .priority = m->priority,
+        .from = span_text(m->from),
+        .to = packet_optional(m->to),
+        .id = packet_optional(m->id),
+        .lang = packet_optional(m->lang),
+        .body = span_of(m->body.data ? (const char *)m->body.data : "", m->body.len),
+        .stamp_us = m->stamp_us};
+    return presence_new(&fields);
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/early_delivery.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+#include "node/im/core/actor_msg.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/stream/outbound_queue.h"
+#include "node/im/stream/progress.h"
+#include "node/im/sync/feed.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+struct early_delivery_identity {
+    char sender_id[PACKET_SENDER_SIZE];
+    uint64_t n;
+};
+
+struct early_delivery_copy {
+    struct early_delivery_identity identity;
+    uint64_t row; /* log index of the message; 0: it is not stored yet */
+    uint64_t seq; /* its number; 0: not written */
+    bool is_confirmed;
+};
+
+static struct early_delivery_identity early_delivery_identity_of(const struct packet *p)
+{
+    struct early_delivery_identity identity = {.n = p->n};
+    memcpy(identity.sender_id, p->sender_id, PACKET_SENDER_SIZE);
+    return identity;
+}
+
+static struct span early_delivery_key(const struct early_delivery_identity *identity)
+{
+    return span_of(identity, sizeof(*identity));
+}
+
+static struct early_delivery_copy *early_delivery_find(const struct session *s,
+                                                       const struct packet *p)
+{
+    const struct early_delivery_identity identity = early_delivery_identity_of(p);
+    return hashmap_find(&s->early.copies, early_delivery_key(&identity));
+}
+
+/* Or never will: the session is over, and its client says again elsewhere what was not stored.
+ */
+static bool early_delivery_has_stanza(const struct im_worker *w, const struct packet *p,
+                                      uint64_t n)
+{
+    Store__SessionRow *row = NULL;
+    if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
+        return p->bound_index && p->bound_index <= replica_applied(im_replica(w->im));
+    const bool has_it = row->ended_us || row->durable_n >= n;
+    store__session_row__free_unpacked(row, NULL);
+    return has_it;
+}
+
+bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
+{
+    return early_delivery_has_stanza(w, p, p->n);
+}
+
+/* The one before it was shown, as a copy or as the message itself: else it waits for that. */
+static bool early_delivery_is_next(const struct session *s, const struct packet *p)
+{
+    struct packet former = *p;
+    former.n = p->former_n;
+    if (p->former_n == 0 || early_delivery_find(s, &former))
+        return true;
+    /* From the log it comes first; until then the copy is refused, and said again. */
+    return early_delivery_has_stanza(s->worker, p, p->former_n) &&
+           s->worker->feed.position >= replica_applied(im_replica(s->worker->im));
+}
+
+bool early_delivery_begin(struct session *s, const struct packet *p,
+                          struct outbound_queue_item *item)
+{
+    if (early_delivery_find(s, p) || !early_delivery_is_next(s, p))
+        return false;
+    struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
+    copy->identity = early_delivery_identity_of(p);
+    hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
+    item->early = copy;
+    return true;
+}
+
+/* The message was stored before its sender knew who had the copy: the log is told by a mark, or
+ * the next node would send it again. */
+static void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy)
+{
+    if (copy->row && copy->seq && !copy->is_confirmed && s->outbound.has_marks)
+        sendmarks_add_early(&s->worker->marks, s, copy->seq, copy->row);
+}
+
+void early_delivery_written(struct session *s, const struct outbound_queue_item *item)
+{
+    struct early_delivery_copy *copy = item->early;
+    if (!copy)
+        return;
+    copy->seq = item->seq;
+    early_delivery_mark(s, copy);
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_TAKEN);
+    actor_msg_add_user(n, im_bare(item->packet->from));
+    memcpy(n->sender_id, copy->identity.sender_id, PACKET_SENDER_SIZE);
+    n->n = copy->identity.n;
+    memcpy(n->by.session_id, s->live.id, SESSION_ID_SIZE);
+    n->by.epoch = s->live.epoch;
+    n->by.seq = s->outbound.has_marks ? item->seq : 0; /* 0: no number will tell */
+    actor_msg_send(s->worker, n);
+}
+
+static void early_delivery_forget(struct session *s, struct early_delivery_copy *copy)
+{
+    hashmap_remove(&s->early.copies, early_delivery_key(&copy->identity));
+    free(copy);
+}
+
+/* copy: NULL when another node had sent it. */
+static void early_delivery_settle(struct session *s, struct early_delivery_copy *copy,
+                                  uint64_t row)
+{
+    user_row_confirm(s->user, row);
+    progress_confirm(s, row, false);
+    if (copy)
+        early_delivery_forget(s, copy);
+}
+
+void early_delivery_confirmed(struct session *s, const struct outbound_queue_item *item)
+{
+    struct early_delivery_copy *copy = item->early;
+    if (!copy)
+        return;
+    copy->is_confirmed = true;
+    if (copy->row)
+        early_delivery_settle(s, copy, copy->row);
+}
+
+bool early_delivery_stored(struct session *s, const struct packet *p)
+{
+    struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
+    const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* says the log */
+    if (!copy && !is_confirmed)
+        return false;
+    if (copy && copy->row)
+        return true;
+    user_row_hold(s->user, p->index);
+    if (copy)
+        copy->row = p->index;
+    if (!copy || copy->is_confirmed)
+        early_delivery_settle(s, copy, p->index);
+    else if (!is_confirmed)
+        early_delivery_mark(s, copy);
+    return true;
+}
+
+bool early_delivery_done(struct session *s)
+{
+    bool is_any_free = false;
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->early.copies, &position, NULL, &value);) {
+        const struct early_delivery_copy *copy = value;
+        if (copy->row)
+            is_any_free = user_row_drop(s->user, copy->row) || is_any_free;
+        free(value);
+    }
+    hashmap_done(&s->early.copies);
+    s->early.copies = (struct hashmap){0};
+    return is_any_free;
+}

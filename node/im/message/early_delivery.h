@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Early copies: message delivery without a leader, when nothing can be stored. The recipient
+ * gets an early copy, but the message is not acknowledged to the sender. It is stored once
+ * there is a leader again, and a client that had the copy gets no duplicate (DESIGN: early
+ * copies).
+ *
+ * A copy is identified by the sender's session and stanza number n. The sender learns which
+ * sessions were sent it under which sequence number, and the stored message records that. An
+ * acknowledgement of that number then counts even if the client has moved to another node.
+ *
+ * Threads: the given session's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/hashmap.h"
+#include "node/im/core/packet.h"
+
+struct im_worker;
+struct outbound_queue_item;
+struct session;
+
+/* The early copies that a session's client was sent. */
+struct early_delivery {
+    struct hashmap copies; /* identity to struct early_delivery_copy */
+};
+
+/* Whether the packet is an early copy. */
+static inline bool early_delivery_is(const struct packet *p)
+{
+    return p->n != 0 && p->index == 0;
+}
+
+/* Whether the copy is obsolete: the local log already has the message, or the end of the
+ * sender's session. */
+bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p);
+
+/* Registers a copy that is about to be sent. Returns false for a duplicate, or if the preceding
+ * copy was not sent; the sender retransmits all copies until they are accepted. */
+bool early_delivery_begin(struct session *s, const struct packet *p,
+                          struct outbound_queue_item *item);
+/* The copy was written with its sequence number. Notifies the sender. */
+void early_delivery_written(struct session *s, const struct outbound_queue_item *item);
+/* The client confirmed the copy. */
+void early_delivery_confirmed(struct session *s, const struct outbound_queue_item *item);
+
+/* The message is now stored. Returns true if the client was sent the copy and needs no
+ * other. */
+bool early_delivery_stored(struct session *s, const struct packet *p);
+
+/* Call when the session ends. Returns whether an inbox row was released. */
+bool early_delivery_done(struct session *s);

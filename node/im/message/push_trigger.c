@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/message/push_trigger.h"
+
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "node/im/core/im_worker.h"
+#include "replication/read/read.h"
+#include "replication/read/read_feed.h"
+#include "replication/replica.h"
+
+static uint64_t push_trigger_slot_ms(const struct push_trigger *u)
+{
+    const uint64_t ms = u->worker->settings.unreached_ms / PUSH_TRIGGER_SLOTS;
+    return ms ? ms : 1;
+}
+
+/* age: in slots. */
+static void push_trigger_put(struct push_trigger *u, uint64_t index, struct span user,
+                             const Store__MessageRow *message, uint64_t age)
+{
+    struct strbuf *slot =
+        &u->slots[(u->now + PUSH_TRIGGER_SLOTS + 1 - age) % (PUSH_TRIGGER_SLOTS + 1)];
+
+    if (message->class_ != STORE__MESSAGE_CLASS__KEEP ||
+        index % u->worker->im->config.worker_count != u->worker->index ||
+        slot->size > PUSH_TRIGGER_SIZE_MAX)
+        return;
+    strbuf_add(slot, span_of(&index, sizeof(index)));
+    strbuf_add(slot, user);
+    strbuf_add_byte(slot, '\0');
+}
+
+void push_trigger_stored(struct push_trigger *u, uint64_t index, struct span user,
+                         const Store__MessageRow *message)
+{
+    if (u->is_leading && message)
+        push_trigger_put(u, index, user, message, 0);
+}
+
+static void push_trigger_look(const struct push_trigger *u, uint64_t index, struct span user)
+{
+    if (read_inbox_has(im_view(u->worker->im), user, index) != 1)
+        return;
+    metric_add(u->count, 1);
+    log_debug("im: no client has acknowledged a message", LOG_SPAN("user", user),
+              LOG_U64("message", index));
+}
+
+static void push_trigger_look_at_all(const struct push_trigger *u, const struct strbuf *slot)
+{
+    struct span rest = strbuf_span(slot);
+
+    while (rest.size) {
+        uint64_t index = 0;
+        memcpy(&index, rest.ptr, sizeof(index));
+        rest = span_from(rest, sizeof(index));
+        const struct span user = span_first(rest, span_index(rest, '\0'));
+        rest = span_from(rest, user.size + 1);
+        push_trigger_look(u, index, user);
+    }
+}
+
+/* ---- Whose turn it is ------------------------------------------------------------------- */
+
+static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
+                                  const Store__MessageRow *message, void *arg)
+{
+    struct push_trigger *u = arg;
+    const uint64_t now_us = wallclock_us();
+    const uint64_t delay_ms = u->worker->settings.unreached_ms;
+
+    if (index > u->worker->feed.position)
+        return false;
+    if (row->kind != STORE__FEED_ROW__KIND__MESSAGE || !message)
+        return true;
+    const uint64_t age_ms =
+        now_us > message->stamp_us ? (now_us - message->stamp_us) / 1000 : 0;
+    const uint64_t age = age_ms / push_trigger_slot_ms(u);
+    if (age_ms < delay_ms + PUSH_TRIGGER_GAP_MS)
+        push_trigger_put(u, index, span_text(row->user), message,
+                         age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
+    return true;
+}
+
+static void push_trigger_take_over(struct push_trigger *u)
+{
+    const struct im_worker *w = u->worker;
+    const uint64_t back_ms = w->settings.unreached_ms + PUSH_TRIGGER_GAP_MS;
+    const uint64_t now_ms = im_worker_now_ms(w);
+    const uint64_t position = w->feed.position;
+    const uint64_t most =
+        position > PUSH_TRIGGER_ENTRIES_MAX ? position - PUSH_TRIGGER_ENTRIES_MAX : 0;
+    const uint64_t from =
+        recent_changes_index(&w->recent, now_ms > back_ms ? now_ms - back_ms : 0);
+
+    if (read_feed(im_view(w->im), from > most ? from : most, push_trigger_take_row, u) < 0)
+        log_error("im: change feed cannot be read");
+}
+
+static void push_trigger_follow_leader(struct push_trigger *u)
+{
+    const bool was_leading = u->is_leading;
+    struct replica_status status;
+
+    replica_status(im_replica(u->worker->im), &status);
+    u->is_leading = status.is_leader;
+    if (u->is_leading && !was_leading)
+        push_trigger_take_over(u);
+    for (int i = 0; was_leading && !u->is_leading && i <= PUSH_TRIGGER_SLOTS; i++)
+        strbuf_done(&u->slots[i]);
+}
+
+static void push_trigger_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct push_trigger *u = arg;
+
+    push_trigger_follow_leader(u);
+    u->now = (u->now + 1) % (PUSH_TRIGGER_SLOTS + 1);
+    push_trigger_look_at_all(u, &u->slots[u->now]);
+    strbuf_done(&u->slots[u->now]);
+    wheel_set(loop_wheel(u->worker->loop), &u->timer,
+              im_worker_now_ms(u->worker) + push_trigger_slot_ms(u));
+}
+
+void push_trigger_open(struct push_trigger *u, struct im_worker *w)
+{
+    u->worker = w;
+    u->count = metric_counter("messages_unreached_total",
+                              "Messages that no client acknowledged in time.");
+    u->timer.expired = push_trigger_due;
+    u->timer.arg = u;
+    push_trigger_due(&u->timer, u);
+}
+
+void push_trigger_close(struct push_trigger *u)
+{
+    if (!u->worker)
+        return;
+    wheel_cancel(loop_wheel(u->worker->loop), &u->timer);
+    u->is_leading = false; /* the feed may be followed once more */
+    for (int i = 0; i <= PUSH_TRIGGER_SLOTS; i++)
+        strbuf_done(&u->slots[i]);
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/presence/domain_item.h"
+
+#include <stdlib.h>
+
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read_item.h"
+#include "replication/replica.h"
+
+struct domain_item {
+    struct proposal proposal; /* must stay first */
+    struct im_worker *worker;
+};
+
+bool domain_item_get(const struct im *im, struct span node, struct span id,
+                     struct strbuf *ret_payload)
+{
+    Store__ItemRow *row = NULL;
+
+    if (read_item(im_view(im), im_domain(im), node, id, &row) != 1)
+        return false;
+    if (row->payload.len)
+        strbuf_add(ret_payload, span_of(row->payload.data, row->payload.len));
+    store__item_row__free_unpacked(row, NULL);
+    return true;
+}
+
+static void domain_item_answered(struct proposal *p, void *owner)
+{
+    struct im_worker *w = ((struct domain_item *)p)->worker;
+    (void)owner;
+
+    proposal_release(p);
+    free(p);
+    w->pending--;
+    im_worker_settled(w);
+}
+
+void domain_item_put(struct im_worker *w, struct span node, struct span id, struct span payload)
+{
+    Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
+    Store__ItemStep step = STORE__ITEM_STEP__INIT;
+    Store__ItemStep *steps[] = {&step};
+    Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+
+    if (w->is_closing)
+        return;
+    options.fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX;
+    options.access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
+    options.items_max = DOMAIN_ITEM_MAX;
+    char *const name = mem_text(node.ptr, node.size);
+    char *const id_text = mem_text(id.ptr, id.size);
+    step.node = name;
+    step.item = id_text;
+    step.payload = (ProtobufCBinaryData){payload.size, (uint8_t *)packet_borrowed(payload)};
+    step.options = &options;
+    step.is_silent = true;
+    change.user = packet_borrowed(im_domain(w->im));
+    change.steps = steps;
+    change.n_steps = 1;
+    command.body_case = STORE__COMMAND__BODY_ITEMS_CHANGE;
+    command.items_change = &change;
+
+    struct domain_item *item = mem_zeroed(1, sizeof(*item));
+    item->worker = w;
+    item->proposal.home = w->loop;
+    item->proposal.answered = domain_item_answered;
+    proposal_fill(&item->proposal, &command);
+    free(name);
+    free(id_text);
+    if (replica_propose(im_replica(w->im), &item->proposal) < 0) {
+        proposal_release(&item->proposal);
+        free(item);
+        return;
+    }
+    w->pending++;
+}

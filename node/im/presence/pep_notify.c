@@ -1,0 +1,503 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/presence/pep_notify.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/actor_msg.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
+#include "replication/read/read.h"
+#include "replication/read/read_item.h"
+
+/* ---- Rights ----------------------------------------------------------------------------- */
+
+static bool pep_notify_is_in_group(const Store__RosterRow *row,
+                                   const Store__ItemOptions *options)
+{
+    for (size_t i = 0; i < row->n_groups; i++)
+        for (size_t j = 0; j < options->n_groups; j++)
+            if (strcmp(row->groups[i], options->groups[j]) == 0)
+                return true;
+    return false;
+}
+
+/* options: whose groups count; NULL: any. */
+static bool pep_notify_is_contact(const struct statedb_view *view, struct span owner,
+                                  struct span reader, const Store__ItemOptions *options)
+{
+    Store__RosterRow *row = NULL;
+
+    if (read_roster_item(view, owner, im_bare(reader), &row) != 1)
+        return false;
+    const bool is_one = row->is_from && (!options || pep_notify_is_in_group(row, options));
+    store__roster_row__free_unpacked(row, NULL);
+    return is_one;
+}
+
+bool pep_notify_is_trusted(const struct statedb_view *view, struct span owner,
+                           struct span reader)
+{
+    return pep_notify_is_contact(view, owner, reader, NULL) &&
+           read_is_blocked(view, owner, reader) == 0;
+}
+
+bool pep_notify_may_see(const struct statedb_view *view, struct span owner,
+                        const Store__ItemOptions *options, struct span reader)
+{
+    if (span_equal(owner, im_bare(reader)))
+        return true;
+    switch (options->access) {
+    case STORE__ITEM_ACCESS__ACCESS_OPEN:
+        return read_is_blocked(view, owner, reader) == 0;
+    case STORE__ITEM_ACCESS__ACCESS_PRESENCE:
+        return pep_notify_is_trusted(view, owner, reader);
+    case STORE__ITEM_ACCESS__ACCESS_ROSTER:
+        return pep_notify_is_contact(view, owner, reader, options) &&
+               read_is_blocked(view, owner, reader) == 0;
+    case STORE__ITEM_ACCESS__ACCESS_WHITELIST:
+    case _STORE__ITEM_ACCESS_IS_INT_SIZE:
+        break;
+    }
+    return false;
+}
+
+static bool pep_notify_is_subscriber(const Store__ItemOptions *options, struct span reader)
+{
+    for (size_t i = 0; i < options->n_subscribers; i++)
+        if (span_is(reader, options->subscribers[i]))
+            return true;
+    return false;
+}
+
+/* ---- Events ----------------------------------------------------------------------------- */
+
+/* Owner, node and item: an event takes the place of a former one about the same that waits. */
+static void pep_notify_subject(const Store__FeedRow *row, struct strbuf *out)
+{
+    const bool has_item = row->step <= STORE__ITEM_STEP__KIND__RETRACT;
+
+    strbuf_add_text(out, row->user);
+    strbuf_add_byte(out, '\0');
+    strbuf_add_text(out, row->contact);
+    strbuf_add_byte(out, '\0');
+    if (has_item)
+        strbuf_add_text(out, row->item);
+    else
+        strbuf_printf(out, "%c%d", '\1', (int)row->step); /* no id has such a letter */
+}
+
+static struct span pep_notify_node(const struct packet *p)
+{
+    const struct span node = span_from(p->origin_id, p->from.size + 1);
+    return span_first(node, span_index(node, '\0'));
+}
+
+static struct packet *pep_notify_packet(const Store__FeedRow *row, uint64_t stamp_us)
+{
+    CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
+    const size_t size = store__feed_row__get_packed_size(row);
+
+    pep_notify_subject(row, &subject);
+    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
+    return packet_new(&(struct packet){.kind = PACKET_EVENT,
+                                       .class = PACKET_PASS,
+                                       .from = span_text(row->user),
+                                       .origin_id = strbuf_span(&subject),
+                                       .body = span_of(body.data, size),
+                                       .event_number = row->item_number,
+                                       .stamp_us = stamp_us});
+}
+
+/* The event of a row of the feed; NULL when its item is gone: then a later row says so. */
+static struct packet *pep_notify_packet_of(const struct statedb_view *view,
+                                           const Store__FeedRow *row)
+{
+    Store__FeedRow event = *row;
+    Store__ItemRow *item = NULL;
+
+    if (row->step != STORE__ITEM_STEP__KIND__PUBLISH)
+        return pep_notify_packet(&event, 0);
+    if (read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
+                     &item) != 1)
+        return NULL;
+    event.body = item->payload;
+    struct packet *p = pep_notify_packet(&event, item->stamp_us);
+    store__item_row__free_unpacked(item, NULL);
+    return p;
+}
+
+/* ---- What a client wishes --------------------------------------------------------------- */
+
+static bool pep_notify_has(struct span nodes, struct span node)
+{
+    while (nodes.size) {
+        const struct span name = span_first(nodes, span_index(nodes, '\0'));
+        if (span_equal(name, node))
+            return true;
+        nodes = span_from(nodes, name.size + 1);
+    }
+    return false;
+}
+
+/* Whether one of the nodes is not among those that are known. */
+static bool pep_notify_has_new(struct span nodes, struct span known)
+{
+    while (nodes.size) {
+        const struct span name = span_first(nodes, span_index(nodes, '\0'));
+        if (!pep_notify_has(known, name))
+            return true;
+        nodes = span_from(nodes, name.size + 1);
+    }
+    return false;
+}
+
+static void pep_notify_drop_waiting(struct pep_notify *e)
+{
+    for (size_t i = 0; i < e->waiting_count; i++)
+        packet_unref(e->waiting[i]);
+    free((void *)e->waiting);
+    e->waiting = NULL;
+    e->waiting_count = e->waiting_size = 0;
+}
+
+void pep_notify_done(struct pep_notify *e)
+{
+    pep_notify_drop_waiting(e);
+    strbuf_done(&e->wishes);
+}
+
+static bool pep_notify_is_full(const struct pep_notify *e, const struct packet *p)
+{
+    return e->waiting_count == PEP_NOTIFY_WAITING_MAX ||
+           (e->waiting_count && e->waiting_size + p->body.size > PEP_NOTIFY_WAITING_SIZE_MAX);
+}
+
+static void pep_notify_forget_oldest(struct pep_notify *e)
+{
+    e->waiting_size -= e->waiting[0]->body.size;
+    packet_unref(e->waiting[0]);
+    e->waiting_count--;
+    memmove((void *)e->waiting, (void *)(e->waiting + 1), e->waiting_count * sizeof(void *));
+}
+
+static void pep_notify_wait(struct pep_notify *e, struct packet *p)
+{
+    while (e->waiting && pep_notify_is_full(e, p))
+        pep_notify_forget_oldest(e);
+    if (!e->waiting)
+        e->waiting = (struct packet **)mem_zeroed(PEP_NOTIFY_WAITING_MAX, sizeof(void *));
+    e->waiting_size += p->body.size;
+    e->waiting[e->waiting_count++] = packet_ref(p);
+}
+
+/* Hands an event that its user may see to a session. */
+static void pep_notify_offer(struct session *s, struct packet *p, bool is_delayed)
+{
+    struct pep_notify *e = &s->eventing;
+
+    if (!s->live.is_available || s->is_ending || p->event_number <= e->told_number ||
+        live_session_has_event(&s->live, p->event_number, UINT64_MAX)) /* as a last item */
+        return;
+    if (e->state == PEP_NOTIFY_ASKING)
+        pep_notify_wait(e, p);
+    else if (e->state == PEP_NOTIFY_ON &&
+             pep_notify_has(strbuf_span(&e->wishes), pep_notify_node(p)))
+        session_output_event(s, p, is_delayed);
+}
+
+/* ---- The last items --------------------------------------------------------------------- */
+
+/* One session that is told the last items of one user. */
+struct pep_notify_last {
+    struct session *session;
+    struct span owner;
+    struct span known;  /* nodes of which it has been told before */
+    bool is_subscribed; /* it sees the owner since just now */
+    const char *node;
+};
+
+static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packet *p)
+{
+    for (size_t i = 0; i < e->waiting_count; i++)
+        if (span_equal(e->waiting[i]->origin_id, p->origin_id))
+            return true;
+    return false;
+}
+
+static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, void *arg)
+{
+    const struct pep_notify_last *last = arg;
+    struct session *s = last->session;
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    row.kind = STORE__FEED_ROW__KIND__ITEM;
+    row.user = packet_borrowed(last->owner);
+    row.contact = (char *)(uintptr_t)last->node;
+    row.step = STORE__ITEM_STEP__KIND__PUBLISH;
+    row.item = item->id;
+    row.item_number = number;
+    row.body = item->payload;
+    struct packet *p = pep_notify_packet(&row, item->stamp_us);
+    if (!pep_notify_is_waiting(&s->eventing, p))
+        session_output_event(s, p, true);
+    packet_unref(p);
+    return false; /* the newest one comes first */
+}
+
+static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+{
+    struct pep_notify_last *last = arg;
+    const struct session *s = last->session;
+    const struct statedb_view *view = im_view(s->worker->im);
+    const bool is_meant =
+        row->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE ||
+        (row->options->last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && last->is_subscribed);
+
+    if (row->count == 0 || !is_meant || pep_notify_has(last->known, node) ||
+        !pep_notify_has(strbuf_span(&s->eventing.wishes), node) ||
+        !pep_notify_may_see(view, last->owner, row->options, session_info_address(s)))
+        return true;
+    CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
+    last->node = name;
+    if (read_item_each(view, last->owner, node, pep_notify_last_item, last) < 0)
+        log_error("im: PEP items cannot be read", LOG_SPAN("user", last->owner));
+    return true;
+}
+
+static void pep_notify_tell_last_of(struct session *s, struct span owner, struct span known,
+                                    bool is_subscribed)
+{
+    struct pep_notify_last last = {
+        .session = s, .known = known, .is_subscribed = is_subscribed};
+
+    if (!span_equal(owner, s->live.bare) && user_blocks(s->user, owner))
+        return;
+    CLEANUP(mem_release) char *name = mem_text(owner.ptr, owner.size);
+    last.owner = span_text(name);
+    if (read_item_nodes(im_view(s->worker->im), owner, pep_notify_last_node, &last) < 0)
+        log_error("im: PEP nodes cannot be read", LOG_SPAN("user", owner));
+}
+
+static void pep_notify_last_contact(struct span contact, struct user_contact c, void *arg)
+{
+    const struct pep_notify_last *last = arg;
+    if (c.is_to && im_is_local(last->session->worker->im, contact) &&
+        !span_equal(contact, last->session->live.bare))
+        pep_notify_tell_last_of(last->session, contact, last->known, false);
+}
+
+/* Of all whom the session's user sees, the user's own first. */
+static void pep_notify_tell_last(struct session *s, struct span known)
+{
+    struct pep_notify_last last = {.session = s, .known = known};
+
+    s->eventing.is_telling = true;
+    pep_notify_tell_last_of(s, s->live.bare, known, false);
+    user_each_contact(s->user, pep_notify_last_contact, &last);
+    s->eventing.is_telling = false;
+    pep_notify_tell_written(s);
+}
+
+void pep_notify_befriended(struct user *u, struct span contact)
+{
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (s->live.is_available && s->eventing.state == PEP_NOTIFY_ON)
+            pep_notify_tell_last_of(s, contact, SPAN(""), true);
+}
+
+/* ---- A session goes on here ------------------------------------------------------------- */
+
+static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
+{
+    struct session *s = arg;
+    struct pep_notify *e = &s->eventing;
+    const struct statedb_view *view = im_view(s->worker->im);
+    const struct span owner = span_text(row->user);
+    Store__ItemNodeRow *node = NULL;
+
+    e->told_number = row->item_number;
+    if (!pep_notify_has(strbuf_span(&e->wishes), span_text(row->contact)) ||
+        live_session_has_event(&s->live, row->item_number, e->resumed_h) ||
+        (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1))
+        return;
+    const Store__ItemOptions *options = row->options ? row->options : node->options;
+    const bool is_told = span_equal(owner, s->live.bare) ||
+                         user_contact(s->user, owner).is_to ||
+                         pep_notify_is_subscriber(options, s->live.bare);
+    struct packet *p =
+        is_told && pep_notify_may_see(view, owner, options, session_info_address(s))
+            ? pep_notify_packet_of(view, row)
+            : NULL;
+    if (p)
+        session_output_event(s, p, true);
+    packet_unref(p);
+    if (node)
+        store__item_node_row__free_unpacked(node, NULL);
+}
+
+static void pep_notify_replay(struct session *s)
+{
+    if (!recent_changes_each_item(&s->worker->recent, s->eventing.since_index,
+                                  pep_notify_replay_row, s))
+        pep_notify_tell_last(s, SPAN("")); /* too much has been published since */
+}
+
+void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms)
+{
+    const uint64_t known = recent_changes_index(&s->worker->recent, since_ms);
+
+    if (!s->live.is_available)
+        return;
+    s->eventing.state = PEP_NOTIFY_RESUMED;
+    s->eventing.since_index = known > bind_index ? known : bind_index;
+    s->eventing.resumed_h = s->outbound.acked_seq;
+}
+
+/* ---- Of a session ----------------------------------------------------------------------- */
+
+void pep_notify_ask(struct session *s)
+{
+    if (s->eventing.state == PEP_NOTIFY_OFF)
+        s->eventing.state = PEP_NOTIFY_ASKING;
+}
+
+void pep_notify_wish(struct session *s, struct span nodes)
+{
+    struct pep_notify *e = &s->eventing;
+    CLEANUP(strbuf_done) struct strbuf known = e->wishes;
+    const enum pep_notify_state former = e->state;
+
+    e->wishes = (struct strbuf){0};
+    e->state = nodes.size ? PEP_NOTIFY_ON : PEP_NOTIFY_OFF;
+    if (nodes.size)
+        strbuf_add(&e->wishes, nodes);
+    if (former == PEP_NOTIFY_RESUMED) {
+        if (nodes.size)
+            pep_notify_replay(s);
+        return;
+    }
+    for (size_t i = 0; i < e->waiting_count; i++)
+        pep_notify_offer(s, e->waiting[i], false);
+    if (s->live.is_available && pep_notify_has_new(nodes, strbuf_span(&known)))
+        pep_notify_tell_last(s, strbuf_span(&known));
+    pep_notify_drop_waiting(e);
+}
+
+bool pep_notify_is_wished(const struct session *s, struct span node)
+{
+    return s->eventing.state == PEP_NOTIFY_ON &&
+           pep_notify_has(strbuf_span(&s->eventing.wishes), node);
+}
+
+void pep_notify_written(struct session *s, uint64_t event_number, uint64_t seq)
+{
+    live_session_add_event(&s->live, event_number, seq);
+    s->eventing.is_untold = s->is_resumable;
+}
+
+void pep_notify_tell_written(struct session *s)
+{
+    if (!s->eventing.is_untold || s->eventing.is_telling || s->is_ending)
+        return;
+    s->eventing.is_untold = false;
+    live_send_tell(s, 0, NULL);
+}
+
+/* ---- What is published ------------------------------------------------------------------ */
+
+struct pep_notify_audience {
+    struct user *owner;
+    const Store__ItemOptions *options;
+    struct actor_msg_fan fan;
+};
+
+static void pep_notify_tell_contact(struct span contact, struct user_contact c, void *arg)
+{
+    struct pep_notify_audience *a = arg;
+    const struct im *im = a->owner->worker->im;
+
+    if (c.is_from && im_is_local(im, contact) && !user_blocks(a->owner, contact) &&
+        !span_equal(contact, user_name(a->owner)) &&
+        (a->options->access != STORE__ITEM_ACCESS__ACCESS_ROSTER ||
+         pep_notify_may_see(im_view(im), user_name(a->owner), a->options, contact)))
+        actor_msg_fan_add(&a->fan, contact);
+}
+
+/* Those who see the owner's presence have been told. */
+static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
+{
+    const Store__ItemOptions *options = a->options;
+
+    for (size_t i = 0; i < options->n_subscribers; i++) {
+        const struct span reader = span_text(options->subscribers[i]);
+        if (options->access == STORE__ITEM_ACCESS__ACCESS_OPEN &&
+            !user_contact(a->owner, reader).is_from && !user_blocks(a->owner, reader))
+            actor_msg_fan_add(&a->fan, reader);
+    }
+}
+
+static void pep_notify_tell(struct im_worker *w, struct span owner,
+                            const Store__ItemOptions *options, struct packet *p, uint64_t index)
+{
+    struct user *u = user_made(w, owner); /* nobody need be there for others to be told */
+    struct pep_notify_audience a = {
+        .owner = u,
+        .options = options,
+        .fan = {.from = w, .kind = ACTOR_MSG_EVENT, .packet = p, .after_index = index}};
+
+    actor_msg_fan_open(&a.fan);
+    actor_msg_fan_add(&a.fan, owner);
+    if (options->access != STORE__ITEM_ACCESS__ACCESS_WHITELIST)
+        user_each_contact(u, pep_notify_tell_contact, &a);
+    pep_notify_tell_subscribers(&a);
+    actor_msg_fan_close(&a.fan);
+    user_release(u);
+}
+
+/* The owner's clients are served here: their front ends may have something to say of it. */
+static void pep_notify_tell_fronts(struct im_worker *w, const Store__FeedRow *row)
+{
+    const struct user *u = user_find(w, span_text(row->user));
+
+    for (struct session *s = u ? u->sessions : NULL; s; s = s->next)
+        if (s->front && s->front->published)
+            s->front->published(s->arg, span_text(row->contact));
+}
+
+void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
+{
+    const struct statedb_view *view = im_view(w->im);
+    const struct span owner = span_text(row->user);
+    Store__ItemNodeRow *node = NULL;
+
+    recent_changes_published(&w->recent, index, row);
+    if (im_worker_of(w->im, owner) != w)
+        return;
+    pep_notify_tell_fronts(w, row);
+    if (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1)
+        return; /* it was deleted, which a later row says */
+    struct packet *p = pep_notify_packet_of(view, row);
+    if (p)
+        pep_notify_tell(w, owner, row->options ? row->options : node->options, p, index);
+    packet_unref(p);
+    if (node)
+        store__item_node_row__free_unpacked(node, NULL);
+}
+
+void pep_notify_received(struct im_worker *w, struct span user, struct packet *p)
+{
+    struct user *u = user_find(w, user);
+
+    if (!u || !u->sessions || (!span_equal(user, p->from) && user_blocks(u, p->from)))
+        return;
+    for (struct session *s = u->sessions; s; s = s->next)
+        pep_notify_offer(s, p, false);
+}

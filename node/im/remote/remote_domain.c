@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/remote/remote_domain.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+#include "node/im/message/delivery.h"
+#include "node/im/presence/availability.h"
+#include "node/im/remote/remote_input.h"
+#include "node/im/remote/remote_outbox.h"
+#include "node/im/remote/remote_presence.h"
+#include "replication/read/read.h"
+
+/* A domain as its worker knows it. Those that are gone stay: there are few. */
+struct gate_place {
+    char *domain;
+    struct gate *here; /* NULL: this node has no connection */
+    struct {
+        uint64_t id, epoch;
+    } nodes[REMOTE_DOMAIN_NODES_MAX]; /* that have one; id 0: free */
+    struct remote_input_queue works;  /* from the gate */
+    struct remote_outbox queue;       /* to it */
+    bool is_held;
+    bool is_reached; /* some node has a connection */
+    bool is_serving; /* ours is the one */
+};
+
+struct gate {
+    struct im_worker *worker;
+    struct gate_place *place;
+    const struct gate_front *front;
+    void *arg;
+};
+
+/* ---- Who has what ----------------------------------------------------------------------- */
+
+struct remote_domain_walk {
+    bool (*each)(struct span domain, void *arg);
+    void *arg;
+};
+
+static bool remote_domain_walk_row(struct span name, const Store__SettingRow *row, void *arg)
+{
+    const struct remote_domain_walk *walk = arg;
+    const struct span prefix = SPAN(ROUTING_SETTING);
+    (void)row;
+    return !span_has_prefix(name, prefix) ||
+           walk->each(span_from(name, prefix.size), walk->arg);
+}
+
+void remote_domain_each(const struct im *im, bool (*each)(struct span domain, void *arg),
+                        void *arg)
+{
+    struct remote_domain_walk walk = {each, arg};
+    (void)read_settings(im_view(im), remote_domain_walk_row, &walk);
+}
+
+static void remote_domain_counted(void *arg);
+static void remote_domain_pass(void *arg, struct actor_msg *n);
+static void remote_domain_hand(void *arg, const struct packet *p);
+
+static struct gate_place *remote_domain_place(struct im_worker *w, struct span domain)
+{
+    struct gate_place *place = hashmap_find(&w->gates, domain);
+    if (!place) {
+        place = mem_zeroed(1, sizeof(*place));
+        place->domain = mem_text(domain.ptr, domain.size);
+        place->works = (struct remote_input_queue){.worker = w,
+                                                   .pass = remote_domain_pass,
+                                                   .counted = remote_domain_counted,
+                                                   .arg = place};
+        remote_outbox_open(&place->queue, w, place->domain);
+        place->queue.hand = remote_domain_hand;
+        place->queue.arg = place;
+        (void)hashmap_set(&w->gates, span_text(place->domain), place);
+    }
+    return place;
+}
+
+static void remote_domain_say(struct im_worker *w, uint64_t to, struct span user,
+                              Live__Gate *gate, uint64_t after_index)
+{
+    Live__Note note = LIVE__NOTE__INIT;
+    note.after_index = after_index;
+    note.body_case = LIVE__NOTE__BODY_GATE;
+    note.gate = gate;
+    if (w->is_open && !w->is_closing && w->peer_count > 0)
+        live_send_say(w, to, user, &note);
+}
+
+static void remote_domain_tell_place(struct im_worker *w, uint64_t to,
+                                     const struct gate_place *place)
+{
+    Live__Gate news = LIVE__GATE__INIT;
+    news.is_news = true;
+    news.is_open = place->here != NULL;
+    news.node_epoch = w->im->config.node_epoch;
+    remote_domain_say(w, to, span_text(place->domain), &news, 0);
+}
+
+void remote_domain_tell(struct im_worker *w, uint64_t to)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
+        remote_domain_tell_place(w, to, value);
+}
+
+/* The node whose connection serves; 0: nobody can be reached. */
+static uint64_t remote_domain_node(const struct im_worker *w, const struct gate_place *place)
+{
+    uint64_t node = place->here ? w->im->config.node_id : 0;
+    for (size_t i = 0; i < REMOTE_DOMAIN_NODES_MAX; i++) {
+        const uint64_t id = place->nodes[i].id;
+        if (id && (!node || id < node) && im_worker_has_peer(w, id, place->nodes[i].epoch))
+            node = id;
+    }
+    return node;
+}
+
+uint64_t remote_domain_where(const struct im_worker *w, struct span address)
+{
+    const struct gate_place *place = hashmap_find(&w->gates, routing_domain(address));
+    return place ? remote_domain_node(w, place) : 0;
+}
+
+/* A connection has come at a node, or one has gone (0): tells the users here. */
+static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
+                                  uint64_t opened_at)
+{
+    const uint64_t node = remote_domain_node(w, place);
+    const bool was_reached = place->is_reached, was_serving = place->is_serving;
+    place->is_reached = node != 0;
+    place->is_serving = node == w->im->config.node_id;
+    if (opened_at || place->is_reached != was_reached)
+        remote_presence_tell(w->im, span_text(place->domain), opened_at, place->is_reached);
+    if (place->is_serving && !was_serving)
+        remote_outbox_begin(&place->queue);
+}
+
+void remote_domain_peers_changed(struct im_worker *w)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
+        remote_domain_changed(w, value, 0);
+}
+
+static void remote_domain_hear_news(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    struct gate_place *place = remote_domain_place(w, span_text(note->user));
+    const Live__Gate *news = note->gate;
+    size_t at = 0, free_at = REMOTE_DOMAIN_NODES_MAX;
+    for (; at < REMOTE_DOMAIN_NODES_MAX && place->nodes[at].id != from; at++)
+        if (place->nodes[at].id == 0)
+            free_at = at;
+    at = at < REMOTE_DOMAIN_NODES_MAX ? at : free_at;
+    if (at == REMOTE_DOMAIN_NODES_MAX)
+        return; /* enough others have one */
+    place->nodes[at].id = news->is_open ? from : 0;
+    place->nodes[at].epoch = news->node_epoch;
+    remote_domain_changed(w, place, news->is_open ? from : 0);
+}
+
+/* ---- To a gate -------------------------------------------------------------------------- */
+
+/* after_index: what has to come before it. may_pass: to another node. */
+static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
+                                 const struct actor_msg *n, bool may_pass)
+{
+    const uint64_t node = may_pass ? remote_domain_node(w, place) : 0;
+    const char *reason = n->kind == ACTOR_MSG_BOUNCE ? n->reason : NULL;
+    if (place->here && (!may_pass || node == w->im->config.node_id)) {
+        place->here->front->packet(place->here->arg, n->packet, reason);
+    } else if (node) {
+        Live__Gate gate = LIVE__GATE__INIT;
+        struct packet_row row;
+        packet_borrow_row(n->packet, &row);
+        gate.stanza = &row.message;
+        gate.reason = packet_borrowed(span_text(reason));
+        remote_domain_say(w, node, span_text(place->domain), &gate, n->after_index);
+    } else if (!reason) {
+        delivery_bounce(w, n->packet,
+                        im_realm(w->im, n->packet->to) == ROUTING_COMPONENT
+                            ? "remote-server-timeout"
+                            : "remote-server-not-found");
+    }
+}
+
+static void remote_domain_presence(struct im_worker *w, struct gate_place *place,
+                                   struct presence *p, bool may_pass)
+{
+    /* Every node knows who is there, and tells its own gate. */
+    const bool is_told = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
+    const uint64_t node = may_pass && !is_told ? remote_domain_node(w, place) : 0;
+    if (place->here && (node == 0 || node == w->im->config.node_id)) {
+        place->here->front->presence(place->here->arg, p);
+    } else if (node) {
+        Live__Gate gate = LIVE__GATE__INIT;
+        Live__Presence presence;
+        live_session_fill_presence(p, &presence);
+        gate.presence = &presence;
+        remote_domain_say(w, node, span_text(place->domain), &gate, 0);
+    }
+}
+
+/* One that was sent to many, or asks: as it is for this contact. */
+static void remote_domain_presence_to(struct im_worker *w, struct gate_place *place,
+                                      struct span to, const struct actor_msg *n)
+{
+    struct presence fields = *n->presence;
+    if (n->kind == ACTOR_MSG_PROBE)
+        fields.kind = PRESENCE_PROBE;
+    if (span_is_none(fields.to))
+        fields.to = to;
+    struct presence *p = presence_new(&fields);
+    remote_domain_presence(w, place, p, true);
+    presence_unref(p);
+}
+
+void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n)
+{
+    const struct span domain = routing_domain(to);
+    /* What somebody writes to any other domain leaves nothing behind. */
+    const bool is_known =
+        hashmap_find(&w->gates, domain) || im_realm(w->im, domain) == ROUTING_COMPONENT;
+    struct gate_place *place = is_known ? remote_domain_place(w, domain) : NULL;
+    if (!place && n->kind == ACTOR_MSG_PACKET)
+        delivery_bounce(w, n->packet, "remote-server-not-found");
+    if (!place)
+        return;
+    if (n->kind == ACTOR_MSG_PACKET || n->kind == ACTOR_MSG_BOUNCE)
+        remote_domain_packet(w, place, n, true);
+    else if (n->kind == ACTOR_MSG_PRESENCE || n->kind == ACTOR_MSG_PROBE)
+        remote_domain_presence_to(w, place, to, n);
+}
+
+void remote_domain_answer(struct im_worker *w, struct packet *p)
+{
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(n, im_bare(p->to));
+    n->packet = packet_ref(p);
+    actor_msg_send(w, n);
+}
+
+static void remote_domain_hand(void *arg, const struct packet *p)
+{
+    const struct gate *gate = ((const struct gate_place *)arg)->here;
+    gate->front->packet(gate->arg, p, NULL);
+}
+
+void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
+                       const Store__MessageRow *message)
+{
+    struct gate_place *place = hashmap_find(&w->gates, routing_domain(span_text(row->user)));
+    if (!place || !place->is_serving)
+        return;
+    struct packet *p = message ? packet_of_row(message, index) : NULL;
+    struct presence *asked = row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION
+                                 ? presence_of_row(row, span_text(row->user))
+                                 : NULL;
+    if (p)
+        remote_outbox_put(&place->queue, p);
+    if (asked)
+        place->here->front->presence(place->here->arg, asked);
+    packet_unref(p);
+    presence_unref(asked);
+}
+
+void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
+                             struct span contact)
+{
+    const struct presence fields = {.kind = PRESENCE_PROBE, .from = contact, .to = user};
+    Live__Gate gate = LIVE__GATE__INIT;
+    Live__Presence presence;
+    if (node == w->im->config.node_id) {
+        availability_probed(w, user, contact, 0);
+        return;
+    }
+    struct presence *probe = presence_new(&fields);
+    live_session_fill_presence(probe, &presence);
+    gate.presence = &presence;
+    remote_domain_say(w, node, user, &gate, 0);
+    presence_unref(probe);
+}
+
+/* ---- From other nodes ------------------------------------------------------------------- */
+
+/* For a user of ours, from a gate or on behalf of its contact. */
+static void remote_domain_heard_for_user(struct im_worker *w, struct span user,
+                                         struct presence *p)
+{
+    if (p && p->kind == PRESENCE_PROBE)
+        availability_probed(w, user, p->from, 0);
+    else if (p)
+        availability_received(w, user, p, true);
+}
+
+void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    const struct span user = span_text(note->user);
+    const Live__Gate *gate = note->gate;
+    struct presence *presence = live_session_presence(gate->presence);
+    if (im_is_local(w->im, user)) {
+        remote_domain_heard_for_user(w, user, presence);
+    } else if (gate->is_news) {
+        remote_domain_hear_news(w, from, note);
+    } else if (presence) {
+        remote_domain_presence(w, remote_domain_place(w, user), presence, false);
+    } else if (gate->stanza) {
+        const struct actor_msg n = {.kind = *gate->reason ? ACTOR_MSG_BOUNCE : ACTOR_MSG_PACKET,
+                                    .packet = packet_of_row(gate->stanza, 0),
+                                    .reason = packet_reason(gate->reason)};
+        remote_domain_packet(w, remote_domain_place(w, user), &n, false);
+        packet_unref(n.packet);
+    }
+    presence_unref(presence);
+}
+
+/* ---- From a gate ------------------------------------------------------------------------ */
+
+static void remote_domain_counted(void *arg)
+{
+    struct gate_place *place = arg;
+    const bool is_held = place->works.count >= (place->is_held ? REMOTE_DOMAIN_WORKS_MAX / 2
+                                                               : REMOTE_DOMAIN_WORKS_MAX);
+    if (is_held != place->is_held && place->here)
+        place->here->front->window(place->here->arg, !is_held);
+    place->is_held = is_held;
+}
+
+/* Its turn has come. Presence the user's clients at all nodes are shown. */
+static void remote_domain_pass(void *arg, struct actor_msg *n)
+{
+    const struct gate_place *place = arg;
+    struct im_worker *w = place->works.worker;
+    Live__Gate gate = LIVE__GATE__INIT;
+    Live__Presence presence;
+    if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
+        live_session_fill_presence(n->presence, &presence);
+        gate.presence = &presence;
+        remote_domain_say(w, 0, im_bare(n->presence->to), &gate, n->after_index);
+    }
+    actor_msg_send(w, n);
+}
+
+void remote_domain_send(struct gate *g, struct packet *p)
+{
+    struct im_worker *w = g->worker;
+    if (!w->is_open || w->is_closing)
+        return;
+    if (p->class != PACKET_PASS && im_is_local(w->im, p->to)) {
+        remote_input_message(&g->place->works, p);
+        return;
+    }
+    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(note, im_bare(p->to));
+    note->packet = packet_ref(p);
+    remote_input_live(&g->place->works, note);
+}
+
+void remote_domain_send_presence(struct gate *g, struct presence *p)
+{
+    struct im_worker *w = g->worker;
+    if (!w->is_open || w->is_closing)
+        return;
+    if (presence_is_subscription(p) && im_is_local(w->im, p->to)) {
+        remote_input_subscription(&g->place->works, p);
+        return;
+    }
+    struct actor_msg *note =
+        actor_msg_new(p->kind == PRESENCE_PROBE ? ACTOR_MSG_PROBE : ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(note, im_bare(p->to));
+    note->presence = presence_ref(p);
+    note->is_directed = true;
+    remote_input_live(&g->place->works, note);
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+struct gate *remote_domain_open(struct im_worker *w, struct span domain,
+                                const struct gate_front *front, void *arg)
+{
+    struct gate *g = mem_zeroed(1, sizeof(*g));
+    struct gate_place *place = remote_domain_place(w, domain);
+    const struct gate *former = place->here;
+    *g = (struct gate){.worker = w, .place = place, .front = front, .arg = arg};
+    place->here = g;
+    if (former)
+        former->front->replaced(former->arg);
+    remote_domain_tell_place(w, 0, place);
+    remote_domain_changed(w, place, w->im->config.node_id);
+    if (place->is_held)
+        front->window(arg, false);
+    return g;
+}
+
+void remote_domain_close(struct gate *g)
+{
+    if (g->place->here == g) {
+        g->place->here = NULL;
+        remote_domain_tell_place(g->worker, 0, g->place);
+        remote_domain_changed(g->worker, g->place, 0);
+    }
+    free(g);
+}
+
+void remote_domain_stop(struct im_worker *w)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
+        remote_outbox_done(&((struct gate_place *)value)->queue);
+}
+
+void remote_domain_done(struct im_worker *w)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);) {
+        struct gate_place *place = value;
+        assert(!place->here);
+        free(place->domain);
+        free(place);
+    }
+    hashmap_done(&w->gates);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ordered input queue for stanzas from a remote domain (remote_domain.h). Persistent messages
+ * and subscription stanzas go into the log. For the same user, transient and persistent stanzas
+ * wait for each other, so messages stay in order and a contact's presence never overtakes its
+ * `subscribed`.
+ *
+ * Threads: the queue's worker. */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "node/im/stream/order_barrier.h"
+
+struct remote_input;
+struct im_worker;
+struct actor_msg;
+struct packet;
+struct presence;
+
+/* Initialize worker and the callbacks. The queue must outlive what is in flight; the worker
+ * waits for that. */
+struct remote_input_queue {
+    struct im_worker *worker;
+    struct remote_input *first, *last;
+    size_t count;
+    uint64_t last_index;           /* log index of the newest applied entry */
+    struct order_barrier_log said; /* recent transient stanzas */
+    /* A transient stanza may proceed. Takes ownership of n, whose after_index is set. */
+    void (*pass)(void *arg, struct actor_msg *n);
+    void (*counted)(void *arg); /* count has changed */
+    void *arg;
+};
+
+/* Queues a persistent message for a local user. It bounces if it is refused. */
+void remote_input_message(struct remote_input_queue *q, struct packet *p);
+/* Queues a subscription stanza for a local user. */
+void remote_input_subscription(struct remote_input_queue *q, const struct presence *p);
+/* Queues a transient stanza. Takes ownership of n. */
+void remote_input_live(struct remote_input_queue *q, struct actor_msg *n);

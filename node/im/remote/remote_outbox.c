@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/remote/remote_outbox.h"
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { REMOTE_OUTBOX_AGAIN_MS = 1000 };
+
+/* ---- The log ---------------------------------------------------------------------------- */
+
+/* One proposal at a time: under load each tells of many. */
+static void remote_outbox_tell(struct remote_outbox *q);
+
+static void remote_outbox_told(struct proposal *p, void *owner)
+{
+    struct remote_outbox *q = (struct remote_outbox *)p;
+    struct im_worker *w = q->worker;
+    (void)owner;
+    q->is_telling = false;
+    w->pending--;
+    if (p->rc == 0) {
+        q->told_to = q->telling_to;
+        remote_outbox_tell(q);
+    } else if (!w->is_closing) {
+        wheel_set(loop_wheel(w->loop), &q->again, im_worker_now_ms(w) + REMOTE_OUTBOX_AGAIN_MS);
+    }
+    im_worker_settled(w);
+}
+
+static void remote_outbox_tell(struct remote_outbox *q)
+{
+    struct im_worker *w = q->worker;
+    Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
+    Store__GateProgress *gates[] = {&gate};
+    Store__Progress progress = STORE__PROGRESS__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    if (q->is_telling || q->told_to >= q->handed_to)
+        return;
+    gate.domain = (char *)(uintptr_t)q->domain;
+    gate.last = q->telling_to = q->handed_to;
+    progress.gates = gates;
+    progress.n_gates = 1;
+    command.body_case = STORE__COMMAND__BODY_PROGRESS;
+    command.progress = &progress;
+    proposal_fill(&q->proposal, &command);
+    q->proposal.home = w->loop;
+    q->proposal.answered = remote_outbox_told;
+    q->is_telling = true;
+    w->pending++;
+    const int rc = replica_propose(im_replica(w->im), &q->proposal);
+    if (rc < 0) {
+        q->proposal.rc = rc;
+        remote_outbox_told(&q->proposal, NULL);
+    }
+}
+
+static void remote_outbox_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    remote_outbox_tell(arg);
+}
+
+/* ---- Handing over ----------------------------------------------------------------------- */
+
+static void remote_outbox_hand(struct remote_outbox *q, const struct packet *p)
+{
+    q->handed_to = p->index;
+    q->hand(q->arg, p);
+}
+
+void remote_outbox_put(struct remote_outbox *q, const struct packet *p)
+{
+    if (p->index <= q->handed_to)
+        return;
+    remote_outbox_hand(q, p);
+    remote_outbox_tell(q);
+}
+
+/* What the feed has yet to show comes from there. */
+static bool remote_outbox_row(uint64_t index, const Store__InboxRow *inbox, void *arg)
+{
+    struct remote_outbox *q = arg;
+    Store__MessageRow *row = NULL;
+    (void)inbox;
+    if (index > q->worker->feed.position)
+        return false;
+    if (read_message(im_view(q->worker->im), index, &row) == 1) {
+        struct packet *p = packet_of_row(row, index);
+        store__message_row__free_unpacked(row, NULL);
+        remote_outbox_hand(q, p);
+        packet_unref(p);
+    }
+    return true;
+}
+
+void remote_outbox_begin(struct remote_outbox *q)
+{
+    if (read_inbox(im_view(q->worker->im), span_text(q->domain), q->handed_to,
+                   remote_outbox_row, q) < 0)
+        log_error("im: stanzas queued for a component cannot be read",
+                  LOG_STR("domain", q->domain));
+    remote_outbox_tell(q);
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+void remote_outbox_open(struct remote_outbox *q, struct im_worker *w, const char *domain)
+{
+    q->worker = w;
+    q->domain = domain;
+    q->again = (struct wheel_timer){.expired = remote_outbox_due, .arg = q};
+}
+
+void remote_outbox_done(struct remote_outbox *q)
+{
+    wheel_cancel(loop_wheel(q->worker->loop), &q->again);
+    proposal_release(&q->proposal);
+}

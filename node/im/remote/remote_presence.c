@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/remote/remote_presence.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/availability.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/stream/session_output.h"
+
+/* ---- What was seen ---------------------------------------------------------------------- */
+
+void remote_presence_seen(struct user *u, const struct presence *p)
+{
+    if (p->kind == PRESENCE_UNAVAILABLE)
+        hashmap_remove(&u->seen_abroad, p->from);
+    else if (p->kind == PRESENCE_AVAILABLE &&
+             hashmap_count(&u->seen_abroad) < REMOTE_PRESENCE_SEEN_MAX)
+        hashmap_set(&u->seen_abroad, p->from, u);
+}
+
+/* Whoever was seen at the domain has left, as far as anybody here can know. */
+static void remote_presence_part(struct user *u, struct span domain)
+{
+    struct hashmap seen = u->seen_abroad;
+    struct span address;
+    u->seen_abroad = (struct hashmap){0};
+    for (size_t position = 0; hashmap_next(&seen, &position, &address, NULL);) {
+        if (!span_equal(routing_domain(address), domain)) {
+            hashmap_set(&u->seen_abroad, address, u);
+            continue;
+        }
+        const struct presence gone = {
+            .kind = PRESENCE_UNAVAILABLE, .from = address, .to = user_name(u)};
+        struct presence *p = presence_new(&gone);
+        availability_received(u->worker, user_name(u), p, true);
+        presence_unref(p);
+    }
+    hashmap_done(&seen);
+}
+
+/* ---- What can be reached ---------------------------------------------------------------- */
+
+struct remote_presence_news {
+    struct message message; /* first */
+    struct im_worker *worker;
+    char *domain;
+    uint64_t node;
+    bool is_reached;
+};
+
+struct remote_presence_meeting {
+    const struct remote_presence_news *news;
+    struct user *user;
+};
+
+void remote_presence_ask_again(struct im_worker *w, struct span user, struct span contact)
+{
+    const struct presence fields = {.kind = PRESENCE_ASK, .from = user, .to = contact};
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(n, contact);
+    n->presence = presence_new(&fields);
+    actor_msg_send(w, n);
+}
+
+static void remote_presence_meet(struct span contact, struct user_contact c, void *arg)
+{
+    const struct remote_presence_meeting *m = arg;
+    struct im_worker *w = m->user->worker;
+    if (!span_is(routing_domain(contact), m->news->domain) || user_blocks(m->user, contact))
+        return;
+    if (c.is_from)
+        remote_domain_introduce(w, m->news->node, user_name(m->user), contact);
+    if (c.is_to)
+        availability_ask(m->user, contact);
+    if (c.is_asked)
+        remote_presence_ask_again(w, user_name(m->user), contact);
+}
+
+static void remote_presence_hear(struct remote_presence_news *news)
+{
+    struct im_worker *w = news->worker;
+    const struct span domain = span_text(news->domain);
+    void *value = NULL;
+    if (news->is_reached)
+        hashmap_set(&w->abroad, domain, w);
+    else
+        hashmap_remove(&w->abroad, domain);
+    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
+        struct remote_presence_meeting meeting = {news, value};
+        if (!meeting.user->sessions)
+            continue;
+        if (!news->is_reached)
+            remote_presence_part(meeting.user, domain);
+        else if (news->node)
+            user_each_contact(meeting.user, remote_presence_meet, &meeting);
+    }
+}
+
+static void remote_presence_news_free(struct message *m)
+{
+    struct remote_presence_news *news = (struct remote_presence_news *)m;
+    free(news->domain);
+    free(news);
+}
+
+static void remote_presence_news_came(struct message *m, void *owner)
+{
+    struct remote_presence_news *news = (struct remote_presence_news *)m;
+    (void)owner;
+    if (news->worker->is_open && !news->worker->is_closing)
+        remote_presence_hear(news);
+    remote_presence_news_free(m);
+}
+
+void remote_presence_tell(struct im *im, struct span domain, uint64_t node, bool is_reached)
+{
+    for (unsigned i = 0; i < im->config.worker_count; i++) {
+        struct remote_presence_news *news = mem_zeroed(1, sizeof(*news));
+        news->message.deliver = remote_presence_news_came;
+        news->message.discard = remote_presence_news_free;
+        news->worker = im->workers[i];
+        news->domain = mem_text(domain.ptr, domain.size);
+        news->node = node;
+        news->is_reached = is_reached;
+        loop_reply(news->worker->loop, &news->message);
+    }
+}
+
+void remote_presence_done(struct im_worker *w)
+{
+    hashmap_done(&w->abroad);
+}

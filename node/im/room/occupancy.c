@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/room/occupancy.h"
+
+#include <stdlib.h>
+
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/room/room_catchup.h"
+#include "node/im/room/room_join.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read_room.h"
+
+/* ---- Who is where ----------------------------------------------------------------------- */
+
+struct occupancy_room *occupancy_find_room(const struct im_worker *w, struct span room)
+{
+    return hashmap_find(&w->rooms, room);
+}
+
+static void occupancy_free_row(struct occupancy_room *room)
+{
+    if (room->row)
+        store__room_row__free_unpacked(room->row, NULL);
+    room->row = NULL;
+}
+
+static void occupancy_read_row(const struct im_worker *w, struct occupancy_room *room)
+{
+    occupancy_free_row(room);
+    if (read_room(im_view(w->im), span_text(room->name), &room->row) < 0)
+        log_error("im: a room cannot be read", LOG_STR("room", room->name));
+}
+
+static struct occupancy_room *occupancy_made_room(struct im_worker *w, struct span name)
+{
+    struct occupancy_room *room = occupancy_find_room(w, name);
+    if (room)
+        return room;
+    room = mem_zeroed(1, sizeof(*room));
+    room->name = mem_text(name.ptr, name.size);
+    occupancy_read_row(w, room);
+    hashmap_set(&w->rooms, name, room);
+    return room;
+}
+
+struct occupancy *occupancy_find(const struct session *s, struct span room)
+{
+    struct occupancy *at = s->attendances;
+    while (at && !span_is(room, at->room->name))
+        at = at->next_entered;
+    return at;
+}
+
+static struct occupancy *occupancy_add(struct session *s, struct span room,
+                                       const Store__RoomOccupantRow *row)
+{
+    struct occupancy *at = occupancy_find(s, room);
+    if (!at) {
+        at = mem_zeroed(1, sizeof(*at));
+        at->session = s;
+        at->room = occupancy_made_room(s->worker, room);
+        at->next = at->room->first;
+        at->room->first = at;
+        at->next_entered = s->attendances;
+        s->attendances = at;
+    }
+    free(at->nick);
+    at->nick = mem_text(row->nick, strlen(row->nick));
+    at->role = row->role;
+    at->entered = row->entered;
+    return at;
+}
+
+static void occupancy_remove(struct occupancy *at)
+{
+    struct occupancy_room *room = at->room;
+    struct occupancy **where = &at->session->attendances;
+    while (*where != at)
+        where = &(*where)->next_entered;
+    *where = at->next_entered;
+    where = &room->first;
+    while (*where != at)
+        where = &(*where)->next;
+    *where = at->next;
+    if (!room->first) {
+        hashmap_remove(&at->session->worker->rooms, span_text(room->name));
+        occupancy_free_row(room);
+        free(room->name);
+        free(room);
+    }
+    free(at->nick);
+    free(at);
+}
+
+void occupancy_forget(struct session *s)
+{
+    while (s->attendances)
+        occupancy_remove(s->attendances);
+}
+
+static bool occupancy_restore_room(struct span room, void *arg)
+{
+    struct session *s = arg;
+    Store__RoomOccupantRow *row = NULL;
+    if (read_room_occupant(im_view(s->worker->im), room, session_info_id(s), &row) == 1) {
+        (void)occupancy_add(s, room, row);
+        store__room_occupant_row__free_unpacked(row, NULL);
+    }
+    return true;
+}
+
+void occupancy_restore(struct session *s)
+{
+    if (read_room_entered(im_view(s->worker->im), session_info_id(s), occupancy_restore_room,
+                          s) < 0)
+        log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
+}
+
+/* ---- Telling ---------------------------------------------------------------------------- */
+
+/* What one occupant may see of a row. */
+struct occupancy_sight {
+    bool is_own, is_address_shown;
+};
+
+static struct occupancy_sight occupancy_sight_of(const struct occupancy *at,
+                                                 const Store__FeedRow *row)
+{
+    const Store__RoomOccupantRow *occupant = row->room ? row->room->occupant : NULL;
+    const Store__RoomRow *room = at->room->row;
+    struct occupancy_sight sight = {.is_address_shown =
+                                        at->role == STORE__ROOM_ROLE__ROLE_MODERATOR ||
+                                        (room && room->config && room->config->is_open)};
+    if (occupant) /* several sessions of a user may share a nick */
+        sight.is_own =
+            span_equal(span_of(occupant->session_id.data, occupant->session_id.len),
+                       session_info_id(at->session)) ||
+            (strcmp(occupant->nick, at->nick) == 0 &&
+             span_equal(im_bare(span_text(occupant->address)), at->session->live.bare));
+    return sight;
+}
+
+static struct packet *occupancy_packet(const Store__FeedRow *row, struct occupancy_sight sight)
+{
+    CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
+    const size_t size = store__feed_row__get_packed_size(row);
+    const bool is_news =
+        row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && !sight.is_own && row->room;
+
+    if (is_news) { /* of an occupant the newest is enough for who takes nothing now */
+        const bool is_former = row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
+        strbuf_printf(&subject, "%s/%s", row->user,
+                      is_former ? row->room->former_nick : row->room->occupant->nick);
+    }
+    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
+    return packet_new(&(struct packet){.kind = PACKET_ROOM,
+                                       .class = PACKET_PASS,
+                                       .is_important = sight.is_own,
+                                       .is_own = sight.is_own,
+                                       .is_address_shown = sight.is_address_shown,
+                                       .from = span_text(row->user),
+                                       .room = span_text(row->user),
+                                       .origin_id = is_news ? strbuf_span(&subject) : SPAN_NONE,
+                                       .body = span_of(body.data, size)});
+}
+
+void occupancy_tell(const struct occupancy *at, const Store__FeedRow *row)
+{
+    struct packet *p = occupancy_packet(row, occupancy_sight_of(at, row));
+    session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
+    packet_unref(p);
+}
+
+void occupancy_tell_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    event.occupant = (Store__RoomOccupantRow *)(uintptr_t)row;
+    feed.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
+    feed.user = at->room->name;
+    feed.room = &event;
+    occupancy_tell(at, &feed);
+}
+
+/* To all here but one; who sees the same is handed the same packet. Of who is not inside only
+ * those hear who may see addresses: there is nothing else to be said of him. */
+static void occupancy_tell_all(const struct occupancy_room *room, const Store__FeedRow *row,
+                               const struct session *except)
+{
+    struct packet *packets[4] = {NULL};
+    for (const struct occupancy *at = room->first; at; at = at->next) {
+        const struct occupancy_sight sight = occupancy_sight_of(at, row);
+        struct packet **p = &packets[(sight.is_own ? 2 : 0) + (sight.is_address_shown ? 1 : 0)];
+        if (at->session == except ||
+            (row->kind == STORE__FEED_ROW__KIND__ROOM_AFFILIATED && !sight.is_address_shown))
+            continue;
+        if (!*p)
+            *p = occupancy_packet(row, sight);
+        session_output_packet(at->session, *p, PACKET_WRAP_NONE, false, false);
+    }
+    for (size_t i = 0; i < 4; i++)
+        packet_unref(packets[i]);
+}
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+/* One of several sessions with a nick is out of it: the others are shown what remains. */
+static void occupancy_tell_rest(const struct im_worker *w, const struct occupancy_room *room,
+                                const char *nick, const struct session *except)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+    if (read_room_nick(im_view(w->im), span_text(room->name), span_text(nick),
+                       &event.occupant) != 1)
+        return;
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
+    row.user = room->name;
+    row.room = &event;
+    occupancy_tell_all(room, &row, except);
+    store__room_occupant_row__free_unpacked(event.occupant, NULL);
+}
+
+static void occupancy_left(const struct im_worker *w, const struct occupancy_room *room,
+                           struct occupancy *own, const Store__FeedRow *row)
+{
+    const struct session *s = own ? own->session : NULL;
+    if (own)
+        occupancy_tell(own, row);
+    if (row->room->is_shared)
+        occupancy_tell_rest(w, room, row->room->occupant->nick, s);
+    else
+        occupancy_tell_all(room, row, s);
+    if (own)
+        occupancy_remove(own);
+}
+
+/* Two things are told: nobody has the former nick any more, and somebody has the new one. */
+static void occupancy_renamed(const struct im_worker *w, const struct occupancy_room *room,
+                              const struct occupancy *own, const Store__FeedRow *row)
+{
+    Store__FeedRow now = *row;
+    Store__RoomEvent event = *row->room;
+    event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
+    now.room = &event;
+    if (own)
+        occupancy_tell(own, row);
+    if (event.is_shared)
+        occupancy_tell_rest(w, room, event.former_nick, own ? own->session : NULL);
+    else
+        occupancy_tell_all(room, row, own ? own->session : NULL);
+    occupancy_tell_all(room, &now, NULL);
+}
+
+static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
+{
+    const Store__RoomEvent *event = row->room;
+    const Store__RoomOccupantRow *occupant = event->occupant;
+    const struct span name = span_text(row->user);
+    const struct occupancy_room *room = occupancy_find_room(w, name);
+    struct session *s = hashmap_find(
+        &w->sessions, span_of(occupant->session_id.data, occupant->session_id.len));
+    struct occupancy *own = s && room ? occupancy_find(s, name) : NULL;
+    const bool is_out = event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
+    const bool enters = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
+
+    if (own && !is_out)
+        (void)occupancy_add(s, name, occupant); /* it has another nick or role now */
+    if (room && is_out)
+        occupancy_left(w, room, own, row);
+    else if (room && event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED)
+        occupancy_renamed(w, room, own, row);
+    else if (room)
+        occupancy_tell_all(room, row, enters ? s : NULL);
+    if (s && enters)
+        room_join_show(occupancy_add(s, name, occupant), event);
+}
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+/* Each is told of its own nick, and nobody of others: all are out. */
+static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRow *row)
+{
+    for (struct occupancy *at = room->first, *next = NULL; at; at = next) {
+        Store__FeedRow own = *row;
+        Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+        Store__RoomOccupantRow occupant = STORE__ROOM_OCCUPANT_ROW__INIT;
+        if (row->room)
+            event = *row->room;
+        next = at->next;
+        occupant.nick = at->nick;
+        occupant.address = at->session->live.address;
+        event.occupant = &occupant;
+        own.room = &event;
+        occupancy_tell(at, &own);
+        occupancy_remove(at); /* the last one frees the room */
+    }
+}
+
+void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
+{
+    room_catchup_note(w, index, row);
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT) {
+        if (row->room && row->room->occupant)
+            occupancy_occupant(w, row);
+        return;
+    }
+    struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
+    if (!room)
+        return;
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED) {
+        occupancy_destroyed(room, row);
+        return;
+    }
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
+        occupancy_read_row(w, room);
+    occupancy_tell_all(room, row, NULL);
+}
+
+bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *message)
+{
+    const Store__RoomMessage *about = message->room;
+    const struct span nick = im_resource(span_text(message->to));
+    if (!about)
+        return false;
+    if (about->only_role && about->only_role != at->role)
+        return false;
+    return !*about->only_user || (span_is(at->session->live.bare, about->only_user) &&
+                                  (span_is_none(nick) || span_is(nick, at->nick)));
+}
+
+void occupancy_said(const struct occupancy_room *room, const Store__MessageRow *message,
+                    struct packet *p)
+{
+    for (const struct occupancy *at = room->first; at; at = at->next)
+        if (occupancy_is_meant(at, message))
+            session_output_packet(at->session, p, PACKET_WRAP_NONE, false, true);
+}

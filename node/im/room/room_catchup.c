@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/room/room_catchup.h"
+
+#include <stdlib.h>
+
+#include "base/sys/log.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/room/room_join.h"
+#include "node/im/session/takeover.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_feed.h"
+#include "replication/read/read_room.h"
+
+/* ---- Who has left ----------------------------------------------------------------------- */
+
+static bool room_catchup_is_departure(const Store__FeedRow *row)
+{
+    return row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room &&
+           row->room->occupant &&
+           (row->room->cause >= STORE__ROOM_EVENT__CAUSE__LEFT ||
+            row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED);
+}
+
+static void room_catchup_forget_oldest(struct room_catchup_log *log)
+{
+    struct room_catchup_departure *oldest =
+        &log->departures[log->forgotten_count++ % ROOM_CATCHUP_DEPARTURES_MAX];
+    log->size -= oldest->size;
+    free(oldest->row);
+    *oldest = (struct room_catchup_departure){0};
+}
+
+void room_catchup_note(struct im_worker *w, uint64_t index, const Store__FeedRow *row)
+{
+    struct room_catchup_log *log = &w->absences;
+    if (w->is_alone || !room_catchup_is_departure(row))
+        return;
+    if (!log->departures)
+        log->departures = mem_zeroed(ROOM_CATCHUP_DEPARTURES_MAX, sizeof(*log->departures));
+    const size_t size = store__feed_row__get_packed_size(row);
+    while (log->forgotten_count < log->count &&
+           (log->count - log->forgotten_count == ROOM_CATCHUP_DEPARTURES_MAX ||
+            log->size + size > ROOM_CATCHUP_SIZE_MAX))
+        room_catchup_forget_oldest(log);
+    struct room_catchup_departure *at =
+        &log->departures[log->count++ % ROOM_CATCHUP_DEPARTURES_MAX];
+    at->index = index;
+    at->size = size;
+    log->size += size;
+    at->row = mem_zeroed(at->size + 1, 1);
+    store__feed_row__pack(row, at->row);
+}
+
+void room_catchup_log_done(struct room_catchup_log *log)
+{
+    for (size_t i = 0; log->departures && i < ROOM_CATCHUP_DEPARTURES_MAX; i++)
+        free(log->departures[i].row);
+    free(log->departures);
+    *log = (struct room_catchup_log){0};
+}
+
+static bool room_catchup_has_nick(const struct session *s, struct span room, struct span nick)
+{
+    Store__RoomOccupantRow *row = NULL;
+    const int rc = read_room_nick(im_view(s->worker->im), room, nick, &row);
+    if (row)
+        store__room_occupant_row__free_unpacked(row, NULL);
+    return rc == 1;
+}
+
+static void room_catchup_tell_departure(struct session *s, const Store__FeedRow *row)
+{
+    const Store__RoomOccupantRow *who = row->room->occupant;
+    const struct span room = span_text(row->user);
+    const struct occupancy *at = occupancy_find(s, room);
+    const bool is_renamed = row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
+    const bool is_own =
+        span_equal(span_of(who->session_id.data, who->session_id.len), session_info_id(s));
+
+    if (at && !room_catchup_has_nick(
+                  s, room, span_text(is_renamed ? row->room->former_nick : who->nick))) {
+        occupancy_tell(at, row);
+    } else if (!at && is_own && !is_renamed) { /* it was put out, and is not in again */
+        struct occupancy_room former = {.name = row->user};
+        occupancy_tell(&(struct occupancy){.room = &former, .session = s, .nick = who->nick},
+                       row);
+    }
+}
+
+/* Departures after a log index. newcomer: from its room alone, those before it came in; NULL:
+ * all others. */
+static void room_catchup_departures(struct session *s, uint64_t after,
+                                    const struct occupancy *newcomer)
+{
+    const struct room_catchup_log *log = &s->worker->absences;
+    for (size_t i = log->forgotten_count; i < log->count; i++) {
+        const struct room_catchup_departure *d =
+            &log->departures[i % ROOM_CATCHUP_DEPARTURES_MAX];
+        if (d->index <= after)
+            continue;
+        Store__FeedRow *row = store__feed_row__unpack(NULL, d->size, d->row);
+        if (!row)
+            continue;
+        const struct occupancy *at = occupancy_find(s, span_text(row->user));
+        const bool is_former = at && d->index <= at->entered;
+        if (newcomer ? is_former && at == newcomer : !is_former)
+            room_catchup_tell_departure(s, row);
+        store__feed_row__free_unpacked(row, NULL);
+    }
+}
+
+/* ---- Who is there ----------------------------------------------------------------------- */
+
+struct room_catchup_walk {
+    const struct occupancy *at;
+    uint64_t after;
+};
+
+static bool room_catchup_occupant(const Store__RoomOccupantRow *row, void *arg)
+{
+    const struct room_catchup_walk *walk = arg;
+    if (row->changed > walk->after)
+        occupancy_tell_occupant(walk->at, row);
+    return true;
+}
+
+void room_catchup_changes(struct session *s, uint64_t after)
+{
+    room_catchup_departures(s, after, NULL);
+    for (const struct occupancy *at = s->attendances; at; at = at->next_entered) {
+        struct room_catchup_walk walk = {at, after};
+        if (!at->is_welcomed &&
+            read_room_occupants(im_view(s->worker->im), span_text(at->room->name),
+                                room_catchup_occupant, &walk) < 0)
+            log_error("im: occupants cannot be read", LOG_STR("room", at->room->name));
+    }
+}
+
+/* ---- What was said ---------------------------------------------------------------------- */
+
+static void room_catchup_add(struct room_catchup *a, uint64_t message)
+{
+    if (a->count == a->capacity) {
+        a->capacity = a->capacity ? a->capacity * 2 : 16;
+        a->messages = mem_resized(a->messages, a->capacity, sizeof(*a->messages));
+    }
+    a->messages[a->count++] = message;
+}
+
+static bool room_catchup_feed_row(uint64_t index, const Store__FeedRow *row,
+                                  const Store__MessageRow *message, void *arg)
+{
+    struct room_catchup *a = arg;
+    (void)row;
+    if (index > a->session->worker->feed.position)
+        return false;
+    if (message && !takeover_has(a->sent, index))
+        room_catchup_add(a, index);
+    return true;
+}
+
+static bool room_catchup_archive_row(const struct read_archive_row *row, void *arg)
+{
+    return room_catchup_feed_row(row->index, NULL, row->message, arg);
+}
+
+/* After so long an absence that the feed was trimmed the archive knows the rest. */
+static int room_catchup_read(struct room_catchup *a, struct span room, uint64_t after)
+{
+    const struct statedb_view *view = im_view(a->session->worker->im);
+    const struct read_archive_query query = {
+        .with = SPAN_NONE, .after = after, .max = UINT32_MAX};
+    const size_t count = a->count;
+    bool is_complete = false;
+    const int rc = read_feed_of(view, room, after, room_catchup_feed_row, a);
+    if (rc != 1)
+        return rc;
+    a->count = count;
+    return read_archive(view, room, &query, room_catchup_archive_row, a, &is_complete);
+}
+
+/* Messages that were about to be sent when newer ones were with the client already. */
+static void room_catchup_add_overtaken(struct room_catchup *a)
+{
+    for (size_t i = a->sent->had_count; i < a->sent->count; i++) {
+        Store__MessageRow *row = NULL;
+        const uint64_t message = a->sent->messages[i];
+        if (message > a->sent->position ||
+            read_message(im_view(a->session->worker->im), message, &row) != 1)
+            continue;
+        const struct occupancy *at =
+            row->room ? occupancy_find(a->session, im_bare(span_text(row->to))) : NULL;
+        if (at && message > at->entered) /* else it was of the welcome */
+            room_catchup_add(a, message);
+        store__message_row__free_unpacked(row, NULL);
+    }
+}
+
+static int room_catchup_order(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+void room_catchup_open(struct room_catchup *a, struct session *s,
+                       const struct takeover_sent *sent, uint64_t changes_after)
+{
+    int rc = 0;
+    *a = (struct room_catchup){.session = s, .sent = sent};
+    occupancy_restore(s);
+    for (struct occupancy *at = s->attendances; at && rc >= 0; at = at->next_entered) {
+        const bool knows = at->entered <= sent->position || takeover_has(sent, at->entered);
+        const uint64_t after = at->entered > sent->position ? at->entered : sent->position;
+        if (!knows) { /* it may have been inside before, and know those who were there */
+            room_catchup_departures(s, changes_after, at);
+            room_join_again(at, sent);
+            at->is_welcomed = true;
+        }
+        rc = room_catchup_read(a, span_text(at->room->name), after);
+    }
+    if (rc < 0)
+        log_error("im: room messages cannot be read", LOG_SPAN("user", s->live.bare));
+    if (s->attendances)
+        room_catchup_add_overtaken(a);
+    if (a->count)
+        qsort(a->messages, a->count, sizeof(*a->messages), room_catchup_order);
+}
+
+void room_catchup_show(struct room_catchup *a, uint64_t before)
+{
+    struct session *s = a->session;
+    while (a->shown_count < a->count && a->messages[a->shown_count] < before) {
+        const uint64_t index = a->messages[a->shown_count++];
+        Store__MessageRow *row = NULL;
+        if (read_message(im_view(s->worker->im), index, &row) != 1)
+            continue; /* erased */
+        struct packet *p = packet_of_row(row, index);
+        const struct occupancy *at = occupancy_find(s, p->room);
+        if (at && occupancy_is_meant(at, row))
+            session_output_packet(s, p, PACKET_WRAP_NONE, true, true);
+        packet_unref(p);
+        store__message_row__free_unpacked(row, NULL);
+    }
+}
+
+void room_catchup_close(struct room_catchup *a)
+{
+    room_catchup_show(a, UINT64_MAX);
+    free(a->messages);
+    *a = (struct room_catchup){0};
+}
+
+/* ---- Everybody -------------------------------------------------------------------------- */
+
+void room_catchup_resync(struct im_worker *w)
+{
+    const struct takeover_sent sent = {.position = w->feed.position};
+    const uint64_t position = w->feed.position;
+    void *value = NULL;
+    w->feed.position = UINT64_MAX; /* all there is is meant */
+    for (size_t at = 0; hashmap_next(&w->sessions, &at, NULL, &value);) {
+        struct session *s = value;
+        struct room_catchup missed;
+        occupancy_forget(s);
+        room_catchup_open(&missed, s, &sent, position);
+        room_catchup_close(&missed);
+        room_catchup_changes(s, position);
+    }
+    w->feed.position = position;
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/room/room_join.h"
+
+#include <stdlib.h>
+
+#include "base/sys/log.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/session/takeover.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_room.h"
+
+static const struct statedb_view *room_join_view(const struct occupancy *at)
+{
+    return im_view(at->session->worker->im);
+}
+
+/* ---- Who is inside ---------------------------------------------------------------------- */
+
+struct room_join_roll {
+    const struct occupancy *at;
+    uint64_t limit;       /* who came later the feed will tell */
+    struct hashmap nicks; /* that were told: several sessions of a user may share one */
+};
+
+static bool room_join_occupant(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct room_join_roll *roll = arg;
+    const struct span nick = span_text(row->nick);
+    if (row->entered > roll->limit || span_is(nick, roll->at->nick) ||
+        hashmap_find(&roll->nicks, nick))
+        return true;
+    hashmap_set(&roll->nicks, nick, roll);
+    occupancy_tell_occupant(roll->at, row);
+    return true;
+}
+
+static void room_join_occupants(const struct occupancy *at, uint64_t limit)
+{
+    struct room_join_roll roll = {.at = at, .limit = limit};
+    if (read_room_occupants(room_join_view(at), span_text(at->room->name), room_join_occupant,
+                            &roll) < 0)
+        log_error("im: occupants cannot be read", LOG_STR("room", at->room->name));
+    hashmap_done(&roll.nicks);
+}
+
+/* Oneself, with what is to be known of the room. */
+static void room_join_self(const struct occupancy *at, const Store__RoomEvent *event)
+{
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    Store__RoomEvent own = STORE__ROOM_EVENT__INIT;
+    Store__RoomOccupantRow *occupant = NULL;
+    if (event)
+        own = *event;
+    else if (read_room_occupant(room_join_view(at), span_text(at->room->name),
+                                session_info_id(at->session), &occupant) != 1)
+        return;
+    own.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
+    if (occupant)
+        own.occupant = occupant;
+    row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
+    row.user = at->room->name;
+    row.room = &own;
+    occupancy_tell(at, &row);
+    if (occupant)
+        store__room_occupant_row__free_unpacked(occupant, NULL);
+}
+
+/* ---- What was said ---------------------------------------------------------------------- */
+
+struct room_join_history {
+    const struct takeover_sent *sent; /* what the client has; or NULL */
+    struct packet **packets;          /* the newest first */
+    size_t count, size, size_max;
+};
+
+static bool room_join_message(const struct read_archive_row *row, void *arg)
+{
+    struct room_join_history *history = arg;
+    const Store__RoomMessage *about = row->message->room;
+    if ((about && (about->is_subject || about->is_retracted || *about->only_user)) ||
+        (history->sent && takeover_has(history->sent, row->index)))
+        return true;
+    if (row->message->body.len > history->size_max - history->size)
+        return false;
+    history->size += row->message->body.len;
+    history->packets[history->count++] = packet_of_row(row->message, row->index);
+    return true;
+}
+
+static void room_join_history(const struct occupancy *at, const Store__RoomHistory *wish,
+                              const struct takeover_sent *sent)
+{
+    const uint32_t most = at->session->worker->settings.history_max;
+    struct room_join_history history = {.sent = sent, .size_max = ROOM_JOIN_HISTORY_SIZE_MAX};
+    struct read_archive_query query = {
+        .with = SPAN_NONE, .before = at->entered, .max = most, .is_backwards = true};
+    bool is_complete = false;
+    if (wish && wish->has_messages_max && wish->messages_max < most)
+        query.max = wish->messages_max;
+    if (wish && wish->has_size_max && wish->size_max < history.size_max)
+        history.size_max = wish->size_max;
+    if (wish)
+        query.start_us = wish->since_us;
+    if (query.max == 0 || history.size_max == 0)
+        return;
+    history.packets = (struct packet **)mem_zeroed(query.max, sizeof(void *));
+    if (read_archive(room_join_view(at), span_text(at->room->name), &query, room_join_message,
+                     &history, &is_complete) < 0)
+        log_error("im: room history cannot be read", LOG_STR("room", at->room->name));
+    while (history.count) {
+        struct packet *p = history.packets[--history.count];
+        session_output_packet(at->session, p, PACKET_WRAP_NONE, true, true);
+        packet_unref(p);
+    }
+    free((void *)history.packets);
+}
+
+/* XEP-0045, 7.2.15: also when there is none. */
+static void room_join_subject(const struct occupancy *at)
+{
+    const struct span room = span_text(at->room->name);
+    struct packet fields = {.kind = PACKET_GROUPCHAT,
+                            .class = PACKET_QUEUE,
+                            .is_subject = true,
+                            .is_important = true,
+                            .from = room,
+                            .to = room,
+                            .room = room,
+                            .body = SPAN("")};
+    Store__RoomRow *row = NULL;
+    (void)read_room(room_join_view(at), room, &row);
+    const Store__RoomSubject *subject = row ? row->subject : NULL;
+    if (subject && subject->message < at->entered) { /* else the feed will tell it */
+        fields.body = span_of(subject->body.data ? (const char *)subject->body.data : "",
+                              subject->body.len);
+        fields.nick = packet_optional(subject->nick);
+        fields.lang = packet_optional(subject->lang);
+        fields.stamp_us = subject->stamp_us;
+    }
+    struct packet *p = packet_new(&fields);
+    session_output_entry(at->session, p, at->entered);
+    packet_unref(p);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
+}
+
+void room_join_show(const struct occupancy *at, const Store__RoomEvent *event)
+{
+    room_join_occupants(at, at->entered);
+    room_join_self(at, event);
+    room_join_history(at, event->history, NULL);
+    room_join_subject(at);
+}
+
+void room_join_again(const struct occupancy *at, const struct takeover_sent *sent)
+{
+    room_join_occupants(at, UINT64_MAX);
+    room_join_self(at, NULL);
+    room_join_history(at, NULL, sent);
+    room_join_subject(at);
+}

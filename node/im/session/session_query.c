@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/session_query.h"
+
+#include <string.h>
+
+#include "admin/core/admin_hooks.h"
+#include "base/event/loop.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/session/session_teardown.h"
+
+/* A question under way; the ask's own message is left alone, for deliver() needs the core. */
+struct session_query {
+    struct message message; /* first */
+    struct im *im;
+    struct admin_hooks_ask *ask;
+    unsigned index;
+};
+
+static char *session_query_text(struct span text)
+{
+    return mem_text(text.ptr, text.size);
+}
+
+static void session_query_add(struct admin_hooks_ask *ask, const struct live_session *l)
+{
+    const struct session *s = l->session;
+    struct frontend_description about = {"", "", "", l->is_available ? "available" : ""};
+    if (s && s->front && s->front->describe)
+        s->front->describe(s->arg, &about);
+    if (!about.show[0] && l->is_available) /* the front knows no more of it */
+        about.show = "available";
+    struct admin_hooks_session row = {
+        .user = session_query_text(l->bare),
+        .resource = session_query_text(l->resource),
+        .protocol = session_query_text(span_text(about.protocol)),
+        .address = session_query_text(span_text(about.address)),
+        .tls = session_query_text(span_text(about.tls)),
+        .show = session_query_text(span_text(about.show)),
+        .priority = l->is_available ? l->shown->priority : 0,
+        .node_id = l->node_id,
+        .since_us = l->bound_us,
+        .unacked_count = s ? session_unacked(s) : 0,
+        .is_online = l->has_client,
+    };
+    memcpy(row.id, l->id, sizeof(row.id));
+    if (!admin_hooks_add(ask, &row))
+        ask->has_more = true;
+    free(row.user);
+    free(row.resource);
+    free(row.protocol);
+    free(row.address);
+    free(row.tls);
+    free(row.show);
+}
+
+/* Those of other nodes are listed here, and ended by the log. */
+static void session_query_live(struct admin_hooks_ask *ask, const struct user *u,
+                               const struct live_session *l)
+{
+    char *resource = session_query_text(l->resource);
+    const bool is_meant = admin_hooks_matches(ask, u->name, resource);
+    free(resource);
+    if (!is_meant || l->is_replaced)
+        return;
+    if (ask->verb == ADMIN_HOOKS_LIST) {
+        session_query_add(ask, l);
+    } else if (l->session) {
+        ask->ended_count++;
+        session_teardown_end(l->session, ask->verb == ADMIN_HOOKS_END ? SESSION_END_CLOSED
+                                                                      : SESSION_END_REVOKED);
+    }
+}
+
+static void session_query_count(struct admin_hooks_ask *ask, const struct user *u)
+{
+    bool is_online = false, is_active = false;
+    for (const struct live_session *l = u->lives; l; l = l->next) {
+        is_online = is_online || !l->is_replaced;
+        is_active = is_active || (!l->is_replaced && l->is_available && l->has_client);
+    }
+    ask->online_count += is_online;
+    ask->active_count += is_active;
+}
+
+static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *w)
+{
+    void *value = NULL;
+    for (size_t position = 0; w->is_open && hashmap_next(&w->users, &position, NULL, &value);) {
+        const struct user *u = value;
+        const struct live_session *next = u->lives;
+        if (ask->verb == ADMIN_HOOKS_COUNT) {
+            session_query_count(ask, u);
+            continue;
+        }
+        while (next) {
+            const struct live_session *l = next;
+            next = l->next;
+            session_query_live(ask, u, l);
+        }
+    }
+}
+
+static void session_query_finish(struct session_query *r, int rc)
+{
+    struct admin_hooks_ask *ask = r->ask;
+    ask->rc = rc;
+    free(r);
+    admin_hooks_answer(ask);
+}
+
+static void session_query_deliver(struct message *m, void *owner)
+{
+    (void)owner;
+    struct session_query *r = (struct session_query *)m;
+    session_query_worker(r->ask, r->im->workers[r->index]);
+    if (++r->index == r->im->config.worker_count)
+        session_query_finish(r, 0);
+    else
+        loop_reply(r->im->workers[r->index]->loop, m);
+}
+
+static void session_query_discard(struct message *m)
+{
+    session_query_finish((struct session_query *)m, ERR_CLOSED);
+}
+
+int session_query_ask(struct im *im, struct admin_hooks_ask *ask)
+{
+    struct session_query *r = mem_zeroed(1, sizeof(*r));
+    r->message.deliver = session_query_deliver;
+    r->message.discard = session_query_discard;
+    r->im = im;
+    r->ask = ask;
+    const int rc = loop_post(im->workers[0]->loop, &r->message);
+    if (rc < 0)
+        free(r);
+    return rc;
+}

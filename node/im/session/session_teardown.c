@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/session/session_teardown.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/delivery.h"
+#include "node/im/message/inbox.h"
+#include "node/im/presence/availability.h"
+#include "node/im/room/occupancy.h"
+#include "node/im/session/resumption.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/session_input.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
+#include "node/im/sync/session_mirror.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { SESSION_TEARDOWN_RETRY_MS = 500 };
+
+void session_teardown_free(struct session *s)
+{
+    struct im_worker *w = s->worker;
+    struct user *u = s->user;
+    assert(!s->works);
+    if (s->leaving_where)
+        *s->leaving_where = s->leaving_next;
+    if (s->leaving_next)
+        s->leaving_next->leaving_where = s->leaving_where;
+    wheel_cancel(loop_wheel(w->loop), &s->timer);
+    wheel_cancel(loop_wheel(w->loop), &s->farewell_retry);
+    fanout_limit_done(s);
+    progress_forget(s);
+    inbound_seq_done(&s->inbound);
+    outbound_queue_done(&s->outbound);
+    pep_notify_done(&s->eventing);
+    live_session_done(&s->live);
+    proposal_release(&s->farewell);
+    free(s->confirmed);
+    free(s);
+    w->pending--;
+    u->pending--;
+    user_release(u);
+    im_worker_settled(w);
+}
+
+/* ---- SessionEnd ----------------------------------------------------------------------- */
+
+static void session_teardown_propose(struct session *s);
+
+static void session_teardown_again(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    session_teardown_propose(arg);
+}
+
+static void session_teardown_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct session *s = (struct session *)((char *)p - offsetof(struct session, farewell));
+    /* Nobody leads, and this node is to stop: some day the log ends what is left of it. */
+    const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
+    if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
+        wheel_set(loop_wheel(s->worker->loop), &s->farewell_retry,
+                  im_worker_now_ms(s->worker) + SESSION_TEARDOWN_RETRY_MS);
+        return;
+    }
+    session_teardown_free(s);
+}
+
+static void session_teardown_propose(struct session *s)
+{
+    Store__SessionEnd end = STORE__SESSION_END__INIT;
+    end.session_id.data = (uint8_t *)s->live.id;
+    end.session_id.len = SESSION_ID_SIZE;
+    end.epoch = s->live.epoch;
+    /* Only an orderly close makes the count final; else a late resume may still tell more. */
+    end.has_client_h = s->is_orderly && s->outbound.has_acks;
+    end.client_h = s->outbound.acked_seq;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SESSION_END;
+    command.session_end = &end;
+    proposal_fill(&s->farewell, &command);
+    s->farewell.home = s->worker->loop;
+    s->farewell.answered = session_teardown_answered;
+    const int rc = replica_propose(im_replica(s->worker->im), &s->farewell);
+    if (rc < 0)
+        wheel_set(
+            loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->farewell_retry,
+            im_worker_now_ms(s->worker) + (rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS));
+}
+
+void session_teardown_settle(struct session *s)
+{
+    if (!s->is_ending || s->works || s->claim_count || s->is_farewell_sent)
+        return;
+    s->is_farewell_sent = true;
+    const bool is_ended = s->end == SESSION_END_REPLACED || s->end == SESSION_END_REMOVED;
+    if (!is_ended && !s->is_fenced)
+        progress_flush_session(s);
+    if (is_ended || s->is_fenced || s->end == SESSION_END_ELSEWHERE) {
+        /* The store ended it itself, or it goes on at another node. Its memory goes after the
+         * current callback. */
+        wheel_set(loop_wheel(s->worker->loop), &s->timer, im_worker_now_ms(s->worker));
+        return;
+    }
+    session_teardown_propose(s);
+}
+
+static void session_teardown_over(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    session_teardown_free(arg);
+}
+
+/* ---- The end -------------------------------------------------------------------------- */
+
+/* Returns whether a row became free. Unanswered requests are answered (M14). */
+static bool session_teardown_unload(struct session *s)
+{
+    struct outbound_queue_item *items = outbound_queue_take_all(&s->outbound);
+    bool is_any_free = early_delivery_done(s);
+    while (items) {
+        struct outbound_queue_item *item = items;
+        items = item->next;
+        if (item->message)
+            is_any_free = user_row_drop(s->user, item->message) || is_any_free;
+        else if (item->packet && packet_is_request(item->packet) && !item->bounce)
+            delivery_bounce(s->worker, item->packet, "service-unavailable");
+        outbound_queue_item_free(item);
+    }
+    return is_any_free;
+}
+
+/* What the store could not be told by an ended session its successor tells. */
+static void session_teardown_bequeath(struct session *s, struct session *heir)
+{
+    for (size_t i = 0; heir && i < s->confirmed_count; i++)
+        progress_confirm(heir, s->confirmed[i] >> 1, false);
+    if (heir)
+        s->confirmed_count = 0;
+}
+
+static void session_teardown_leave(struct session *s, enum session_end why)
+{
+    struct im_worker *w = s->worker;
+    s->is_ending = true;
+    s->end = why;
+    s->leaving_next = w->leaving;
+    s->leaving_where = &w->leaving;
+    if (w->leaving)
+        w->leaving->leaving_where = &s->leaving_next;
+    w->leaving = s;
+    if (!s->front)
+        im_worker_count(w, IM_WORKER_DETACHED, -1);
+    hashmap_remove(&w->sessions, session_info_id(s));
+    wheel_cancel(loop_wheel(w->loop), &s->timer);
+    s->timer.expired = session_teardown_over;
+    s->timer.arg = s;
+    s->farewell_retry.expired = session_teardown_again;
+    s->farewell_retry.arg = s;
+    const struct frontend *front = s->front;
+    void *arg = s->arg;
+    s->front = NULL;
+    s->arg = NULL;
+    outbound_queue_freeze(&s->outbound);
+    if (front)
+        front->ended(arg, why);
+    if (s->resume)
+        resumption_failed(s);
+    s->is_resuming = false;
+    hold_queue_stop_telling(s);
+    session_input_abandon(s);
+    occupancy_forget(s);
+    im_worker_count(w, IM_WORKER_SESSIONS, -1);
+}
+
+/* The store takes nothing from it any more: does it go on at another node? That one may have
+ * said so before its claim is applied here. */
+static bool session_teardown_goes_on(const struct session *s, enum session_end why)
+{
+    Store__SessionRow *row = NULL;
+    if (!s->is_fenced || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
+        return false;
+    const bool goes_on =
+        row->ended_us == 0 && (why == SESSION_END_RESUMED || row->epoch > s->live.epoch);
+    store__session_row__free_unpacked(row, NULL);
+    return goes_on;
+}
+
+void session_teardown_end(struct session *s, enum session_end why)
+{
+    if (s->is_ending)
+        return;
+    struct user *u = s->user;
+    const bool goes_on = session_teardown_goes_on(s, why);
+    if (goes_on)
+        session_mirror_keep(s, false);
+    if (why == SESSION_END_ELSEWHERE && !s->is_resuming)
+        s->confirmed_count = 0; /* they wait for older messages still: the next node tells */
+    session_teardown_leave(s, goes_on ? SESSION_END_RESUMED : why);
+    user_remove_session(u, s);
+    const bool is_any_free = session_teardown_unload(s);
+    if (s->is_fenced || why == SESSION_END_REPLACED)
+        session_teardown_bequeath(s, u->sessions);
+    if (why != SESSION_END_ELSEWHERE)
+        availability_gone(u, &s->live);
+    if (why != SESSION_END_ELSEWHERE && !s->is_fenced)
+        live_send_tell(s, 0, NULL);
+    if (is_any_free && goes_on && !s->worker->is_closing)
+        inbox_route(u);
+    else if (is_any_free && !s->worker->is_closing)
+        inbox_spread(u);
+    if (s->is_fenced)
+        session_input_drop(s);
+    else
+        session_input_pump(s);
+    session_teardown_settle(s);
+}
+
+void session_teardown_give_up(struct im_worker *w)
+{
+    for (struct session *s = w->leaving; s && w->outage.is_on; s = s->leaving_next) {
+        session_input_drop(s); /* its client has no acknowledgement, and sends it again */
+        session_teardown_settle(s);
+    }
+}
+
+bool session_teardown_may_move(const struct session *s)
+{
+    return s->worker->peer_count > 0 && s->is_resumable && s->outbound.has_acks;
+}
+
+void session_teardown_moved(struct session *s)
+{
+    if (s->is_ending)
+        return;
+    s->is_fenced = true;
+    session_teardown_end(s, SESSION_END_RESUMED);
+}
+
+void session_teardown_replaced(struct session *s, struct session *heir)
+{
+    /* Its rows wait for the new session's first presence, not for the others. */
+    session_teardown_leave(s, SESSION_END_REPLACED);
+    user_remove_session(s->user, s);
+    session_teardown_unload(s);
+    session_teardown_bequeath(s, heir);
+    s->is_fenced = true;
+    session_input_drop(s);
+    session_teardown_settle(s);
+}
+
+void session_teardown_close(struct session *s)
+{
+    if (s->is_ending)
+        return;
+    if (!s->outbound.has_acks)
+        session_output_confirmed(s, outbound_queue_confirm(&s->outbound, UINT64_MAX));
+    if (s->front)
+        im_worker_count(s->worker, IM_WORKER_DETACHED,
+                        1); /* session_teardown_leave() counts it out again */
+    s->front = NULL;
+    s->arg = NULL;
+    s->is_orderly = true;
+    session_teardown_end(s, SESSION_END_CLOSED);
+}
+
+/* ---- Detached ------------------------------------------------------------------------- */
+
+static void session_teardown_expired(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    session_teardown_end(arg, SESSION_END_EXPIRED);
+}
+
+void session_teardown_wait(struct session *s)
+{
+    s->timer.expired = session_teardown_expired;
+    s->timer.arg = s;
+    wheel_set(loop_wheel(s->worker->loop), &s->timer,
+              im_worker_now_ms(s->worker) + session_info_resume_window_ms(s));
+}
+
+void session_teardown_detach(struct session *s)
+{
+    if (s->is_ending || !s->front)
+        return;
+    s->front = NULL;
+    s->arg = NULL;
+    s->live.has_client = false;
+    im_worker_count(s->worker, IM_WORKER_DETACHED, 1);
+    outbound_queue_freeze(&s->outbound);
+    const bool is_provisional = s->live.epoch == 0; /* no other node could go on with it */
+    if (!s->is_resumable || !s->outbound.has_acks || is_provisional) {
+        session_teardown_end(s, SESSION_END_EXPIRED);
+        return;
+    }
+    session_input_abandon(s);
+    session_input_moved(s);
+    progress_flush_session(s);
+    live_send_tell(s, 0, NULL);
+    session_teardown_wait(s);
+}
+
+void session_teardown_hand_over(struct session *s)
+{
+    const struct frontend *front = s->front;
+    void *arg = s->arg;
+    if (!session_teardown_may_move(s)) {
+        session_teardown_end(s, SESSION_END_SHUTDOWN);
+        return;
+    }
+    session_teardown_detach(s);
+    front->ended(arg, SESSION_END_ELSEWHERE);
+}
+
+/* ---- Asked for ------------------------------------------------------------------------ */
+
+static void session_teardown_doomed(struct message *m, void *owner)
+{
+    (void)owner;
+    struct session *s = (struct session *)((char *)m - offsetof(struct session, doom));
+    s->is_doomed = false;
+    if (s->is_ending)
+        session_teardown_settle(s);
+    else
+        session_teardown_end(s, s->end);
+}
+
+static void session_teardown_doom_discard(struct message *m)
+{
+    struct session *s = (struct session *)((char *)m - offsetof(struct session, doom));
+    s->is_doomed = false;
+}
+
+void session_teardown_doom(struct session *s, enum session_end why)
+{
+    if (s->is_ending || s->is_doomed)
+        return;
+    s->is_doomed = true;
+    s->end = why;
+    s->doom.deliver = session_teardown_doomed;
+    s->doom.discard = session_teardown_doom_discard;
+    loop_later(s->worker->loop, &s->doom);
+}
+
+void session_teardown_fence(struct session *s)
+{
+    s->is_fenced = true;
+    if (s->is_ending)
+        session_input_drop(s);
+    else
+        session_teardown_doom(s, SESSION_END_CLOSED);
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Session teardown. Watchers get unavailable presence. Unconfirmed messages go to the user's
+ * other sessions or stay in the inbox, and unanswered requests are answered. Stanzas that the
+ * client sent still take effect. Finally the end is recorded in the store.
+ *
+ *   session_teardown_end -> session_teardown_settle (all input is in the log) -> SessionEnd ->
+ * freed */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "node/im/session/session.h"
+
+struct im_worker;
+
+/* Ends the session now and notifies the front end. The session is freed later. */
+void session_teardown_end(struct session *s, enum session_end why);
+/* Orderly close by the client: everything written counts as delivered. */
+void session_teardown_close(struct session *s);
+/* The stream is lost: the session waits for a resume, or ends. */
+void session_teardown_detach(struct session *s);
+
+/* Schedules the session to end after the current callback. */
+void session_teardown_doom(struct session *s, enum session_end why);
+/* The store no longer knows the session or rejects its commands. Ends it after the current
+ * callback and drops what it has not proposed. */
+void session_teardown_fence(struct session *s);
+
+/* Whether another node can resume it (SESSION_END_ELSEWHERE). */
+bool session_teardown_may_move(const struct session *s);
+/* Disconnects the client while the node keeps running. The session waits here to be resumed
+ * elsewhere, or ends with SESSION_END_SHUTDOWN if it is not resumable. */
+void session_teardown_hand_over(struct session *s);
+/* The client has resumed the session on another node. */
+void session_teardown_moved(struct session *s);
+
+/* A newer session, heir, takes over the resource. */
+void session_teardown_replaced(struct session *s, struct session *heir);
+
+/* Continues the teardown once nothing of the session is in flight. */
+void session_teardown_settle(struct session *s);
+
+/* Starts waiting for a resume. */
+void session_teardown_wait(struct session *s);
+
+/* At worker shutdown: without a leader, ended sessions stop waiting for the log. */
+void session_teardown_give_up(struct im_worker *w);
+
+/* The last step. Also for a session that never became visible. */
+void session_teardown_free(struct session *s);

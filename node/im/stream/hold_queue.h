@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Hold queue for a session's transient stanzas that cannot yet be sent or counted as handled. A
+ * transient stanza never overtakes an uncommitted message to the same JID (rules.md: M2). A
+ * stanza that only changes memory counts as handled once another node has received the change
+ * (M3).
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+struct actor_msg;
+struct session;
+struct pending_op;
+
+/* Whether the session has an uncommitted message to the bare JID. */
+bool hold_queue_is_behind(const struct session *s, struct span bare);
+/* Posts the note as soon as no message to its user is uncommitted. Takes ownership. n is 0 for
+ * a note caused by the session's end. */
+void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *note);
+/* Whether a message must wait for earlier transient stanzas to the same JID. If so, the
+ * session's messages are proposed when the wait ends. */
+bool hold_queue_holds(struct pending_op *work);
+/* Sends a note that is no longer held. Takes ownership. */
+void hold_queue_post(struct session *s, struct actor_msg *note);
+/* Message n has committed or finally failed. Releases what waited for it, unless an earlier
+ * message is still pending. */
+void hold_queue_release(struct session *s, uint64_t n);
+/* Invalidates presence that is already held for the JID. */
+void hold_queue_outdate(struct session *s, struct span bare);
+
+/* Stanza n takes effect when another node has received it, reported by hold_queue_heard(). */
+void hold_queue_expect(struct session *s, uint64_t n);
+void hold_queue_heard(struct session *s, uint64_t n);
+/* No node received it, and it will be resent. Returns false if nothing waits for it any
+ * more. */
+bool hold_queue_told_later(struct session *s, uint64_t n);
+/* The session ends: stops waiting for other nodes. */
+void hold_queue_stop_telling(struct session *s);

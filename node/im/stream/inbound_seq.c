@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/inbound_seq.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+
+enum { INBOUND_SEQ_SMALLEST = 4 }; /* most sessions never have more under way */
+
+void inbound_seq_done(struct inbound_seq *in)
+{
+    free(in->entries);
+    memset(in, 0, sizeof(*in));
+}
+
+static struct inbound_seq_entry *inbound_seq_at(struct inbound_seq *in, size_t i)
+{
+    return &in->entries[in->first + i];
+}
+
+/* Appends; the effective ones at the front have been dropped, so the array moves to its
+ * start now and then instead of growing for ever. */
+static struct inbound_seq_entry *inbound_seq_append(struct inbound_seq *in, uint64_t n)
+{
+    if (in->first + in->count == in->capacity) {
+        if (in->first > in->count) {
+            memmove(in->entries, inbound_seq_at(in, 0), in->count * sizeof(*in->entries));
+        } else {
+            in->capacity = in->capacity ? in->capacity * 2 : INBOUND_SEQ_SMALLEST;
+            struct inbound_seq_entry *grown = mem_zeroed(in->capacity, sizeof(*grown));
+            if (in->count)
+                memcpy(grown, inbound_seq_at(in, 0), in->count * sizeof(*grown));
+            free(in->entries);
+            in->entries = grown;
+        }
+        in->first = 0;
+    }
+    struct inbound_seq_entry *e = inbound_seq_at(in, in->count++);
+    *e = (struct inbound_seq_entry){.n = n};
+    return e;
+}
+
+/* NULL when n is effective and forgotten. */
+static struct inbound_seq_entry *inbound_seq_find(struct inbound_seq *in, uint64_t n)
+{
+    size_t low = 0;
+    size_t high = in->count;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (inbound_seq_at(in, middle)->n < n)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < in->count && inbound_seq_at(in, low)->n == n ? inbound_seq_at(in, low) : NULL;
+}
+
+static void inbound_seq_advance(struct inbound_seq *in)
+{
+    while (in->count && inbound_seq_at(in, 0)->state == INBOUND_SEQ_EFFECTIVE) {
+        in->safe = inbound_seq_at(in, 0)->n;
+        in->first++;
+        in->count--;
+    }
+}
+
+static void inbound_seq_effective(struct inbound_seq *in, struct inbound_seq_entry *e)
+{
+    assert(e->state != INBOUND_SEQ_EFFECTIVE && e->state != INBOUND_SEQ_FLIGHT);
+    e->state = INBOUND_SEQ_EFFECTIVE;
+    e->work = NULL;
+    in->open_count--;
+    inbound_seq_advance(in);
+}
+
+void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n)
+{
+    *in = (struct inbound_seq){.last_n = safe, .safe = safe, .proposed_n = durable_n};
+}
+
+uint64_t inbound_seq_count(struct inbound_seq *in)
+{
+    in->last_n++;
+    in->open_count++;
+    return inbound_seq_append(in, in->last_n)->n;
+}
+
+void inbound_seq_enable(struct inbound_seq *in)
+{
+    in->last_n = ((in->last_n >> 32) + 1) << 32;
+    inbound_seq_append(in, in->last_n)->state = INBOUND_SEQ_EFFECTIVE;
+    inbound_seq_advance(in);
+}
+
+void inbound_seq_finish(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    if (e && (e->state == INBOUND_SEQ_OPEN || e->state == INBOUND_SEQ_DEFERRED))
+        inbound_seq_effective(in, e);
+}
+
+void inbound_seq_defer(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    if (e && e->state == INBOUND_SEQ_OPEN)
+        e->state = INBOUND_SEQ_DEFERRED;
+}
+
+void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *work)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && (e->state == INBOUND_SEQ_OPEN || e->state == INBOUND_SEQ_DEFERRED));
+    e->state = INBOUND_SEQ_WAITING;
+    e->work = work;
+}
+
+void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, void *arg),
+                         void *arg)
+{
+    for (size_t i = 0; i < in->count; i++) {
+        struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if ((e->state == INBOUND_SEQ_OPEN || e->state == INBOUND_SEQ_DEFERRED) &&
+            !is_kept(e->n, arg)) {
+            e->state = INBOUND_SEQ_EFFECTIVE;
+            in->open_count--;
+        }
+    }
+    inbound_seq_advance(in);
+}
+
+/* The first that waits, unless one before it is still to become durable. */
+static struct inbound_seq_entry *inbound_seq_waiting(struct inbound_seq *in)
+{
+    for (size_t i = 0; i < in->count; i++) {
+        struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if (e->state == INBOUND_SEQ_WAITING)
+            return e;
+        if (e->state == INBOUND_SEQ_DEFERRED)
+            return NULL;
+    }
+    return NULL;
+}
+
+/* The count up to which all is effective or stands before n in the log. */
+static uint64_t inbound_seq_safe_with(struct inbound_seq *in, uint64_t n)
+{
+    uint64_t safe = in->safe;
+    for (size_t i = 0; i < in->count; i++) {
+        const struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if (e->n > n ||
+            (e->n < n && e->state != INBOUND_SEQ_EFFECTIVE && e->state != INBOUND_SEQ_FLIGHT))
+            break;
+        safe = e->n;
+    }
+    return safe;
+}
+
+void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin)
+{
+    if (in->is_repairing)
+        return NULL;
+    struct inbound_seq_entry *e = inbound_seq_waiting(in);
+    if (!e)
+        return NULL;
+    /* One that was in the log before a takeover says again what it said there, about. */
+    *ret_origin =
+        (struct inbound_seq_origin){.n = e->n,
+                                    .prev = in->proposed_n < e->n ? in->proposed_n : e->n - 1,
+                                    .safe = inbound_seq_safe_with(in, e->n)};
+    return e->work;
+}
+
+bool inbound_seq_is_stuck(const struct inbound_seq *in)
+{
+    for (size_t i = 0; i < in->count; i++) {
+        const struct inbound_seq_entry *e = &in->entries[in->first + i];
+        if (e->state == INBOUND_SEQ_WAITING && e->tries >= INBOUND_SEQ_TRIES_MAX)
+            return true;
+    }
+    return false;
+}
+
+void inbound_seq_proposed(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && e->state == INBOUND_SEQ_WAITING && !in->is_repairing);
+    e->state = INBOUND_SEQ_FLIGHT;
+    e->tries++;
+    in->flight_count++;
+    /* One whose outcome was unknown may lie behind what is known to be applied. */
+    in->proposed_n = n > in->proposed_n ? n : in->proposed_n;
+}
+
+void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && e->state == INBOUND_SEQ_WAITING);
+    inbound_seq_effective(in, e);
+}
+
+void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_verdict verdict)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && e->state == INBOUND_SEQ_FLIGHT && in->flight_count > 0);
+    in->flight_count--;
+    e->state = INBOUND_SEQ_RETRY;
+    if (verdict != INBOUND_SEQ_APPLIED)
+        in->is_repairing = true;
+    if (verdict == INBOUND_SEQ_LATER)
+        e->tries = 0;
+    else if (verdict != INBOUND_SEQ_AGAIN)
+        inbound_seq_effective(in, e);
+}
+
+bool inbound_seq_wants_repair(const struct inbound_seq *in)
+{
+    return in->is_repairing && in->flight_count == 0;
+}
+
+void inbound_seq_repair(struct inbound_seq *in, uint64_t durable_n)
+{
+    assert(inbound_seq_wants_repair(in));
+    in->is_repairing = false;
+    in->proposed_n = durable_n;
+    for (size_t i = 0; i < in->count; i++) {
+        struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if (e->state == INBOUND_SEQ_RETRY)
+            e->state = INBOUND_SEQ_WAITING;
+    }
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Inbound sequencing (XEP-0198): counts a client's stanzas and orders the durable ones for the
+ * log. Pure: no store, no clock.
+ *
+ * Every stanza gets a number n. A durable stanza names its durable predecessor (`prev`), so the
+ * applier accepts them in order or not at all. If one fails (refused before the log, unknown
+ * outcome, or a gap), proposing pauses until all in flight are answered. Those not applied are
+ * then proposed again, in order, after the last applied one.
+ *
+ * `safe` is the highest count up to which all stanzas have taken effect, and the only count
+ * that may be reported to a client as h. A durable stanza carries the safe count that holds
+ * once it is applied: everything up to that count is finished or precedes it in the log.
+ *
+ * n = generation << 32 | count. Enabling acknowledgements starts a new generation at count 0,
+ * as XEP-0198 requires, while n keeps increasing. h is the low half. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    INBOUND_SEQ_UNCOMMITTED_MAX = 256, /* at this limit the session stops reading */
+    INBOUND_SEQ_TRIES_MAX = 8,         /* proposals per stanza before giving up */
+};
+
+enum inbound_seq_state {
+    INBOUND_SEQ_OPEN,      /* counted and in progress */
+    INBOUND_SEQ_DEFERRED,  /* will be durable; later durable stanzas wait for it */
+    INBOUND_SEQ_WAITING,   /* durable, to be proposed */
+    INBOUND_SEQ_FLIGHT,    /* proposed, not answered */
+    INBOUND_SEQ_RETRY,     /* answered but not applied; to be proposed again */
+    INBOUND_SEQ_EFFECTIVE, /* has taken effect, or was refused with an error */
+};
+
+enum inbound_seq_verdict {
+    INBOUND_SEQ_APPLIED, /* applied now or earlier; includes refusal by a rule */
+    INBOUND_SEQ_AGAIN,   /* not applied because of a gap, or outcome unknown */
+    INBOUND_SEQ_LATER,   /* never entered the log; retry without counting a try */
+    INBOUND_SEQ_NEVER,   /* never entered the log; the client got an error */
+};
+
+struct inbound_seq_entry {
+    uint64_t n;
+    enum inbound_seq_state state;
+    unsigned tries;
+    void *work; /* durable stanzas only; owned by the caller */
+};
+
+struct inbound_seq {
+    struct inbound_seq_entry *entries; /* ordered by n; the first is not effective */
+    size_t first, count, capacity;
+    uint64_t last_n;
+    uint64_t safe;
+    uint64_t proposed_n; /* n of the last proposal: the next prev */
+    size_t open_count;   /* entries that are not effective */
+    size_t flight_count;
+    bool is_repairing;
+};
+
+/* What a proposal carries besides session and epoch. */
+struct inbound_seq_origin {
+    uint64_t n, prev, safe;
+};
+
+/* Frees the state; a zeroed struct is valid. The caller owns the works of waiting entries. */
+void inbound_seq_done(struct inbound_seq *in);
+
+/* Continues from another node's state. The client resends what follows safe; its durable
+ * stanzas up to durable_n are already in the log. */
+void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n);
+
+/* Counts a stanza as OPEN and returns its n. */
+uint64_t inbound_seq_count(struct inbound_seq *in);
+/* Starts the next generation at count 0. */
+void inbound_seq_enable(struct inbound_seq *in);
+
+/* OPEN to EFFECTIVE. No effect if n is already effective. */
+void inbound_seq_finish(struct inbound_seq *in, uint64_t n);
+/* OPEN to DEFERRED. */
+void inbound_seq_defer(struct inbound_seq *in, uint64_t n);
+/* OPEN or DEFERRED to WAITING. */
+void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *work);
+/* Makes OPEN and DEFERRED entries EFFECTIVE, because nothing is left to finish them. Skips
+ * entries for which is_kept(n, arg) is true. */
+void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, void *arg),
+                         void *arg);
+
+/* The next work to propose and its origin, or NULL. It stays WAITING until
+ * inbound_seq_proposed() or inbound_seq_refused(). A work that has used INBOUND_SEQ_TRIES_MAX
+ * tries is still returned: see inbound_seq_is_stuck(). */
+void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin);
+bool inbound_seq_is_stuck(const struct inbound_seq *in);
+void inbound_seq_proposed(struct inbound_seq *in, uint64_t n);
+/* The proposal was refused and the client got an error: EFFECTIVE. */
+void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
+/* Records the answer for an entry in FLIGHT. */
+void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_verdict verdict);
+
+/* A repair is due once nothing is in flight. The caller reads the session's row and passes the
+ * n of its last durable stanza; entries that were not applied return to WAITING. */
+bool inbound_seq_wants_repair(const struct inbound_seq *in);
+void inbound_seq_repair(struct inbound_seq *in, uint64_t durable_n);
+
+/* Whether all counted stanzas are effective. */
+static inline bool inbound_seq_is_quiet(const struct inbound_seq *in)
+{
+    return in->open_count == 0;
+}
+static inline bool inbound_seq_is_full(const struct inbound_seq *in)
+{
+    return in->open_count >= INBOUND_SEQ_UNCOMMITTED_MAX;
+}
+/* The h for a safe count. The client counts within the current generation. */
+static inline uint64_t inbound_seq_safe_h(const struct inbound_seq *in, uint64_t safe)
+{
+    return safe >> 32 == in->last_n >> 32 ? safe & UINT32_MAX : 0;
+}
+/* The client's count for an n. */
+static inline uint64_t inbound_seq_h(uint64_t n)
+{
+    return n & UINT32_MAX;
+}
+/* The h for a stored safe count, for a client with acknowledgements enabled. */
+static inline uint64_t inbound_seq_stored_h(uint64_t safe)
+{
+    return safe >> 32 ? inbound_seq_h(safe) : 0;
+}

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/order_barrier.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/core/user.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/sync/live_send.h"
+
+/* ---- What was said ---------------------------------------------------------------------- */
+
+static size_t order_barrier_slot(struct span to)
+{
+    return (hashmap_hash(to) >> 32) % ORDER_BARRIER_SLOTS;
+}
+
+void order_barrier_said(struct order_barrier_log *log, const struct im_worker *w,
+                        struct span to, bool is_shown)
+{
+    const uint32_t now_ms = (uint32_t)im_worker_now_ms(w) | 1;
+    log->said_ms[order_barrier_slot(to)] = now_ms;
+    if (is_shown)
+        log->shown_ms = now_ms;
+}
+
+static bool order_barrier_is_fresh(uint32_t said_ms, const struct im_worker *w)
+{
+    return said_ms && (uint32_t)im_worker_now_ms(w) - (said_ms & ~1U) < ORDER_BARRIER_MS;
+}
+
+/* ---- The question ----------------------------------------------------------------------- */
+
+/* It belongs to the worker where it is, but for what home alone touches. */
+struct order_barrier {
+    struct message message; /* first: on its way */
+    struct im_worker *home, *worker;
+    char *own, *to;             /* own: until its other clients were looked after, at home */
+    uint64_t last_post;         /* of the worker's outlet, when the question came there */
+    struct live_send_wait wait; /* for one of these */
+    /* Home's. */
+    struct wheel_timer timer;
+    void (*over)(void *arg); /* NULL: nobody waits any more */
+    void *arg;
+};
+
+static void order_barrier_free(struct message *m)
+{
+    struct order_barrier *p = (struct order_barrier *)m;
+    free(p->own);
+    free(p->to);
+    free(p);
+}
+
+/* Nobody waits any more. */
+static void order_barrier_release(struct order_barrier *p)
+{
+    p->over = NULL;
+    wheel_cancel(loop_wheel(p->home->loop), &p->timer);
+}
+
+static void order_barrier_end(struct order_barrier *p)
+{
+    void (*over)(void *arg) = p->over;
+    order_barrier_release(p);
+    if (over)
+        over(p->arg);
+}
+
+static void order_barrier_overdue(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    order_barrier_end(arg);
+}
+
+static void order_barrier_came_home(struct message *m, void *owner)
+{
+    (void)owner;
+    struct order_barrier *p = (struct order_barrier *)m;
+    struct im_worker *home = p->home;
+    order_barrier_end(p);
+    order_barrier_free(m);
+    home->pending--;
+    im_worker_settled(home);
+}
+
+static void order_barrier_go_home(struct message *m)
+{
+    m->deliver = order_barrier_came_home;
+    m->discard = order_barrier_free;
+    loop_reply(((struct order_barrier *)m)->home->loop, m);
+}
+
+/* Whether a node that serves the address lacks something yet. */
+static bool order_barrier_is_under_way(struct order_barrier *p)
+{
+    struct im_worker *w = p->worker;
+    const struct span address = span_text(p->own ? p->own : p->to);
+    if (!w->is_open)
+        return false;
+    if (!im_is_local(w->im, address))
+        return live_send_wait(&w->outlet, remote_domain_where(w, address), p->last_post,
+                              &p->wait);
+    const struct user *u = user_find(w, address);
+    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
+        if (!l->session && (l->has_carbons || !p->own) &&
+            live_send_wait(&w->outlet, l->node_id, p->last_post, &p->wait))
+            return true;
+    return false;
+}
+
+static void order_barrier_came(struct message *m, void *owner)
+{
+    (void)owner;
+    struct order_barrier *p = (struct order_barrier *)m;
+    p->last_post = p->worker->outlet.post_count;
+    p->wait.taken(&p->wait);
+}
+
+/* Behind the live stanza, to the worker that hands it out. */
+static void order_barrier_leave(struct order_barrier *p)
+{
+    struct im *im = p->home->im;
+    free(STEAL(p->own));
+    p->worker = im_worker_of(im, im_actor(im, span_text(p->to)));
+    p->message.deliver = order_barrier_came;
+    p->message.discard = order_barrier_go_home;
+    loop_reply(p->worker->loop, &p->message);
+}
+
+static void order_barrier_look(struct live_send_wait *wait)
+{
+    struct order_barrier *p =
+        (struct order_barrier *)((char *)wait - offsetof(struct order_barrier, wait));
+    if (order_barrier_is_under_way(p))
+        return;
+    if (p->own)
+        order_barrier_leave(p);
+    else
+        order_barrier_go_home(&p->message);
+}
+
+/* ---- Who waits -------------------------------------------------------------------------- */
+
+static void order_barrier_over(void *arg)
+{
+    struct order_barrier_wait *wait = arg;
+    wait->out = NULL;
+    wait->is_over = true;
+    wait->over(wait);
+}
+
+bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_barrier_log *log,
+                         struct im_worker *w, struct span own, struct span to)
+{
+    if (wait->is_over || wait->out)
+        return !wait->is_over;
+    if (w->peer_count == 0 || !order_barrier_is_fresh(log->said_ms[order_barrier_slot(to)], w))
+        return false;
+    struct order_barrier *p = mem_zeroed(1, sizeof(*p));
+    *p = (struct order_barrier){.home = w,
+                                .worker = w,
+                                .to = mem_text(to.ptr, to.size),
+                                .last_post = w->outlet.post_count,
+                                .wait = {.taken = order_barrier_look},
+                                .timer = {.expired = order_barrier_overdue, .arg = p},
+                                .over = order_barrier_over,
+                                .arg = wait};
+    wait->out = p;
+    w->pending++;
+    wheel_set(loop_wheel(w->loop), &p->timer, im_worker_now_ms(w) + ORDER_BARRIER_MS);
+    if (order_barrier_is_fresh(log->shown_ms, w)) {
+        p->own = mem_text(own.ptr, own.size);
+        order_barrier_look(&p->wait);
+    } else {
+        order_barrier_leave(p);
+    }
+    return true;
+}
+
+void order_barrier_forget(struct order_barrier_wait *wait)
+{
+    if (wait->out)
+        order_barrier_release(wait->out);
+    wait->out = NULL;
+}

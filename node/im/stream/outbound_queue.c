@@ -1,0 +1,427 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/outbound_queue.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+
+struct outbound_queue_item *outbound_queue_item_new(void)
+{
+    return mem_zeroed(1, sizeof(struct outbound_queue_item));
+}
+
+void outbound_queue_item_free(struct outbound_queue_item *item)
+{
+    if (!item)
+        return;
+    packet_unref(item->packet);
+    presence_unref(item->presence);
+    free(item->contact);
+    free(item->change);
+    free(item->wire);
+    free(item);
+}
+
+static void outbound_queue_append(struct outbound_queue_list *list,
+                                  struct outbound_queue_item *item)
+{
+    item->next = NULL;
+    item->previous = list->tail;
+    if (list->tail)
+        list->tail->next = item;
+    else
+        list->head = item;
+    list->tail = item;
+    list->count++;
+}
+
+static struct outbound_queue_item *outbound_queue_pop(struct outbound_queue_list *list)
+{
+    struct outbound_queue_item *item = list->head;
+    list->head = item->next;
+    *(item->next ? &item->next->previous : &list->tail) = NULL;
+    list->count--;
+    item->next = NULL;
+    return item;
+}
+
+static void outbound_queue_unlink(struct outbound_queue_list *list,
+                                  struct outbound_queue_item *item)
+{
+    if (!item->previous) {
+        (void)outbound_queue_pop(list);
+        return;
+    }
+    item->previous->next = item->next;
+    *(item->next ? &item->next->previous : &list->tail) = item->previous;
+    list->count--;
+}
+
+static void outbound_queue_free_list(struct outbound_queue_list *list)
+{
+    while (list->head)
+        outbound_queue_item_free(outbound_queue_pop(list));
+}
+
+void outbound_queue_done(struct outbound_queue *o)
+{
+    outbound_queue_free_list(&o->sent);
+    outbound_queue_free_list(&o->backlog);
+    outbound_queue_free_list(&o->former);
+    hashmap_done(&o->news);
+    memset(o, 0, sizeof(*o));
+}
+
+/* What the item is the latest news of; SPAN_NONE: it says something of its own. */
+static struct span outbound_queue_subject(const struct outbound_queue_item *item)
+{
+    if (item->presence && item->presence->kind <= PRESENCE_UNAVAILABLE)
+        return item->presence->from;
+    const bool is_news = item->packet && (item->packet->kind == PACKET_EVENT ||
+                                          item->packet->kind == PACKET_ROOM);
+    return is_news ? item->packet->origin_id : SPAN_NONE;
+}
+
+/* One that is no message comes or goes. */
+static void outbound_queue_count(struct outbound_queue *o,
+                                 const struct outbound_queue_item *item, bool comes)
+{
+    const size_t one = comes ? 1 : SIZE_MAX; /* -1 */
+    const size_t weight = comes ? item->weight : 0 - item->weight;
+    o->other_count += one;
+    o->other_size += weight;
+    if (item->is_room) {
+        o->room_count += one;
+        o->room_size += weight;
+    }
+}
+
+/* ---- Backlog -------------------------------------------------------------------------- */
+
+/* Older news of the same that still waits says nothing any more. */
+static void outbound_queue_merge(struct outbound_queue *o, struct span subject,
+                                 struct outbound_queue_item *item)
+{
+    struct outbound_queue_item *former = hashmap_set(&o->news, subject, item);
+    if (!former)
+        return;
+    outbound_queue_unlink(&o->backlog, former);
+    outbound_queue_count(o, former, false);
+    outbound_queue_item_free(former);
+}
+
+void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *item)
+{
+    assert(item->seq == 0);
+    item->is_said = item->message && item->packet && !span_is_none(item->packet->room);
+    o->said_count += item->is_said;
+    if (!item->message) {
+        item->weight = item->wire_size + item->change_size +
+                       (item->packet ? item->packet->body.size : 0) +
+                       (item->presence ? item->presence->body.size : 0);
+        item->is_room = item->packet && item->packet->kind == PACKET_ROOM;
+        outbound_queue_count(o, item, true);
+    } else if (item->packet && o->packet_count >= OUTBOUND_QUEUE_PACKETS_MAX && item->stored) {
+        packet_unref(item->packet);
+        item->packet = NULL;
+    }
+    if (item->message && item->packet)
+        o->packet_count++;
+    o->bounce_count += item->message && item->bounce;
+    const struct span subject = outbound_queue_subject(item);
+    if (!span_is_none(subject))
+        outbound_queue_merge(o, subject, item);
+    outbound_queue_append(&o->backlog, item);
+    item->number = ++o->added_count;
+    if (!item->can_wait)
+        o->released_to = item->number;
+}
+
+static bool outbound_queue_may_number(const struct outbound_queue *o)
+{
+    const struct outbound_queue_item *item = o->backlog.head;
+    if (!item || (o->is_inactive && item->number > o->released_to))
+        return false;
+    return item->message ? o->message_count < OUTBOUND_QUEUE_MESSAGES_MAX
+                         : o->other_sent_count < OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX;
+}
+
+static void outbound_queue_number(struct outbound_queue *o)
+{
+    struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
+    o->said_count -= item->is_said;
+    const struct span subject = outbound_queue_subject(item);
+    if (!span_is_none(subject) && hashmap_find(&o->news, subject) == item)
+        hashmap_remove(&o->news, subject);
+    item->seq = ++o->last_seq;
+    if (item->message) {
+        o->message_count++;
+        o->unasked_count += o->has_marks;
+        o->packet_count -= item->packet != NULL;
+    } else {
+        o->other_sent_count++;
+    }
+    outbound_queue_append(&o->sent, item);
+    if (!o->unwritten)
+        o->unwritten = item;
+}
+
+/* ---- Numbering and writing ------------------------------------------------------------ */
+
+static bool outbound_queue_needs_mark(const struct outbound_queue *o,
+                                      const struct outbound_queue_item *item)
+{
+    return o->has_marks && item->message && !item->is_marked;
+}
+
+static struct outbound_queue_item *outbound_queue_unasked(const struct outbound_queue *o)
+{
+    if (o->unasked_count == 0)
+        return NULL;
+    struct outbound_queue_item *item = o->unwritten;
+    while (item && (item->is_mark_asked || !outbound_queue_needs_mark(o, item)))
+        item = item->next;
+    return item;
+}
+
+static bool list_has_message(const struct outbound_queue_list *list, uint64_t message)
+{
+    for (const struct outbound_queue_item *item = list->head; item; item = item->next)
+        if (item->message == message)
+            return true;
+    return false;
+}
+
+bool outbound_queue_has_message(const struct outbound_queue *o, uint64_t message)
+{
+    return list_has_message(&o->sent, message) || list_has_message(&o->backlog, message) ||
+           list_has_message(&o->former, message);
+}
+
+static uint64_t list_oldest_message(const struct outbound_queue_list *list, uint64_t oldest)
+{
+    for (const struct outbound_queue_item *item = list->head; item; item = item->next)
+        if (item->message && (oldest == 0 || item->message < oldest))
+            oldest = item->message;
+    return oldest;
+}
+
+uint64_t outbound_queue_oldest_message(const struct outbound_queue *o)
+{
+    return list_oldest_message(&o->backlog, list_oldest_message(&o->sent, 0));
+}
+
+struct outbound_queue_item *outbound_queue_candidate(const struct outbound_queue *o)
+{
+    return !o->is_frozen && outbound_queue_may_number(o) ? o->backlog.head : NULL;
+}
+
+void outbound_queue_discard(struct outbound_queue *o)
+{
+    assert(o->backlog.head && o->backlog.head->message);
+    struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
+    o->said_count -= item->is_said;
+    o->packet_count -= item->packet != NULL;
+    o->bounce_count -= item->bounce != NULL;
+    outbound_queue_item_free(item);
+}
+
+void outbound_queue_load(struct outbound_queue *o, struct packet *packet)
+{
+    assert(o->backlog.head->message && !o->backlog.head->packet);
+    o->backlog.head->packet = packet;
+    o->packet_count++;
+}
+
+enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
+                                               struct outbound_queue_item **ret_item)
+{
+    if (o->is_frozen)
+        return OUTBOUND_QUEUE_NOTHING;
+    struct outbound_queue_item *item = outbound_queue_unasked(o);
+    if (!item && !o->unwritten && outbound_queue_may_number(o))
+        outbound_queue_number(o);
+    if (!item)
+        item = outbound_queue_unasked(o);
+    if (!item && o->unwritten && outbound_queue_needs_mark(o, o->unwritten) &&
+        outbound_queue_may_number(o)) {
+        /* The head waits for its mark: those behind it get their numbers meanwhile, so that
+         * their marks ride in the same batch. */
+        outbound_queue_number(o);
+        item = outbound_queue_unasked(o);
+        if (!item)
+            return OUTBOUND_QUEUE_AGAIN;
+    }
+    if (item) {
+        item->is_mark_asked = true;
+        o->unasked_count--;
+        *ret_item = item;
+        return OUTBOUND_QUEUE_MARK;
+    }
+    item = o->unwritten;
+    if (!item || outbound_queue_needs_mark(o, item))
+        return OUTBOUND_QUEUE_NOTHING;
+    item->is_written = true;
+    o->written_seq = item->seq;
+    o->unwritten = item->next;
+    *ret_item = item;
+    return OUTBOUND_QUEUE_WRITE;
+}
+
+static struct outbound_queue_item *outbound_queue_find(const struct outbound_queue *o,
+                                                       uint64_t seq)
+{
+    struct outbound_queue_item *item = o->unwritten;
+    while (item && item->seq != seq)
+        item = item->next;
+    return item;
+}
+
+void outbound_queue_marked(struct outbound_queue *o, uint64_t seq)
+{
+    struct outbound_queue_item *item = outbound_queue_find(o, seq);
+    if (item && item->is_mark_asked)
+        item->is_marked = true;
+}
+
+void outbound_queue_unmarked(struct outbound_queue *o, uint64_t seq)
+{
+    struct outbound_queue_item *item = outbound_queue_find(o, seq);
+    if (!item || !item->is_mark_asked || item->is_marked)
+        return;
+    item->is_mark_asked = false;
+    o->unasked_count++;
+}
+
+void outbound_queue_ask_again(struct outbound_queue *o)
+{
+    for (struct outbound_queue_item *item = o->unwritten; item; item = item->next) {
+        o->unasked_count += item->is_mark_asked && !item->is_marked;
+        item->is_mark_asked = item->is_marked;
+    }
+}
+
+/* ---- Confirming and resuming ---------------------------------------------------------- */
+
+void outbound_queue_enable(struct outbound_queue *o, bool has_marks)
+{
+    assert(!o->unwritten && !o->has_acks);
+    while (o->sent.head)
+        outbound_queue_append(&o->former, outbound_queue_pop(&o->sent));
+    o->last_seq = o->written_seq = o->acked_seq = 0;
+    o->message_count = 0;
+    o->other_sent_count = 0;
+    o->has_acks = true;
+    o->has_marks = has_marks;
+}
+
+void outbound_queue_restore(struct outbound_queue *o, uint64_t h)
+{
+    *o = (struct outbound_queue){.has_acks = true,
+                                 .has_marks = true,
+                                 .last_seq = h,
+                                 .written_seq = h,
+                                 .acked_seq = h,
+                                 .is_frozen = true};
+}
+
+uint64_t outbound_queue_full_count(const struct outbound_queue *o, uint32_t h)
+{
+    const uint32_t ahead = h - (uint32_t)o->acked_seq;
+    return ahead <= o->written_seq - o->acked_seq ? o->acked_seq + ahead : UINT64_MAX;
+}
+
+static void outbound_queue_uncount(struct outbound_queue *o,
+                                   const struct outbound_queue_item *item)
+{
+    if (item->message) {
+        o->message_count--;
+        o->bounce_count -= item->bounce != NULL;
+        return;
+    }
+    o->other_sent_count--;
+    outbound_queue_count(o, item, false);
+}
+
+struct outbound_queue_item *outbound_queue_confirm(struct outbound_queue *o, uint64_t seq)
+{
+    struct outbound_queue_list confirmed = o->former;
+    o->former = (struct outbound_queue_list){0};
+    for (struct outbound_queue_item *item = confirmed.head; item; item = item->next)
+        if (item->message)
+            o->bounce_count -= item->bounce != NULL;
+        else
+            outbound_queue_count(o, item, false);
+    while (o->sent.head && o->sent.head->is_written && o->sent.head->seq <= seq) {
+        struct outbound_queue_item *item = outbound_queue_pop(&o->sent);
+        outbound_queue_uncount(o, item);
+        o->acked_seq = item->seq;
+        outbound_queue_append(&confirmed, item);
+    }
+    return confirmed.head;
+}
+
+struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint64_t h)
+{
+    assert(o->is_frozen && h >= o->acked_seq && h <= o->written_seq);
+    struct outbound_queue_item *confirmed = outbound_queue_confirm(o, h);
+    uint64_t seq = h;
+    o->unasked_count = 0;
+    for (struct outbound_queue_item *item = o->sent.head; item; item = item->next) {
+        item->seq = ++seq;
+        item->is_written = item->is_mark_asked = item->is_marked = false;
+        o->unasked_count += item->message != 0;
+    }
+    o->unwritten = o->sent.head;
+    o->last_seq = seq;
+    o->written_seq = o->acked_seq = h;
+    return confirmed;
+}
+
+void outbound_queue_freeze(struct outbound_queue *o)
+{
+    o->is_frozen = true;
+}
+
+void outbound_queue_thaw(struct outbound_queue *o)
+{
+    o->is_frozen = false;
+}
+
+void outbound_queue_set_active(struct outbound_queue *o, bool is_active)
+{
+    o->is_inactive = !is_active;
+}
+
+bool outbound_queue_is_over(const struct outbound_queue *o,
+                            const struct outbound_queue_limits *limits)
+{
+    const size_t count_max = limits->count_max, size_max = limits->size_max;
+    return o->bounce_count > OUTBOUND_QUEUE_BOUNCES_MAX ||
+           o->said_count > OUTBOUND_QUEUE_SAID_FACTOR * count_max ||
+           o->other_count - o->room_count > count_max ||
+           o->other_size - o->room_size > size_max ||
+           o->room_count > OUTBOUND_QUEUE_ROOMS_FACTOR * count_max ||
+           o->room_size > OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR * size_max;
+}
+
+struct outbound_queue_item *outbound_queue_take_all(struct outbound_queue *o)
+{
+    struct outbound_queue_list all = o->former;
+    while (o->sent.head)
+        outbound_queue_append(&all, outbound_queue_pop(&o->sent));
+    while (o->backlog.head)
+        outbound_queue_append(&all, outbound_queue_pop(&o->backlog));
+    o->former = (struct outbound_queue_list){0};
+    hashmap_done(&o->news);
+    const bool has_acks = o->has_acks;
+    const bool has_marks = o->has_marks;
+    const uint64_t acked_seq = o->acked_seq;
+    *o = (struct outbound_queue){.has_acks = has_acks,
+                                 .has_marks = has_marks,
+                                 .acked_seq = acked_seq,
+                                 .is_frozen = true};
+    return all.head;
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Outbound stanza queue of a session (XEP-0198): order and sequence numbers.
+ *
+ * Pure: no store, no clock, no rendering; an item carries what the session renders it from.
+ * Items wait in the backlog, are numbered, are written, and stay until the client confirms
+ * them. Rules (DESIGN 4, rules.md: M11, M13):
+ * - A message to a resumable client is written after its send mark is in the log. Its number is
+ *   reserved meanwhile, and nothing later is written first.
+ * - At most OUTBOUND_QUEUE_MESSAGES_MAX messages and OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX other
+ * stanzas are numbered and unconfirmed. The rest wait in the backlog, in order.
+ * - Deferrable stanzas are held for an inactive client (XEP-0352). An urgent stanza flushes
+ *   everything queued before it.
+ * - The backlog keeps only the newest presence per sender or occupant (occupancy.h), and the
+ *   newest event per item (pep_notify.h).
+ * - After a resume, stanzas that the client lacks are renumbered from its count and get new
+ *   marks. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+
+enum {
+    OUTBOUND_QUEUE_MESSAGES_MAX = 256,
+    OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX = 2500,
+    /* Room events are counted separately, with limits raised by these factors, because joining
+     * a large room causes a burst. The same applies to room messages in the backlog. */
+    OUTBOUND_QUEUE_ROOMS_FACTOR = 20,
+    OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR = 8,
+    OUTBOUND_QUEUE_SAID_FACTOR = 10,
+    OUTBOUND_QUEUE_BOUNCES_MAX =
+        32768, /* bounces with an inbox row; beyond it the session ends */
+    /* backlog messages held in memory; the rest keep only their index */
+    OUTBOUND_QUEUE_PACKETS_MAX = 256,
+};
+
+/* Configured limits. Exceeding one ends the session. */
+struct outbound_queue_limits {
+    size_t count_max; /* stanzas other than messages, numbered or waiting */
+    size_t size_max;  /* their bytes */
+};
+
+struct outbound_queue_item {
+    struct outbound_queue_item *next, *previous;
+    uint64_t number;  /* insertion order */
+    uint64_t seq;     /* 0: in the backlog */
+    uint64_t message; /* log index of an inbox row to delete on confirmation, or 0 */
+    uint64_t stored;  /* log index to load the packet from if packet is NULL, or 0 */
+    struct packet *packet;
+    enum packet_wrap wrap;
+    const char *bounce; /* if set, packet is rendered as an error with this reason */
+    struct presence *presence;
+    char *contact;    /* roster push; rendered from the store when written */
+    uint64_t version; /* minimum roster version */
+    uint8_t *change;  /* a block list push: packed Store__FeedRow */
+    size_t change_size;
+    char *wire; /* rendered bytes, or NULL */
+    size_t wire_size;
+    size_t weight;                     /* bytes charged while unconfirmed */
+    uint64_t event_number;             /* PEP events only */
+    struct early_delivery_copy *early; /* early copies only; owned by the session */
+    bool is_delayed;                   /* add a delay stamp */
+    bool is_from_inbox;                /* from the login flush: skip if another device has it */
+    bool can_wait;                     /* CSI may hold it */
+    bool is_room;                      /* a room event */
+    bool is_said;                      /* a room message */
+    bool is_mark_asked, is_marked, is_written;
+};
+
+struct outbound_queue_list {
+    struct outbound_queue_item *head, *tail;
+    size_t count;
+};
+
+struct outbound_queue {
+    struct outbound_queue_list sent;       /* numbered, ascending */
+    struct outbound_queue_list backlog;    /* not numbered */
+    struct outbound_queue_list former;     /* written before acknowledgements were enabled */
+    struct outbound_queue_item *unwritten; /* first unwritten item in sent, or NULL */
+    struct hashmap news; /* presence sender or event item to its backlog item */
+    uint64_t last_seq, written_seq, acked_seq;
+    size_t message_count; /* messages in sent */
+    size_t unasked_count; /* messages in sent whose mark is not yet requested */
+    size_t packet_count;  /* message packets held in the backlog */
+    size_t bounce_count;  /* items with both bounce and message, in all lists */
+    size_t other_count;   /* items other than messages, in all lists */
+    size_t other_sent_count;
+    size_t other_size; /* their weight */
+    size_t room_count; /* the room events among them */
+    size_t room_size;
+    size_t said_count; /* room messages in the backlog */
+    uint64_t added_count;
+    uint64_t released_to; /* items up to this number go even to an inactive client */
+    bool has_acks, has_marks;
+    bool is_inactive; /* CSI */
+    bool is_frozen;   /* no stream, or a resume is in progress */
+};
+
+struct outbound_queue_item *outbound_queue_item_new(void);
+/* Frees the item and its members. Accepts NULL. */
+void outbound_queue_item_free(struct outbound_queue_item *item);
+
+/* Frees all items. A zeroed struct is valid. */
+void outbound_queue_done(struct outbound_queue *o);
+
+/* Takes ownership of item. */
+void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *item);
+
+enum outbound_queue_action {
+    OUTBOUND_QUEUE_NOTHING,
+    OUTBOUND_QUEUE_AGAIN, /* an item was numbered; check the next candidate */
+    OUTBOUND_QUEUE_MARK,  /* propose a mark for the item, which has its seq */
+    OUTBOUND_QUEUE_WRITE, /* render it unless wire is set, and write it */
+};
+/* Returns the next action; call until OUTBOUND_QUEUE_NOTHING. The item is borrowed. */
+enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
+                                               struct outbound_queue_item **ret_item);
+
+/* Whether the message with this log index is in the queue, written or not. */
+bool outbound_queue_has_message(const struct outbound_queue *o, uint64_t message);
+/* The lowest log index of a queued message, or 0. */
+uint64_t outbound_queue_oldest_message(const struct outbound_queue *o);
+
+/* The item that the next step would number, or NULL. The caller may discard it if another
+ * device already has it. */
+struct outbound_queue_item *outbound_queue_candidate(const struct outbound_queue *o);
+void outbound_queue_discard(struct outbound_queue *o);
+/* Attaches the packet to a candidate that kept only its index. Takes over the reference. */
+void outbound_queue_load(struct outbound_queue *o, struct packet *packet);
+
+/* The mark for seq was applied. Unknown numbers are ignored. */
+void outbound_queue_marked(struct outbound_queue *o, uint64_t seq);
+/* The mark for seq was refused: request it again. */
+void outbound_queue_unmarked(struct outbound_queue *o, uint64_t seq);
+
+/* All requested marks were lost: request them again. */
+void outbound_queue_ask_again(struct outbound_queue *o);
+
+/* Enables acknowledgements; numbering restarts at 1. The first acknowledgement also confirms
+ * earlier writes, because the client received them before the reply to its request. */
+void outbound_queue_enable(struct outbound_queue *o, bool has_marks);
+
+/* Continues from another node's state, where the client has h stanzas. Starts frozen. */
+void outbound_queue_restore(struct outbound_queue *o, uint64_t h);
+
+/* Expands a count modulo 2^32 to the full count. UINT64_MAX if the client cannot have it. */
+uint64_t outbound_queue_full_count(const struct outbound_queue *o, uint32_t h);
+
+/* Confirms items up to seq, at most those written. The caller frees the returned list. */
+struct outbound_queue_item *outbound_queue_confirm(struct outbound_queue *o, uint64_t seq);
+
+/* Resumes on a new stream: confirms h stanzas and renumbers the rest from h. The queue stays
+ * frozen until outbound_queue_thaw(). */
+struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint64_t h);
+void outbound_queue_freeze(struct outbound_queue *o);
+void outbound_queue_thaw(struct outbound_queue *o);
+
+void outbound_queue_set_active(struct outbound_queue *o, bool is_active);
+
+/* Whether the queue exceeds its limits because the client reads too slowly. */
+bool outbound_queue_is_over(const struct outbound_queue *o,
+                            const struct outbound_queue_limits *limits);
+
+/* Removes and returns all unconfirmed items, in order. */
+struct outbound_queue_item *outbound_queue_take_all(struct outbound_queue *o);

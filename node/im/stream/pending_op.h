@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Pending operation (work) for a client's stanza. There are three kinds:
+ * - a persistent message or durable change that awaits its result from the log;
+ * - a transient stanza (a note) held behind an uncommitted message to the same JID;
+ * - an in-memory change that is being sent to another node.
+ * A stanza takes effect when it has no works left.
+ *
+ * Internal to session_input.c, hold_queue.c and degraded_send.c. Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/packet.h"
+#include "node/im/session/session.h"
+#include "node/im/stream/order_barrier.h"
+#include "node/im/stream/sendmarks.h"
+#include "replication/raft/proposal.h"
+
+struct actor_msg;
+struct presence;
+
+enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
+
+struct pending_op {
+    struct proposal proposal;           /* must be first; for a command */
+    struct pending_op *next, *previous; /* in the session's list, in arrival order */
+    struct session *session;
+    uint64_t n;
+    struct packet *packet;     /* a persistent message */
+    Store__Command *command;   /* any other durable stanza */
+    uint64_t epoch, safe;      /* as carried by the last proposal */
+    struct presence *presence; /* for a Subscribe */
+    session_done_fn done;
+    struct strbuf ticket;
+    struct actor_msg *note;
+    struct span target;                /* bare recipient JID; points into the message or note */
+    uint64_t behind;                   /* for a note: n of the message that it waits for */
+    struct order_barrier_wait passage; /* for a message */
+    bool is_flying;
+    bool is_telling; /* being sent to another node */
+    bool is_early_taken;
+    uint64_t early_ms; /* when the next early copy is due */
+    struct sendmarks_mark
+        takers[PENDING_OP_TAKERS_MAX]; /* sessions that were sent the early copy */
+    size_t taker_count;
+};
+
+/* Creates a work at the end of the session's list. */
+struct pending_op *pending_op_new(struct session *s, uint64_t n);
+void pending_op_free(struct session *s, struct pending_op *work);
+
+bool pending_op_is_there(const struct session *s, uint64_t n);
+/* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for
+ * example, cannot be refused. */
+bool pending_op_waits(const struct pending_op *work);
+/* Marks the stanza effective unless it has works left. n = 0: no stanza. */
+void pending_op_finish(struct session *s, uint64_t n);
+
+/* n of the newest uncommitted message to the bare JID, or 0. before: consider only messages
+ * before this stanza; 0 for all. */
+uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before);
+/* The same for any recipient. */
+uint64_t pending_op_newest_message(const struct session *s);

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/sendmarks.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/stream/session_output.h"
+#include "replication/replica.h"
+
+enum { RETRY_MS = 100 };
+
+/* What one proposal asks for. */
+struct sendmarks_flight {
+    struct proposal proposal; /* first */
+    struct sendmarks *marks;
+    size_t count;
+    struct sendmarks_mark list[];
+};
+
+static void sendmarks_propose(struct sendmarks *m);
+
+static void sendmarks_ask(struct sendmarks *m)
+{
+    if (m->is_turn_asked || m->flight_count == SENDMARKS_FLIGHTS_MAX || m->count == 0 ||
+        wheel_is_set(&m->retry))
+        return;
+    m->is_turn_asked = true;
+    loop_at_turn_end(m->worker->loop, &m->turn);
+}
+
+static void sendmarks_turn(struct message *message, void *owner)
+{
+    (void)owner;
+    struct sendmarks *m =
+        (struct sendmarks *)((char *)message - offsetof(struct sendmarks, turn));
+    m->is_turn_asked = false;
+    sendmarks_propose(m);
+}
+
+static void sendmarks_turn_discard(struct message *message)
+{
+    struct sendmarks *m =
+        (struct sendmarks *)((char *)message - offsetof(struct sendmarks, turn));
+    m->is_turn_asked = false;
+}
+
+static void sendmarks_retry(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    sendmarks_propose(arg);
+}
+
+/* One mark is applied, or refused because its session went on or ended; then it is asked
+ * for again, if at all, under the new epoch. */
+static void sendmarks_settle(struct im_worker *w, const struct sendmarks_mark *mark,
+                             bool is_applied)
+{
+    struct session *s = hashmap_find(&w->sessions, span_of(mark->session_id, SESSION_ID_SIZE));
+    if (!s || s->live.epoch != mark->epoch)
+        return;
+    if (is_applied) {
+        outbound_queue_marked(&s->outbound, mark->seq);
+        session_output_pump(s);
+    }
+}
+
+static void sendmarks_push(struct sendmarks *m, const struct sendmarks_mark *mark)
+{
+    if (m->count == m->capacity) {
+        m->capacity = m->capacity ? m->capacity * 2 : 64;
+        m->waiting = mem_resized(m->waiting, m->capacity, sizeof(*m->waiting));
+    }
+    m->waiting[m->count++] = *mark;
+}
+
+static void sendmarks_flight_free(struct sendmarks_flight *f)
+{
+    proposal_release(&f->proposal);
+    free(f);
+}
+
+/* Not taken now: they go again after a while, behind others, which does no harm. */
+static void sendmarks_again(struct sendmarks *m, const struct sendmarks_flight *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        sendmarks_push(m, &f->list[i]);
+    if (!wheel_is_set(&m->retry))
+        wheel_set(loop_wheel(m->worker->loop), &m->retry,
+                  im_worker_now_ms(m->worker) + RETRY_MS);
+}
+
+static void sendmarks_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct sendmarks_flight *f = (struct sendmarks_flight *)p;
+    struct sendmarks *m = f->marks;
+    struct im_worker *w = m->worker;
+    w->pending--;
+    m->flight_count--;
+    if (p->rc == 0 || p->rc == ERR_CLOSED) {
+        for (size_t i = 0; i < f->count; i++) {
+            const bool is_applied = p->rc == 0 && i < p->result->n_rows &&
+                                    p->result->rows[i] == STORE__RESULT__OUTCOME__DONE;
+            sendmarks_settle(w, &f->list[i], is_applied);
+        }
+    } else {
+        sendmarks_again(m, f);
+    }
+    sendmarks_flight_free(f);
+    sendmarks_ask(m);
+    im_worker_settled(w);
+}
+
+/* A mark whose session went on under a new epoch meanwhile is worthless. */
+static void sendmarks_drop_stale(struct sendmarks *m)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct sendmarks_mark *mark = &m->waiting[i];
+        const struct session *s =
+            hashmap_find(&m->worker->sessions, span_of(mark->session_id, SESSION_ID_SIZE));
+        if (s && s->live.epoch == mark->epoch && !s->is_resuming)
+            m->waiting[kept++] = *mark;
+    }
+    m->count = kept;
+}
+
+static struct sendmarks_flight *sendmarks_flight_new(struct sendmarks *m)
+{
+    const size_t count = m->count < SENDMARKS_BATCH_MAX ? m->count : SENDMARKS_BATCH_MAX;
+    struct sendmarks_flight *f = mem_zeroed(1, sizeof(*f) + count * sizeof(f->list[0]));
+    f->marks = m;
+    f->count = count;
+    memcpy(f->list, m->waiting, count * sizeof(f->list[0]));
+    m->count -= count;
+    memmove(m->waiting, m->waiting + count, m->count * sizeof(m->waiting[0]));
+    return f;
+}
+
+static void sendmarks_fill(struct sendmarks_flight *f)
+{
+    Store__SendMark *marks = mem_zeroed(f->count, sizeof(*marks));
+    Store__SendMark **list = (Store__SendMark **)mem_zeroed(f->count, sizeof(void *));
+    for (size_t i = 0; i < f->count; i++) {
+        store__send_mark__init(&marks[i]);
+        marks[i].session_id.data = (uint8_t *)f->list[i].session_id;
+        marks[i].session_id.len = SESSION_ID_SIZE;
+        marks[i].epoch = f->list[i].epoch;
+        marks[i].seq = f->list[i].seq;
+        marks[i].message = f->list[i].message;
+        marks[i].is_early = f->list[i].is_early;
+        list[i] = &marks[i];
+    }
+    Store__SendMarks batch = STORE__SEND_MARKS__INIT;
+    batch.n_marks = f->count;
+    batch.marks = list;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
+    command.send_marks = &batch;
+    proposal_fill(&f->proposal, &command);
+    free((void *)list);
+    free(marks);
+}
+
+static void sendmarks_propose(struct sendmarks *m)
+{
+    struct im_worker *w = m->worker;
+    if (m->flight_count == SENDMARKS_FLIGHTS_MAX)
+        return;
+    sendmarks_drop_stale(m);
+    if (m->count == 0)
+        return;
+    struct sendmarks_flight *f = sendmarks_flight_new(m);
+    sendmarks_fill(f);
+    f->proposal.home = w->loop;
+    f->proposal.answered = sendmarks_answered;
+    const int rc = replica_propose(im_replica(w->im), &f->proposal);
+    if (rc < 0) {
+        if (rc != ERR_CLOSED)
+            sendmarks_again(m, f);
+        sendmarks_flight_free(f);
+        return;
+    }
+    m->flight_count++;
+    w->pending++;
+    sendmarks_ask(m); /* more than a batch holds */
+}
+
+void sendmarks_open(struct sendmarks *m, struct im_worker *w)
+{
+    m->worker = w;
+    m->turn.deliver = sendmarks_turn;
+    m->turn.discard = sendmarks_turn_discard;
+    m->retry.expired = sendmarks_retry;
+    m->retry.arg = m;
+}
+
+static void sendmarks_add_to(struct sendmarks *m, const struct session *s,
+                             struct sendmarks_mark mark)
+{
+    mark.epoch = s->live.epoch;
+    memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
+    sendmarks_push(m, &mark);
+    sendmarks_ask(m);
+}
+
+void sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq, uint64_t message)
+{
+    sendmarks_add_to(m, s, (struct sendmarks_mark){.seq = seq, .message = message});
+}
+
+void sendmarks_add_early(struct sendmarks *m, const struct session *s, uint64_t seq,
+                         uint64_t message)
+{
+    sendmarks_add_to(m, s,
+                     (struct sendmarks_mark){.seq = seq, .message = message, .is_early = true});
+}
+
+void sendmarks_done(struct sendmarks *m)
+{
+    wheel_cancel(loop_wheel(m->worker->loop), &m->retry);
+    free(m->waiting);
+    m->waiting = NULL;
+    m->count = m->capacity = 0;
+}

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/session_input.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_command.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/delivery.h"
+#include "node/im/remote/remote_presence.h"
+#include "node/im/session/resumption.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+/* Why the packet goes no further, or NULL. Classes it anew where nothing of it is kept. */
+static const char *session_input_refusal(const struct session *s, struct packet *p)
+{
+    const enum routing realm =
+        span_is_none(p->room) ? im_realm(s->worker->im, p->to) : ROUTING_OURS;
+    const bool is_away = realm == ROUTING_COMPONENT && packet_is_message(p) &&
+                         !im_worker_reaches(s->worker, p->to);
+    /* The archive remembers what a component was sent, but not what never got there. */
+    if (realm == ROUTING_COMPONENT && (p->class != PACKET_KEEP || is_away))
+        p->class = PACKET_PASS;
+    if (packet_is_message(p) && !s->worker->settings.has_messages)
+        return "service-unavailable";
+    if (realm == ROUTING_ELSEWHERE)
+        return "remote-server-not-found";
+    if (is_away)
+        return "remote-server-timeout";
+    if (!span_equal(im_bare(p->to), s->live.bare) && user_blocks(s->user, p->to))
+        return "blocked"; /* XEP-0191, 3.3 */
+    return NULL;
+}
+
+static void session_input_trace(const struct session *s, const struct packet *p,
+                                bool is_refused)
+{
+    if (packet_is_message(p))
+        trace_add(s->worker,
+                  is_refused                ? TRACE_REFUSED
+                  : p->class == PACKET_KEEP ? TRACE_KEPT
+                  : p->class == PACKET_PASS ? TRACE_PASSED
+                                            : TRACE_QUEUED,
+                  p, s->live.resource);
+}
+
+/* What is to be kept and may be answered the log refuses, too: then the refusal is a row, and
+ * survives this node like the count that covers it. */
+void session_input_packet(struct session *s, uint64_t n, struct packet *p)
+{
+    const bool is_off = packet_is_message(p) && !s->worker->settings.has_messages;
+    const bool is_answerable =
+        p->kind != PACKET_FAULT && p->kind != PACKET_REPLY && p->kind != PACKET_REPLY_FAULT;
+    const char *refusal = session_input_refusal(s, p);
+    session_input_trace(s, p, refusal != NULL);
+    if (refusal && (is_off || p->class == PACKET_PASS || !is_answerable)) {
+        if (is_answerable)
+            session_output_bounce(s, p, refusal, 0);
+        pending_op_finish(s, n);
+        session_input_moved(s);
+        return;
+    }
+    if (p->class == PACKET_PASS) {
+        struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
+        actor_msg_add_user(note, im_bare(p->to));
+        note->packet = packet_ref(p);
+        hold_queue_put(s, n, note);
+        pending_op_finish(s, n);
+        session_input_moved(s);
+        return;
+    }
+    memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
+    p->n = n;
+    struct pending_op *work = pending_op_new(s, n);
+    work->packet = packet_ref(p);
+    work->target = im_bare(p->to);
+    inbound_seq_wait(&s->inbound, n, work);
+    session_input_pump(s);
+    session_input_moved(s);
+}
+
+/* ---- Durable stanzas ------------------------------------------------------------------ */
+
+static Store__Origin **session_input_origin(Store__Command *c)
+{
+    switch (c->body_case) {
+    case STORE__COMMAND__BODY_USER_PUT:
+        return &c->user_put->origin;
+    case STORE__COMMAND__BODY_ROSTER_SET:
+        return &c->roster_set->origin;
+    case STORE__COMMAND__BODY_ROSTER_REMOVE:
+        return &c->roster_remove->origin;
+    case STORE__COMMAND__BODY_SUBSCRIBE:
+        return &c->subscribe->origin;
+    case STORE__COMMAND__BODY_BLOCK_SET:
+        return &c->block_set->origin;
+    case STORE__COMMAND__BODY_ITEMS_CHANGE:
+        return &c->items_change->origin;
+    case STORE__COMMAND__BODY_ITEM_SUBSCRIBE:
+        return &c->item_subscribe->origin;
+    case STORE__COMMAND__BODY_UPLOAD_GRANT:
+        return &c->upload_grant->origin;
+    case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
+        return &c->archive_prefs_set->origin;
+    case STORE__COMMAND__BODY_ROOM_ENTER:
+        return &c->room_enter->origin;
+    case STORE__COMMAND__BODY_ROOM_LEAVE:
+        return &c->room_leave->origin;
+    case STORE__COMMAND__BODY_ROOM_CHANGE:
+        return &c->room_change->origin;
+    default: /* no client session asks for the others */
+        assert(false);
+        return NULL;
+    }
+}
+
+static void session_input_answered(struct proposal *p, void *owner);
+
+void session_input_refuse(struct pending_op *work, int rc)
+{
+    struct session *s = work->session;
+    if (work->packet) {
+        session_output_bounce(s, work->packet, "resource-constraint", 0);
+    } else if (work->presence) {
+        const struct presence fault = {.kind = PRESENCE_FAULT,
+                                       .from = work->presence->to,
+                                       .to = session_info_address(s),
+                                       .id = work->presence->id,
+                                       .reason = "resource-constraint"};
+        struct presence *made = presence_new(&fault);
+        session_output_presence(s, made);
+        presence_unref(made);
+    } else if (work->done && !s->is_ending) {
+        work->done(s, strbuf_span(&work->ticket), rc, NULL);
+    }
+}
+
+void session_input_settle(struct pending_op *work)
+{
+    struct session *s = work->session;
+    const uint64_t n = work->n;
+    const bool is_message = work->packet != NULL;
+    pending_op_free(s, work);
+    if (is_message)
+        hold_queue_release(s, n);
+}
+
+/* The log has the count. */
+static void session_input_note_safe(struct session *s, uint64_t safe)
+{
+    s->safe_stored = safe > s->safe_stored ? safe : s->safe_stored;
+    s->safe_applied = safe > s->safe_applied ? safe : s->safe_applied;
+}
+
+static void session_input_applied(struct pending_op *work, const Store__Result *result)
+{
+    struct session *s = work->session;
+    if (work->packet && result->index > s->live.last_put)
+        s->live.last_put = result->index;
+    if (result->outcome != STORE__RESULT__OUTCOME__DUPLICATE) /* else it has said nothing */
+        session_input_note_safe(s, work->safe);
+    if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && work->packet) {
+        session_output_bounce(s, work->packet, "internal-server-error", 0);
+    } else if (work->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        const bool is_blocked = span_is(span_text(result->reason), "blocked-by-sender");
+        const struct presence fault = {.kind = PRESENCE_FAULT,
+                                       .from = work->presence->to,
+                                       .to = session_info_address(s),
+                                       .id = work->presence->id,
+                                       .reason =
+                                           is_blocked ? "blocked" : "resource-constraint"};
+        struct presence *made = presence_new(&fault);
+        if (!span_is(span_text(result->reason), "self"))
+            session_output_presence(s, made);
+        presence_unref(made);
+    } else if (work->done && !s->is_ending) {
+        work->done(s, strbuf_span(&work->ticket), 0, result);
+    }
+}
+
+static enum inbound_seq_verdict session_input_judge(const struct pending_op *work)
+{
+    const struct proposal *p = &work->proposal;
+    if (p->rc == ERR_UNKNOWN || p->rc == ERR_CLOSED)
+        return INBOUND_SEQ_AGAIN;
+    if (pending_op_waits(work) && (p->rc == ERR_NOT_LEADER || p->rc == ERR_FULL))
+        return INBOUND_SEQ_LATER;
+    if (p->rc < 0)
+        return INBOUND_SEQ_NEVER;
+    if (p->result->outcome == STORE__RESULT__OUTCOME__GAP)
+        return INBOUND_SEQ_AGAIN;
+    return p->result->outcome == STORE__RESULT__OUTCOME__STALE ? INBOUND_SEQ_AGAIN
+                                                               : INBOUND_SEQ_APPLIED;
+}
+
+/* The store takes nothing more of the session. What our own resume has fenced goes again under
+ * the new epoch. */
+static bool session_input_is_shut_out(const struct pending_op *work)
+{
+    const struct proposal *p = &work->proposal;
+    return p->rc == ERR_CLOSED ||
+           (p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__STALE &&
+            work->epoch == work->session->live.epoch);
+}
+
+static void session_input_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct pending_op *work = (struct pending_op *)p;
+    struct session *s = work->session;
+    struct im_worker *w = s->worker;
+    w->pending--;
+    work->is_flying = false;
+    const enum inbound_seq_verdict verdict = session_input_judge(work);
+    inbound_seq_answered(&s->inbound, work->n, verdict);
+    switch (verdict) {
+    case INBOUND_SEQ_APPLIED:
+        session_input_applied(work, p->result);
+        session_input_settle(work);
+        break;
+    case INBOUND_SEQ_NEVER:
+        session_input_refuse(work, p->rc);
+        session_input_settle(work);
+        break;
+    case INBOUND_SEQ_LATER:
+        if (p->rc == ERR_NOT_LEADER)
+            degraded_mode_begin(&w->outage);
+        else
+            degraded_mode_stalled(&w->outage);
+        if (s->is_dropped || (s->is_ending && w->is_closing))
+            session_input_drop(s); /* its client has no acknowledgement, and sends it again */
+        break;
+    case INBOUND_SEQ_AGAIN:
+        if (session_input_is_shut_out(work))
+            session_teardown_fence(s); /* may free the work */
+        else if (s->is_dropped || (s->is_ending && w->is_closing && w->outage.is_on))
+            session_input_drop(s); /* nobody will ever say what became of it */
+        break;
+    }
+    session_input_pump(s);
+    session_input_moved(s);
+    im_worker_settled(w);
+}
+
+static void session_input_repair(struct session *s)
+{
+    Store__SessionRow *row = NULL;
+    if (read_session(im_view(s->worker->im), session_info_id(s), &row) < 1) {
+        session_teardown_fence(s);
+        return;
+    }
+    inbound_seq_repair(&s->inbound, row->durable_n);
+    store__session_row__free_unpacked(row, NULL);
+}
+
+/* A message is not copied into a command first: its packet stays until it is committed. */
+static void session_input_fill_message(struct pending_op *work, Store__Origin *origin)
+{
+    const struct session *s = work->session;
+    const struct packet *p = work->packet;
+    Store__MessagePut put;
+    im_command_borrow_put(s->worker, p, &put);
+    put.origin = origin;
+    put.from = s->live.address;
+    if (span_is_none(p->origin_id))
+        put.origin_id = put.id;
+    Store__SendMark early[PENDING_OP_TAKERS_MAX], *list[PENDING_OP_TAKERS_MAX];
+    for (size_t i = 0; i < work->taker_count; i++) {
+        store__send_mark__init(&early[i]);
+        early[i].session_id =
+            (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)work->takers[i].session_id};
+        early[i].epoch = work->takers[i].epoch;
+        early[i].seq = work->takers[i].seq;
+        list[i] = &early[i];
+    }
+    put.room = packet_borrowed(p->room);
+    put.is_subject = p->is_subject;
+    put.only_role = (Store__RoomRole)p->only_role;
+    put.early = list;
+    put.n_early = work->taker_count;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
+    command.message_put = &put;
+    proposal_fill(&work->proposal, &command);
+}
+
+static int session_input_propose(struct pending_op *work,
+                                 const struct inbound_seq_origin *numbers)
+{
+    const struct session *s = work->session;
+    const struct im_worker *w = s->worker;
+    Store__Origin origin = STORE__ORIGIN__INIT;
+    origin.session_id =
+        (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)s->live.id};
+    origin.epoch = work->epoch = s->live.epoch;
+    origin.n = numbers->n;
+    origin.prev = numbers->prev;
+    origin.safe = work->safe = numbers->safe;
+    if (work->packet) {
+        session_input_fill_message(work, &origin);
+    } else {
+        Store__Origin **place = session_input_origin(work->command);
+        *place = &origin;
+        proposal_fill(&work->proposal, work->command);
+        *place = NULL;
+    }
+    if (work->proposal.rc < 0)
+        return work->proposal.rc;
+    work->proposal.home = w->loop;
+    work->proposal.answered = session_input_answered;
+    return replica_propose(im_replica(w->im), &work->proposal);
+}
+
+void session_input_pump(struct session *s)
+{
+    while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
+        struct inbound_seq_origin origin;
+        if (inbound_seq_wants_repair(&s->inbound))
+            session_input_repair(s);
+        struct pending_op *work = inbound_seq_next(&s->inbound, &origin);
+        if (!work || hold_queue_holds(work) || s->worker->outage.is_on)
+            return;
+        if (inbound_seq_is_stuck(&s->inbound)) {
+            log_error("im: stanza not accepted by the log", LOG_SPAN("user", s->live.bare));
+            session_teardown_fence(s);
+            return;
+        }
+        const int rc = session_input_propose(work, &origin);
+        if (rc == ERR_CLOSED) {
+            session_teardown_fence(s);
+            return;
+        }
+        if (rc == ERR_FULL && pending_op_waits(work)) {
+            degraded_mode_stalled(&s->worker->outage);
+            return;
+        }
+        if (rc < 0) {
+            inbound_seq_refused(&s->inbound, work->n);
+            session_input_refuse(work, rc);
+            session_input_settle(work);
+            continue;
+        }
+        inbound_seq_proposed(&s->inbound, work->n);
+        work->is_flying = true;
+        s->worker->pending++;
+    }
+}
+
+void session_input_go_on(struct session *s)
+{
+    const struct im_worker *w = s->worker;
+    if (s->is_ending && w->is_closing && w->outage.is_on)
+        session_input_drop(s); /* nobody will ever take it */
+    session_input_pump(s);
+    session_input_moved(s);
+}
+
+void session_input_command(struct session *s, uint64_t n, Store__Command *command,
+                           struct span ticket, session_done_fn done)
+{
+    struct pending_op *work = pending_op_new(s, n);
+    work->command = command;
+    work->done = done;
+    if (ticket.size)
+        strbuf_add(&work->ticket, ticket);
+    inbound_seq_wait(&s->inbound, n, work);
+    session_input_pump(s);
+    session_input_moved(s);
+}
+
+void session_input_subscription(struct session *s, uint64_t n, struct presence *p)
+{
+    if (im_realm(s->worker->im, p->to) == ROUTING_ELSEWHERE) {
+        const struct presence fault = {.kind = PRESENCE_FAULT,
+                                       .from = p->to,
+                                       .to = session_info_address(s),
+                                       .id = p->id,
+                                       .reason = "remote-server-not-found"};
+        struct presence *made = presence_new(&fault);
+        session_output_presence(s, made);
+        presence_unref(made);
+        pending_op_finish(s, n);
+        session_input_moved(s);
+        return;
+    }
+    struct pending_op *work = pending_op_new(s, n);
+    work->command = im_command_subscribe(s->worker, s->live.bare, p);
+    work->presence = presence_ref(p);
+    inbound_seq_wait(&s->inbound, n, work);
+    session_input_pump(s);
+    session_input_moved(s);
+}
+
+/* ---- The session as a whole ----------------------------------------------------------- */
+
+static bool session_input_keeps(uint64_t n, void *arg)
+{
+    return pending_op_is_there(arg, n);
+}
+
+void session_input_abandon(struct session *s)
+{
+    inbound_seq_abandon(&s->inbound, session_input_keeps, s);
+}
+
+static bool session_input_is_flying(const struct session *s, uint64_t n)
+{
+    for (const struct pending_op *at = s->works; at; at = at->next)
+        if (at->n == n && at->is_flying)
+            return true;
+    return false;
+}
+
+static struct pending_op *session_input_droppable(const struct session *s)
+{
+    struct pending_op *work = s->works;
+    while (work &&
+           (work->is_flying || (work->note && session_input_is_flying(s, work->behind))))
+        work = work->next;
+    return work;
+}
+
+void session_input_drop(struct session *s)
+{
+    s->is_dropped = true;
+    for (struct pending_op *work = session_input_droppable(s); work;
+         work = session_input_droppable(s)) {
+        struct actor_msg *note = STEAL(work->note);
+        pending_op_free(s, work);
+        if (note && note->kind == ACTOR_MSG_PACKET)
+            actor_msg_free(note); /* like the message before it: the client says both again */
+        else if (note)
+            hold_queue_post(s, note);
+    }
+}
+
+static void session_input_tell_window(struct session *s)
+{
+    const bool is_ahead = fanout_limit_is_ahead(s);
+    const bool is_full = is_ahead || inbound_seq_is_full(&s->inbound);
+    if (!s->front)
+        return;
+    if (is_full && !s->is_window_closed) {
+        s->is_window_closed = true;
+        s->front->window(s->arg, false);
+    } else if (s->is_window_closed && !is_ahead &&
+               s->inbound.open_count <= INBOUND_SEQ_UNCOMMITTED_MAX / 2) {
+        s->is_window_closed = false;
+        s->front->window(s->arg, true);
+    }
+}
+
+/* Whoever goes on with the session would give the client the same count. */
+static bool session_input_is_known(const struct session *s)
+{
+    return s->worker->is_alone || s->safe_applied >= s->inbound.safe;
+}
+
+void session_input_moved(struct session *s)
+{
+    if (s->inbound.safe > s->safe_stored)
+        progress_touch(s);
+    const uint64_t safe = session_info_safe(s);
+    if (s->front && s->outbound.has_acks && safe != s->safe_told) {
+        s->safe_told = safe;
+        s->front->safe_moved(s->arg, safe);
+    }
+    session_input_tell_window(s);
+    if (s->resume && inbound_seq_is_quiet(&s->inbound) && session_input_is_known(s))
+        resumption_complete(s);
+    if (s->is_ending)
+        session_teardown_settle(s);
+}

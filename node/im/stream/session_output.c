@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/session_output.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/session/session_teardown.h"
+#include "replication/read/read.h"
+
+enum { SESSION_OUTPUT_ENVELOPE_USUAL = 200 }; /* bytes around a body */
+
+static void session_output_add(struct session *s, struct outbound_queue_item *item)
+{
+    if (s->is_ending) {
+        outbound_queue_item_free(item);
+        return;
+    }
+    if (item->message)
+        user_row_hold(s->user, item->message);
+    outbound_queue_add(&s->outbound, item);
+    const struct im_settings *settings = &s->worker->settings;
+    const struct outbound_queue_limits limits = {settings->unread_stanzas,
+                                                 settings->unread_max};
+    if (outbound_queue_is_over(&s->outbound, &limits))
+        session_teardown_doom(s, SESSION_END_OVERFLOW);
+    session_output_pump(s);
+}
+
+void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
+                           bool is_delayed, bool is_row)
+{
+    if (is_row && early_delivery_stored(s, p))
+        return;
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    if (early_delivery_is(p) &&
+        (early_delivery_is_stored(s->worker, p) || !early_delivery_begin(s, p, item))) {
+        outbound_queue_item_free(item);
+        return;
+    }
+    item->packet = packet_ref(p);
+    item->wrap = wrap;
+    item->is_delayed = p->stamp_us && (is_delayed || s->outbound.is_frozen);
+    item->message = is_row ? p->index : 0;
+    item->stored = item->message;
+    item->can_wait = !p->is_important && p->kind != PACKET_FAULT &&
+                     (packet_is_message(p) || p->kind == PACKET_ROOM);
+    session_output_add(s, item);
+}
+
+void session_output_entry(struct session *s, struct packet *p, uint64_t entry)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->packet = packet_ref(p);
+    item->message = entry;
+    item->is_delayed = p->stamp_us != 0;
+    session_output_add(s, item);
+}
+
+void session_output_inbox(struct session *s, uint64_t index)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->message = item->stored = index;
+    item->is_delayed = item->is_from_inbox = true;
+    session_output_add(s, item);
+}
+
+void session_output_presence(struct session *s, struct presence *p)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->presence = presence_ref(p);
+    item->can_wait = p->kind <= PRESENCE_UNAVAILABLE;
+    session_output_add(s, item);
+}
+
+void session_output_event(struct session *s, struct packet *p, bool is_delayed)
+{
+    if (s->outbound.other_size + p->body.size > s->worker->settings.unread_max / 2)
+        return; /* it can ask, once it takes what it is sent */
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->packet = packet_ref(p);
+    item->event_number = p->event_number;
+    item->is_delayed = p->stamp_us && (is_delayed || s->outbound.is_frozen);
+    item->can_wait = true;
+    session_output_add(s, item);
+}
+
+void session_output_wire(struct session *s, struct span wire)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->wire = mem_text(wire.ptr, wire.size);
+    item->wire_size = wire.size;
+    session_output_add(s, item);
+}
+
+void session_output_roster(struct session *s, struct span contact, uint64_t version)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->contact = mem_text(contact.ptr, contact.size);
+    item->version = version;
+    session_output_add(s, item);
+}
+
+void session_output_blocks(struct session *s, const Store__FeedRow *change)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->change_size = store__feed_row__get_packed_size(change);
+    item->change = mem_zeroed(item->change_size + 1, 1);
+    store__feed_row__pack(change, item->change);
+    session_output_add(s, item);
+}
+
+void session_output_bounce(struct session *s, struct packet *p, const char *reason,
+                           uint64_t row)
+{
+    struct outbound_queue_item *item = outbound_queue_item_new();
+    item->packet = packet_ref(p);
+    item->bounce = reason;
+    item->message = item->stored = row;
+    session_output_add(s, item);
+}
+
+/* ---- Writing -------------------------------------------------------------------------- */
+
+static void session_output_render_roster(struct session *s,
+                                         const struct outbound_queue_item *item,
+                                         struct strbuf *wire)
+{
+    const struct span contact = span_text(item->contact);
+    Store__RosterRow *row = NULL;
+    read_roster_item(im_view(s->worker->im), user_name(s->user), contact, &row);
+    const uint64_t version = row && row->index > item->version ? row->index : item->version;
+    s->front->render_roster_item(s->arg, contact, row, version, wire);
+    if (row)
+        store__roster_row__free_unpacked(row, NULL);
+}
+
+static void session_output_render_blocks(struct session *s,
+                                         const struct outbound_queue_item *item,
+                                         struct strbuf *wire)
+{
+    Store__FeedRow *change = store__feed_row__unpack(NULL, item->change_size, item->change);
+    if (!change)
+        return;
+    s->front->render_block_push(s->arg, change, wire);
+    store__feed_row__free_unpacked(change, NULL);
+}
+
+static void session_output_render(struct session *s, struct outbound_queue_item *item)
+{
+    CLEANUP(strbuf_done) struct strbuf wire = {0};
+    if (item->packet)
+        (void)strbuf_reserve(&wire, item->packet->body.size + SESSION_OUTPUT_ENVELOPE_USUAL);
+    if (item->bounce)
+        s->front->render_bounce(s->arg, item->packet, item->bounce, &wire);
+    else if (item->packet)
+        s->front->render_packet(s->arg, item->packet, item->wrap, item->is_delayed, &wire);
+    else if (item->presence)
+        s->front->render_presence(s->arg, item->presence, &wire);
+    else if (item->contact)
+        session_output_render_roster(s, item, &wire);
+    else if (item->change)
+        session_output_render_blocks(s, item, &wire);
+    item->wire_size = wire.size;
+    item->wire = strbuf_steal(&wire);
+}
+
+/* After the write only what a repetition or an ending needs is kept. */
+static void session_output_slim(struct session *s, struct outbound_queue_item *item)
+{
+    if (item->packet && !packet_is_request(item->packet) && !item->early) {
+        packet_unref(item->packet);
+        item->packet = NULL;
+    }
+    presence_unref(item->presence);
+    item->presence = NULL;
+    if (!s->outbound.has_acks) {
+        free(item->wire);
+        item->wire = NULL;
+    }
+}
+
+static void session_output_write(struct session *s, struct outbound_queue_item *item)
+{
+    if (!item->wire)
+        session_output_render(s, item);
+    if (item->is_from_inbox && item->packet)
+        trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
+    s->front->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
+    early_delivery_written(s, item);
+    if (item->event_number)
+        pep_notify_written(s, item->event_number, item->seq);
+    session_output_slim(s, item);
+}
+
+/* Another device has the row at the head of the backlog by now, or it is gone. */
+static bool session_output_is_obsolete(struct session *s,
+                                       const struct outbound_queue_item *item)
+{
+    if (!item->message)
+        return false;
+    const struct user_row *row = user_row(s->user, item->message);
+    if (item->is_from_inbox && row && row->is_done)
+        return true;
+    if (item->packet)
+        return false;
+    Store__MessageRow *message = NULL;
+    if (read_message(im_view(s->worker->im), item->stored, &message) < 1)
+        return true;
+    struct packet *p = packet_of_row(message, item->stored);
+    store__message_row__free_unpacked(message, NULL);
+    const bool was_early = !item->bounce && early_delivery_stored(s, p);
+    outbound_queue_load(&s->outbound, p);
+    return was_early;
+}
+
+static void session_output_skim(struct session *s)
+{
+    for (;;) {
+        struct outbound_queue_item *item = outbound_queue_candidate(&s->outbound);
+        if (!item || !session_output_is_obsolete(s, item))
+            return;
+        user_row_drop(s->user, item->message);
+        outbound_queue_discard(&s->outbound);
+        if (s->confirmed_count)
+            progress_touch(s); /* newer rows may have waited for it */
+    }
+}
+
+void session_output_pump(struct session *s)
+{
+    if (s->is_pumping || s->is_ending || !s->front)
+        return;
+    s->is_pumping = true;
+    enum outbound_queue_action action = OUTBOUND_QUEUE_NOTHING;
+    do {
+        struct outbound_queue_item *item = NULL;
+        session_output_skim(s);
+        action = outbound_queue_step(&s->outbound, &item);
+        if (action == OUTBOUND_QUEUE_MARK)
+            sendmarks_add(&s->worker->marks, s, item->seq, item->message);
+        else if (action == OUTBOUND_QUEUE_WRITE)
+            session_output_write(s, item);
+    } while (action != OUTBOUND_QUEUE_NOTHING);
+    s->is_pumping = false;
+    pep_notify_tell_written(s);
+}
+
+void session_output_confirmed(struct session *s, struct outbound_queue_item *items)
+{
+    while (items) {
+        struct outbound_queue_item *item = items;
+        items = item->next;
+        if (item->message) {
+            user_row_confirm(s->user, item->message);
+            progress_confirm(s, item->message, item->is_marked);
+        }
+        if (item->stored)
+            trace_acknowledged(s->worker, item->stored, s->live.bare, s->live.resource);
+        early_delivery_confirmed(s, item);
+        outbound_queue_item_free(item);
+    }
+}
+
+/* A push says either what was blocked or what no longer is. */
+void session_output_block_change(struct session *s, const Store__FeedRow *row)
+{
+    Store__FeedRow half = *row;
+    if (row->n_added > 0 && row->n_removed > 0) {
+        half.n_added = 0;
+        session_output_blocks(s, &half);
+        half.n_added = row->n_added;
+        half.n_removed = 0;
+    }
+    session_output_blocks(s, &half);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Session output: every stanza to a client is rendered by its front end and numbered by its
+ * outbound queue. These functions never end the session synchronously; a session over its
+ * limits ends after the current callback. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct outbound_queue_item;
+struct session;
+
+/* Queues a packet. is_row: its index is an inbox row, deleted when the client confirms it. */
+void session_output_packet(struct session *s, struct packet *p, enum packet_wrap wrap,
+                           bool is_delayed, bool is_row);
+/* Queues the last stanza of a room join; confirming it confirms all earlier messages of the
+ * room. entry: log index of the RoomEnter. */
+void session_output_entry(struct session *s, struct packet *p, uint64_t entry);
+/* Queues an inbox row at login. It is read from the store when it is due. */
+void session_output_inbox(struct session *s, uint64_t index);
+void session_output_presence(struct session *s, struct presence *p);
+/* Queues a packet of kind PACKET_EVENT. */
+void session_output_event(struct session *s, struct packet *p, bool is_delayed);
+/* Queues a stanza that is already rendered. */
+void session_output_wire(struct session *s, struct span wire);
+/* Queues a roster push, read from the store when written. version: the minimum version. */
+void session_output_roster(struct session *s, struct span contact, uint64_t version);
+void session_output_blocks(struct session *s, const Store__FeedRow *change);
+/* row: index of the inbox row that records the bounce, or 0. */
+void session_output_bounce(struct session *s, struct packet *p, const char *reason,
+                           uint64_t row);
+
+/* Numbers and writes all items that are ready. */
+void session_output_pump(struct session *s);
+
+/* Handles items that the client has confirmed, and frees them. */
+void session_output_confirmed(struct session *s, struct outbound_queue_item *items);
+
+/* Pushes a block list change to a session. */
+void session_output_block_change(struct session *s, const Store__FeedRow *row);

@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/sync/live_receive.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/sync/feed.h"
+#include "node/im/sync/live_send.h"
+#include "node/im/sync/session_mirror.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { LIVE_RECEIVE_RECENT_MS = 10000 }; /* told to the others when a node is lost */
+
+struct live_receive_note {
+    struct message message; /* first */
+    struct im_worker *worker;
+    struct live_receive_note *next;
+    uint64_t from;
+    uint64_t seen_at; /* applied when the stanza that it must not overtake was in the log */
+    Live__Note *note;
+};
+
+static void live_receive_note_free(struct live_receive_note *n)
+{
+    live__note__free_unpacked(n->note, NULL);
+    free(n);
+}
+
+/* ---- Order ------------------------------------------------------------------------------ */
+
+static struct span live_receive_session_id(const Live__Note *note)
+{
+    const ProtobufCBinaryData *id = NULL;
+    if (note->body_case == LIVE__NOTE__BODY_SESSION)
+        id = &note->session->session_id;
+    else if (note->body_case == LIVE__NOTE__BODY_DIRECTED)
+        id = &note->directed->session_id;
+    return id ? span_of(id->data, id->len) : SPAN_NONE;
+}
+
+static uint64_t live_receive_epoch(const Live__Note *note)
+{
+    return note->body_case == LIVE__NOTE__BODY_SESSION ? note->session->epoch
+                                                       : note->directed->epoch;
+}
+
+/* Whether the session's stanza n is in the log here, or will never be. */
+static bool live_receive_has_stanza(const struct im_worker *w, const Live__Note *note)
+{
+    Store__SessionRow *row = NULL;
+    const struct span id = live_receive_session_id(note);
+    if (note->after_n == 0 || span_is_none(id) || read_session(im_view(w->im), id, &row) < 1)
+        return true;
+    const bool has_it = row->ended_us || row->durable_n >= note->after_n ||
+                        row->epoch > live_receive_epoch(note); /* of a former owner */
+    store__session_row__free_unpacked(row, NULL);
+    return has_it;
+}
+
+/* Of which notes the log here has by now what they must not overtake. */
+static void live_receive_look(struct live_receive_line *line, uint64_t applied)
+{
+    for (struct live_receive_note *n = line->first; n; n = n->next) {
+        if (n->seen_at)
+            continue;
+        if (n->note->after_index > applied || !live_receive_has_stanza(n->worker, n->note))
+            return;
+        n->seen_at = applied;
+    }
+}
+
+/* Where it stands in the log nobody says: it was delivered when the feed has come that far, and
+ * that is for feed_turn() to do. */
+static bool live_receive_is_due(struct live_receive_line *line,
+                                const struct live_receive_note *n, uint64_t applied)
+{
+    if (n->note->after_n == 0)
+        return n->note->after_index <= applied;
+    if (!n->seen_at)
+        live_receive_look(line, applied);
+    return n->seen_at && n->seen_at <= n->worker->feed.position;
+}
+
+static bool live_receive_may_go(struct live_receive_line *line,
+                                const struct live_receive_note *n)
+{
+    struct im_worker *w = n->worker;
+    const uint64_t applied = replica_applied(im_replica(w->im));
+    if (live_receive_is_due(line, n, applied) ||
+        line->waiting_count > LIVE_RECEIVE_WAITING_MAX || line->stuck_index == applied)
+        return true;
+    const uint64_t now_ms = im_worker_now_ms(w);
+    if (line->patience_end_ms == 0)
+        line->patience_end_ms = now_ms + LIVE_RECEIVE_PATIENCE_MS;
+    if (now_ms < line->patience_end_ms)
+        return false;
+    line->stuck_index = applied;
+    return true;
+}
+
+static void live_receive_hear(struct im_worker *w, struct live_receive_note *n)
+{
+    if (n->note->after_index > w->feed.position)
+        feed_follow(w, n->note->after_index);
+    session_mirror_hear(w, n->from, n->note);
+    live_receive_note_free(n);
+}
+
+static void live_receive_hear_first(struct live_receive_line *line)
+{
+    struct live_receive_note *n = line->first;
+    line->first = n->next;
+    if (!line->first)
+        line->last = NULL;
+    line->waiting_count--;
+    line->patience_end_ms = 0;
+    line->is_hearing = true;
+    live_receive_hear(n->worker, n);
+    line->is_hearing = false;
+}
+
+static void live_receive_advance_line(struct live_receive_line *line)
+{
+    if (line->is_hearing)
+        return;
+    while (line->first && live_receive_may_go(line, line->first))
+        live_receive_hear_first(line);
+    if (line->first && !wheel_is_set(&line->timer))
+        wheel_set(loop_wheel(line->first->worker->loop), &line->timer, line->patience_end_ms);
+}
+
+void live_receive_advance(struct live_receive *in)
+{
+    live_receive_advance_line(&in->others);
+    live_receive_advance_line(&in->sessions);
+}
+
+void live_receive_make_way(struct live_receive *in, uint64_t index)
+{
+    struct live_receive_line *line = &in->others;
+    while (line->first && !line->is_hearing && line->first->note->after_index <= index)
+        live_receive_hear_first(line);
+}
+
+void live_receive_hear_of(struct live_receive *in, struct span session_id)
+{
+    struct live_receive_line *line = &in->sessions;
+    struct live_receive_note *others = NULL, **last = &others, *next = NULL;
+    struct live_receive_note *n = line->first;
+    line->first = line->last = NULL;
+    line->patience_end_ms = 0;
+    for (; n; n = next) {
+        next = n->next;
+        n->next = NULL;
+        if (span_equal(session_id, live_receive_session_id(n->note))) {
+            line->waiting_count--;
+            live_receive_hear(in->worker, n);
+        } else {
+            *last = line->last = n;
+            last = &n->next;
+        }
+    }
+    line->first = others;
+}
+
+static void live_receive_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    live_receive_advance_line(arg);
+}
+
+static void live_receive_note_came(struct message *m, void *owner)
+{
+    (void)owner;
+    struct live_receive_note *n = (struct live_receive_note *)m;
+    struct live_receive *in = &n->worker->inlet;
+    if (!n->worker->is_open || n->worker->is_closing) {
+        live_receive_note_free(n);
+        return;
+    }
+    if (n->note->body_case == LIVE__NOTE__BODY_ECHO) { /* it says what has come, not gone in */
+        live_receive_hear(n->worker, n);
+        return;
+    }
+    struct live_receive_line *line =
+        span_is_none(live_receive_session_id(n->note)) ? &in->others : &in->sessions;
+    if (line->last)
+        line->last->next = n;
+    else
+        line->first = n;
+    line->last = n;
+    line->waiting_count++;
+    if (line->first == n)
+        live_receive_advance_line(line);
+}
+
+static void live_receive_note_discard(struct message *m)
+{
+    live_receive_note_free((struct live_receive_note *)m);
+}
+
+void live_receive_said(struct im *im, uint64_t from, struct span bytes)
+{
+    Live__Note *note = live__note__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
+    if (!note || note->body_case == LIVE__NOTE__BODY__NOT_SET || !*note->user) {
+        if (note) /* of a later version, or nonsense */
+            live__note__free_unpacked(note, NULL);
+        return;
+    }
+    struct live_receive_note *n = mem_zeroed(1, sizeof(*n));
+    n->message.deliver = live_receive_note_came;
+    n->message.discard = live_receive_note_discard;
+    n->from = from;
+    n->note = note;
+    n->worker = im_worker_of(im, span_text(note->user));
+    loop_reply(n->worker->loop, &n->message);
+}
+
+/* ---- Echoes ----------------------------------------------------------------------------- */
+
+void live_receive_forget(struct live_receive *in, struct live_receive_echo *echo)
+{
+    struct live_receive_echo **link = &in->echoes;
+    while (*link && *link != echo)
+        link = &(*link)->next;
+    if (*link)
+        *link = echo->next;
+    wheel_cancel(loop_wheel(in->worker->loop), &echo->timer);
+}
+
+static void live_receive_finish(struct live_receive *in, struct live_receive_echo *echo)
+{
+    live_receive_forget(in, echo);
+    echo->is_done = true;
+    if (echo->done)
+        echo->done(echo->arg);
+}
+
+static void live_receive_echo_overdue(struct wheel_timer *t, void *arg)
+{
+    struct live_receive_echo *echo =
+        (struct live_receive_echo *)((char *)t - offsetof(struct live_receive_echo, timer));
+    live_receive_finish(arg, echo);
+}
+
+void live_receive_ask(struct live_receive *in, struct span user, struct live_receive_echo *echo)
+{
+    struct im_worker *w = in->worker;
+    echo->ticket = ++in->last_ticket;
+    echo->missing_count = w->peer_count;
+    echo->is_done = w->peer_count == 0;
+    if (echo->is_done)
+        return;
+    echo->next = in->echoes;
+    in->echoes = echo;
+    echo->timer = (struct wheel_timer){.expired = live_receive_echo_overdue, .arg = in};
+    wheel_set(loop_wheel(w->loop), &echo->timer, im_worker_now_ms(w) + LIVE_RECEIVE_ECHO_MS);
+    live_send_echo(w, 0, user, echo->ticket, false);
+}
+
+void live_receive_answered(struct live_receive *in, uint64_t ticket)
+{
+    struct live_receive_echo *echo = in->echoes;
+    while (echo && echo->ticket != ticket)
+        echo = echo->next;
+    if (echo && --echo->missing_count == 0)
+        live_receive_finish(in, echo);
+}
+
+/* ---- Peers ------------------------------------------------------------------------------ */
+
+struct live_receive_change {
+    struct message message; /* first */
+    struct im_worker *worker;
+    uint64_t node, epoch;
+    bool is_there;
+};
+
+static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint64_t node)
+{
+    for (size_t i = 0; i < in->peer_count; i++)
+        if (in->peers[i].node == node)
+            return &in->peers[i];
+    if (in->peer_count == LIVE_RECEIVE_PEERS_MAX)
+        return NULL;
+    struct live_receive_peer *peer = &in->peers[in->peer_count++];
+    *peer = (struct live_receive_peer){.node = node, .lost_ms = 1};
+    return peer;
+}
+
+static void live_receive_change_came(struct message *m, void *owner)
+{
+    (void)owner;
+    const struct live_receive_change *change = (struct live_receive_change *)m;
+    struct im_worker *w = change->worker;
+    struct live_receive_peer *peer =
+        w->is_open ? live_receive_peer(&w->inlet, change->node) : NULL;
+    const bool was_there = peer && peer->lost_ms == 0;
+    if (peer && change->is_there) {
+        w->peer_count += !was_there;
+        if (w->index == 0)
+            log_debug("im: live stream to a node is up", LOG_U64("node", change->node));
+        if (peer->epoch != change->epoch)
+            peer->former_lost_ms = was_there ? im_worker_now_ms(w) : peer->lost_ms;
+        peer->epoch = change->epoch;
+        peer->lost_ms = 0;
+        live_send_tell_all(w, change->node, 0);
+        remote_domain_tell(w, change->node);
+        remote_domain_peers_changed(w);
+    } else if (was_there) {
+        w->peer_count--;
+        if (w->index == 0)
+            log_info("im: a node is unreachable, its sessions can be resumed here",
+                     LOG_U64("node", change->node));
+        peer->lost_ms = im_worker_now_ms(w);
+        remote_domain_peers_changed(w);
+        /* Survivors agree on the newest copy before anybody goes on from it. */
+        live_send_tell_all(w, 0,
+                           peer->lost_ms > LIVE_RECEIVE_RECENT_MS
+                               ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
+                               : 0);
+    }
+    free(m);
+}
+
+static void live_receive_change_discard(struct message *m)
+{
+    free(m);
+}
+
+static void live_receive_tell_workers(struct im *im, uint64_t node, uint64_t epoch,
+                                      bool is_there)
+{
+    for (unsigned i = 0; i < im->config.worker_count; i++) {
+        struct live_receive_change *change = mem_zeroed(1, sizeof(*change));
+        change->message.deliver = live_receive_change_came;
+        change->message.discard = live_receive_change_discard;
+        change->worker = im->workers[i];
+        change->node = node;
+        change->epoch = epoch;
+        change->is_there = is_there;
+        loop_reply(change->worker->loop, &change->message);
+    }
+}
+
+void live_receive_peer_opened(struct im *im, uint64_t node, uint64_t epoch)
+{
+    live_receive_tell_workers(im, node, epoch, true);
+}
+
+void live_receive_peer_lost(struct im *im, uint64_t node)
+{
+    live_receive_tell_workers(im, node, 0, false);
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+static void live_receive_open_line(struct live_receive_line *line)
+{
+    line->timer = (struct wheel_timer){.expired = live_receive_due, .arg = line};
+}
+
+void live_receive_open(struct live_receive *in, struct im_worker *w)
+{
+    in->worker = w;
+    live_receive_open_line(&in->sessions);
+    live_receive_open_line(&in->others);
+}
+
+static void live_receive_done_line(struct live_receive *in, struct live_receive_line *line)
+{
+    wheel_cancel(loop_wheel(in->worker->loop), &line->timer);
+    while (line->first) {
+        struct live_receive_note *n = line->first;
+        line->first = n->next;
+        live_receive_note_free(n);
+    }
+    line->last = NULL;
+}
+
+void live_receive_done(struct live_receive *in)
+{
+    live_receive_done_line(in, &in->sessions);
+    live_receive_done_line(in, &in->others);
+}

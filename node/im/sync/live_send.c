@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/sync/live_send.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/link/link_batch.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/sync/live_receive.h"
+
+enum { LIVE_SEND_AGAIN_MS = 200 };
+
+struct live_send_effect {
+    char session_id[SESSION_ID_SIZE];
+    uint64_t n;
+};
+
+/* What goes to one node, or to all. */
+struct live_send_post {
+    struct cluster_post post; /* first */
+    struct live_send *outlet;
+    struct live_send_way *way;            /* NULL: to all nodes */
+    struct live_send_post *next, *former; /* of the way; next: or of the broken ones */
+    uint64_t number, departed_ms;
+    struct live_send_wait *waits;
+    struct live_send_effect *effects;
+    size_t effect_count, effect_capacity;
+};
+
+/* They look again, and may wait for an older post. */
+static void live_send_release(struct live_send_post *p)
+{
+    while (p->waits) {
+        struct live_send_wait *wait = p->waits;
+        p->waits = wait->next;
+        wait->taken(wait);
+    }
+}
+
+static void live_send_post_free(struct live_send_post *p)
+{
+    strbuf_done(&p->post.parcel);
+    free(p->effects);
+    free(p);
+}
+
+/* ---- Effects ---------------------------------------------------------------------------- */
+
+static void live_send_finish(struct im_worker *w, const struct live_send_effect *effect)
+{
+    struct session *s =
+        hashmap_find(&w->sessions, span_of(effect->session_id, SESSION_ID_SIZE));
+    if (s)
+        hold_queue_heard(s, effect->n);
+}
+
+static void live_send_again(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct live_send *o = arg;
+    struct live_send_post *next = o->broken;
+    o->broken = NULL;
+    while (next) {
+        struct live_send_post *p = next;
+        next = p->next;
+        for (size_t i = 0; i < p->effect_count; i++) {
+            struct session *s = hashmap_find(
+                &o->worker->sessions, span_of(p->effects[i].session_id, SESSION_ID_SIZE));
+            if (o->worker->peer_count == 0) /* by now there is nobody to tell */
+                live_send_finish(o->worker, &p->effects[i]);
+            else if (s && hold_queue_told_later(s, p->effects[i].n))
+                live_send_tell(s, p->effects[i].n, NULL);
+        }
+        live_send_post_free(p);
+    }
+}
+
+/* The way to the others broke in between: what had its effect there alone is said again. */
+static void live_send_keep_broken(struct live_send *o, struct live_send_post *p)
+{
+    p->next = o->broken;
+    o->broken = p;
+    if (!wheel_is_set(&o->again))
+        wheel_set(loop_wheel(o->worker->loop), &o->again,
+                  im_worker_now_ms(o->worker) + LIVE_SEND_AGAIN_MS);
+}
+
+/* ---- On their way ----------------------------------------------------------------------- */
+
+static struct live_send_way *live_send_way(struct live_send *o, uint64_t node)
+{
+    struct live_send_way *free_one = NULL;
+    for (size_t i = 0; i < LIVE_SEND_WAYS_MAX; i++) {
+        struct live_send_way *way = &o->ways[i];
+        if (way->newest && way->node == node)
+            return way;
+        if (!way->newest && !free_one)
+            free_one = way;
+    }
+    if (free_one)
+        free_one->node = node;
+    return free_one;
+}
+
+static void live_send_depart(struct live_send *o, struct live_send_post *p)
+{
+    o->flight_size += p->post.parcel.size;
+    o->worker->pending++;
+    p->departed_ms = im_worker_now_ms(o->worker);
+    p->way = p->post.to ? live_send_way(o, p->post.to) : NULL;
+    if (!p->way)
+        return;
+    p->former = p->way->newest;
+    if (p->former)
+        p->former->next = p;
+    else
+        p->way->oldest = p;
+    p->way->newest = p;
+}
+
+static void live_send_arrive(struct live_send *o, struct live_send_post *p)
+{
+    o->flight_size -= p->post.parcel.size;
+    o->worker->pending--;
+    if (!p->way)
+        return;
+    if (p->next)
+        p->next->former = p->former;
+    else
+        p->way->newest = p->former;
+    if (p->former)
+        p->former->next = p->next;
+    else
+        p->way->oldest = p->next;
+    live_send_release(p);
+}
+
+bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
+                    struct live_send_wait *wait)
+{
+    const struct live_send_way *way = to ? live_send_way(o, to) : NULL;
+    const uint64_t now_ms = im_worker_now_ms(o->worker);
+    if (!way || (way->oldest && now_ms - way->oldest->departed_ms > LIVE_SEND_SLOW_MS))
+        return false;
+    struct live_send_post *p = way->newest;
+    if (o->open && o->open->post.to == to && o->open->number <= last_post)
+        p = o->open;
+    while (p && p->number > last_post)
+        p = p->former;
+    if (!p)
+        return false;
+    wait->next = p->waits;
+    p->waits = wait;
+    return true;
+}
+
+static void live_send_returned(struct cluster_post *post, bool is_taken, void *owner)
+{
+    (void)owner;
+    struct live_send_post *p = (struct live_send_post *)post;
+    struct live_send *o = p->outlet;
+    struct im_worker *w = o->worker;
+    live_send_arrive(o, p);
+    if (!is_taken && p->effect_count && !w->is_closing && w->peer_count > 0) {
+        live_send_keep_broken(o, p);
+        return;
+    }
+    for (size_t i = 0; i < p->effect_count; i++)
+        live_send_finish(w, &p->effects[i]);
+    live_send_post_free(p);
+    im_worker_settled(w);
+}
+
+/* ---- Posts ------------------------------------------------------------------------------ */
+
+void live_send_flush(struct live_send *o)
+{
+    struct live_send_post *p = o->open;
+    if (!p)
+        return;
+    o->open = NULL;
+    live_send_depart(o, p);
+    p->post.home = o->worker->loop;
+    p->post.returned = live_send_returned;
+    p->post.wants_taken = p->post.to != 0 || p->effect_count > 0;
+    o->worker->im->config.post(&p->post, o->worker->im->config.arg);
+}
+
+static void live_send_turn(struct message *m, void *owner)
+{
+    (void)owner;
+    struct live_send *o = (struct live_send *)((char *)m - offsetof(struct live_send, turn));
+    o->is_turn_asked = false;
+    live_send_flush(o);
+}
+
+static void live_send_turn_discard(struct message *m)
+{
+    ((struct live_send *)((char *)m - offsetof(struct live_send, turn)))->is_turn_asked = false;
+}
+
+/* The post that takes the next note to a node; to another one the former goes first. */
+static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
+{
+    if (o->open && o->open->post.to != to)
+        live_send_flush(o);
+    if (!o->open) {
+        o->open = mem_zeroed(1, sizeof(*o->open));
+        o->open->outlet = o;
+        o->open->post.to = to;
+        o->open->number = ++o->post_count;
+    }
+    if (!o->is_turn_asked) {
+        o->is_turn_asked = true;
+        loop_at_turn_end(o->worker->loop, &o->turn);
+    }
+    return o->open;
+}
+
+static void live_send_add(struct live_send_post *p, struct strbuf *note)
+{
+    assert(note->size <= CLUSTER_LIVE_MAX);
+    link_batch_add(&p->post.parcel, LINK_BATCH_LIVE, strbuf_span(note));
+    strbuf_done(note);
+}
+
+static void live_send_add_effect(struct live_send_post *p, const struct live_session *l,
+                                 uint64_t n)
+{
+    if (p->effect_count == p->effect_capacity) {
+        p->effect_capacity = p->effect_capacity ? p->effect_capacity * 2 : 4;
+        p->effects = mem_resized(p->effects, p->effect_capacity, sizeof(*p->effects));
+    }
+    struct live_send_effect *effect = &p->effects[p->effect_count++];
+    memcpy(effect->session_id, l->id, SESSION_ID_SIZE);
+    effect->n = n;
+}
+
+/* ---- What is said ----------------------------------------------------------------------- */
+
+static struct live_session_after live_send_after(const struct session *s)
+{
+    const struct live_session *l = &s->live;
+    const uint64_t changed = s->user->changed_index;
+    return (struct live_session_after){.index = l->last_put > changed ? l->last_put : changed,
+                                       .n = pending_op_newest_message(s)};
+}
+
+static void live_send_tell_note(struct session *s, uint64_t n, struct strbuf *note)
+{
+    struct live_send_post *p = live_send_to(&s->worker->outlet, 0);
+    live_send_add(p, note);
+    if (n) {
+        hold_queue_expect(s, n);
+        live_send_add_effect(p, &s->live, n);
+    }
+}
+
+void live_send_tell(struct session *s, uint64_t n, const struct presence *left)
+{
+    struct strbuf note = {0};
+    s->live.version++;
+    if (s->worker->peer_count == 0)
+        return;
+    live_session_pack(&s->live, left, live_send_after(s), &note);
+    live_send_tell_note(s, n, &note);
+}
+
+void live_send_tell_directed(struct session *s, uint64_t n, const struct presence *p)
+{
+    struct strbuf note = {0};
+    s->live.version++;
+    if (s->worker->peer_count == 0)
+        return;
+    live_session_pack_directed(&s->live, p, live_send_after(s), &note);
+    live_send_tell_note(s, n, &note);
+}
+
+static void live_send_tell_copy(struct im_worker *w, uint64_t to, const struct live_session *l)
+{
+    struct strbuf note = {0};
+    live_session_pack(l, NULL, (struct live_session_after){.index = l->last_put}, &note);
+    live_send_add(live_send_to(&w->outlet, to), &note);
+}
+
+void live_send_correct(struct im_worker *w, const struct live_session *l)
+{
+    live_send_tell_copy(w, l->node_id, l);
+}
+
+int live_send_packet(struct im_worker *w, const struct live_session *to, const struct packet *p,
+                     enum packet_wrap wrap, uint64_t after_index)
+{
+    struct strbuf note = {0};
+    if (w->outlet.flight_size > LIVE_SEND_FLIGHT_MAX)
+        return ERR_FULL;
+    live_session_pack_packet(to, p, wrap, after_index, &note);
+    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+    return 0;
+}
+
+void live_send_bounce(struct im_worker *w, const struct live_session *to,
+                      const struct packet *p, const char *reason)
+{
+    struct strbuf note = {0};
+    live_session_pack_bounce(to, p, reason, &note);
+    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+}
+
+void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
+                     const struct sendmarks_mark *by)
+{
+    struct strbuf note = {0};
+    live_session_pack_taken(to, n, by, &note);
+    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+}
+
+void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
+                    bool is_answer)
+{
+    struct strbuf note = {0};
+    live_session_pack_echo(user, ticket, is_answer, &note);
+    live_send_add(live_send_to(&w->outlet, to), &note);
+}
+
+void live_send_say(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)
+{
+    struct strbuf text = {0};
+    live_session_pack_for(user, note, &text);
+    live_send_add(live_send_to(&w->outlet, to), &text);
+}
+
+void live_send_tell_user(struct im_worker *w, uint64_t to, const struct user *u)
+{
+    for (const struct live_session *l = u->lives; l; l = l->next)
+        if (!l->session && !l->is_replaced && l->epoch && l->node_id != to)
+            live_send_tell_copy(w, to, l);
+}
+
+void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);) {
+        const struct session *s = value;
+        struct strbuf note = {0};
+        if (to == 0)
+            break;
+        live_session_pack(&s->live, NULL, live_send_after(s), &note);
+        live_send_add(live_send_to(&w->outlet, to), &note);
+    }
+    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
+        const struct live_session *l = value;
+        if (l->changed_ms >= orphans_since_ms &&
+            !im_worker_has_peer(w, l->node_id, l->node_epoch))
+            live_send_tell_copy(w, to, l);
+    }
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+void live_send_open(struct live_send *o, struct im_worker *w)
+{
+    o->worker = w;
+    o->turn.deliver = live_send_turn;
+    o->turn.discard = live_send_turn_discard;
+    o->again = (struct wheel_timer){.expired = live_send_again, .arg = o};
+}
+
+void live_send_done(struct live_send *o)
+{
+    wheel_cancel(loop_wheel(o->worker->loop), &o->again);
+    while (o->broken) {
+        struct live_send_post *p = o->broken;
+        o->broken = p->next;
+        live_send_post_free(p);
+    }
+    struct live_send_post *unsaid = o->open;
+    o->open = NULL;
+    if (unsaid) {
+        live_send_release(unsaid);
+        live_send_post_free(unsaid);
+    }
+}

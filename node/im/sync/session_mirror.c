@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/sync/session_mirror.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
+#include "node/im/message/delivery.h"
+#include "node/im/message/early_delivery.h"
+#include "node/im/message/inbox.h"
+#include "node/im/message/trace.h"
+#include "node/im/presence/availability.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/session/session_teardown.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { SESSION_MIRROR_HEIR_MS = 2 * LIVE_SESSION_HEIR_MS };
+
+static struct span session_mirror_id(const struct live_session *l)
+{
+    return span_of(l->id, SESSION_ID_SIZE);
+}
+
+static void session_mirror_free(struct live_session *l)
+{
+    live_session_done(l);
+    free(l);
+}
+
+static void session_mirror_add(struct im_worker *w, struct user *u, struct live_session *l)
+{
+    l->changed_ms = im_worker_now_ms(w);
+    user_add_live(u, l);
+    hashmap_set(&w->copies, session_mirror_id(l), l);
+}
+
+static struct user *session_mirror_remove(struct im_worker *w, struct live_session *l)
+{
+    struct user *u = user_find(w, l->bare);
+    hashmap_remove(&w->copies, session_mirror_id(l));
+    user_remove_live(u, l);
+    return u;
+}
+
+void session_mirror_drop(struct im_worker *w, struct live_session *l)
+{
+    struct user *u = session_mirror_remove(w, l);
+    session_mirror_free(l);
+    availability_reveal(u);
+    user_release(u);
+}
+
+struct live_session *session_mirror_take(struct im_worker *w, struct span session_id)
+{
+    struct live_session *l = hashmap_find(&w->copies, session_id);
+    if (l)
+        session_mirror_remove(w, l);
+    return l;
+}
+
+/* Nobody will take over: whoever saw it sees it no more. */
+static void session_mirror_end(struct im_worker *w, struct live_session *l)
+{
+    availability_gone(user_find(w, l->bare), l);
+    session_mirror_drop(w, l);
+}
+
+/* ---- What the log says ------------------------------------------------------------------ */
+
+struct session_mirror_heir {
+    const struct live_session *of;
+    bool is_found;
+};
+
+static bool session_mirror_look_for_heir(const Store__SessionRow *row, void *arg)
+{
+    struct session_mirror_heir *heir = arg;
+    heir->is_found = span_is(heir->of->resource, row->resource) &&
+                     !span_equal(session_mirror_id(heir->of),
+                                 span_of(row->session_id.data, row->session_id.len));
+    return !heir->is_found;
+}
+
+/* Whether a newer session has its address, or it had only to make room. */
+static bool session_mirror_has_heir(const struct im_worker *w, const struct live_session *l)
+{
+    struct session_mirror_heir heir = {.of = l};
+    (void)read_sessions_of(im_view(w->im), l->bare, session_mirror_look_for_heir, &heir);
+    return heir.is_found;
+}
+
+void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced)
+{
+    struct live_session *l = hashmap_find(&w->copies, session_id);
+    if (!l)
+        return;
+    if (is_replaced && session_mirror_has_heir(w, l)) {
+        l->is_replaced = true;
+        l->is_available = false;
+        l->changed_ms = im_worker_now_ms(w);
+        availability_reveal(user_find(w, l->bare));
+    } else {
+        session_mirror_end(w, l);
+    }
+}
+
+void session_mirror_end_user(struct user *u)
+{
+    struct live_session *next = u->lives;
+    while (next) {
+        struct live_session *l = next;
+        next = l->next;
+        if (!l->session)
+            session_mirror_end(u->worker, l);
+    }
+}
+
+void session_mirror_keep(struct session *s, bool is_replaced)
+{
+    struct im_worker *w = s->worker;
+    if (is_replaced && !session_mirror_has_heir(w, &s->live))
+        return;
+    struct live_session *l = mem_zeroed(1, sizeof(*l));
+    *l = s->live;
+    l->next = NULL;
+    l->session = NULL;
+    l->is_replaced = is_replaced;
+    l->has_client = false;
+    live_session_set_address(l, s->live.bare, s->live.resource);
+    s->live.shown = NULL;
+    s->live.directed = (struct hashmap){0};
+    session_mirror_add(w, s->user, l);
+}
+
+/* ---- What the owners say ---------------------------------------------------------------- */
+
+/* Whether the log knows the session as one that lives, or has not come that far. */
+static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *note)
+{
+    const Live__Session *m = note->session;
+    const struct span address = span_text(m->address);
+    Store__SessionRow *row = NULL;
+    if (m->session_id.len != SESSION_ID_SIZE || im_resource(address).size == 0 ||
+        !span_is(im_bare(address), note->user))
+        return false;
+    if (m->epoch == 0)
+        return true; /* provisional */
+    if (read_session(im_view(w->im), span_of(m->session_id.data, m->session_id.len), &row) < 1)
+        return note->after_index > replica_applied(im_replica(w->im));
+    const bool is_good = row->ended_us == 0 && strcmp(row->user, note->user) == 0;
+    store__session_row__free_unpacked(row, NULL);
+    return is_good;
+}
+
+static struct live_session *session_mirror_new(struct im_worker *w, const Live__Session *m)
+{
+    const struct span address = span_text(m->address);
+    struct user *u = user_made(w, im_bare(address));
+    struct live_session *former = user_live(u, im_resource(address));
+    struct live_session *l = mem_zeroed(1, sizeof(*l));
+    memcpy(l->id, m->session_id.data, SESSION_ID_SIZE);
+    live_session_set_address(l, im_bare(address), im_resource(address));
+    session_mirror_add(w, u, l);
+    if (former && former->is_replaced) {
+        live_session_inherit(l, former);
+        session_mirror_drop(w, former);
+    }
+    return l;
+}
+
+static void session_mirror_show(struct user *u, struct live_session *l, const Live__Session *m)
+{
+    struct presence *told = live_session_presence(m->shown);
+    l->presence_n = m->presence_n;
+    l->is_available = m->is_available && told && told->kind == PRESENCE_AVAILABLE;
+    availability_copied(u, l, told);
+    presence_unref(told);
+}
+
+/* Whether a node tells a later word of the client than the owner of its session does. That a
+ * former owner shows it no more is no such word. */
+static bool session_mirror_is_news(const struct live_session *l, const Live__Session *m)
+{
+    return m->presence_n > l->presence_n && (m->shown || m->epoch == l->epoch);
+}
+
+/* A node says what it has seen of a session that is served here now: this one may have gone on
+ * from an older copy. */
+static void session_mirror_learn(struct session *s, const Live__Session *m)
+{
+    if (!session_mirror_is_news(&s->live, m))
+        return;
+    const bool was_available = s->live.is_available;
+    session_mirror_show(s->user, &s->live, m);
+    live_send_tell(s, 0, NULL);
+    /* Its client thinks that it is signed in, and will not say so again. */
+    if (s->live.is_available && !was_available)
+        availability_ask_since(s, 0);
+    if (!live_session_takes_messages(&s->live))
+        s->flushed_to = 0;
+    else if (!s->flushed_to)
+        inbox_flush(s);
+}
+
+/* Shown for one that had its address before. */
+static bool session_mirror_is_heir(const struct live_session *l)
+{
+    return l->shown && !l->is_available && !l->is_replaced;
+}
+
+/* The owner shows nothing, for it had not heard of who was there before: contacts see no gap
+ * here all the same (M14). */
+static bool session_mirror_outdoes(const struct im_worker *w, const struct live_session *l,
+                                   const Live__Session *m)
+{
+    return session_mirror_is_heir(l) && !m->shown && m->presence_n == 0 &&
+           im_worker_now_ms(w) - l->changed_ms < LIVE_SESSION_HEIR_MS;
+}
+
+static void session_mirror_update(struct im_worker *w, const Live__Note *note)
+{
+    const Live__Session *m = note->session;
+    const struct span id = span_of(m->session_id.data, m->session_id.len);
+    struct session *s = hashmap_find(&w->sessions, id);
+    if (s && m->epoch <= s->live.epoch) {
+        session_mirror_learn(s, m);
+        return;
+    }
+    if (s)
+        session_teardown_moved(s);
+    struct live_session *l = hashmap_find(&w->copies, id);
+    if (l && m->epoch < l->epoch && session_mirror_is_news(l, m)) {
+        session_mirror_show(user_find(w, l->bare), l, m);
+        live_send_correct(w, l);
+    }
+    if (l ? !live_session_is_older(l, m->epoch, m->version) : !session_mirror_is_good(w, note))
+        return;
+    if (!l)
+        l = session_mirror_new(w, m);
+    if (l->has_client && !m->has_client)
+        l->lost_ms = im_worker_now_ms(w);
+    live_session_take(l, m);
+    for (size_t i = 0; i < m->n_directed; i++)
+        live_session_direct(l, span_text(m->directed[i]), true);
+    if (m->presence_n < l->presence_n)
+        live_send_correct(w, l);
+    else if (!session_mirror_outdoes(w, l, m))
+        session_mirror_show(user_find(w, l->bare), l, m);
+    availability_reveal(user_find(w, l->bare));
+}
+
+static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
+{
+    struct live_session *l =
+        hashmap_find(&w->copies, span_of(m->session_id.data, m->session_id.len));
+    struct presence *p = live_session_presence(m->presence);
+    if (l && p && !span_is_none(p->to) && live_session_is_older(l, m->epoch, m->version)) {
+        l->epoch = m->epoch;
+        l->version = m->version;
+        availability_copied_directed(user_find(w, l->bare), l, p);
+    }
+    presence_unref(p);
+}
+
+/* ---- Live stanzas ----------------------------------------------------------------------- */
+
+static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
+{
+    struct session *s =
+        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
+    if (!m->stanza || m->wrap > PACKET_WRAP_CARBON_RECEIVED)
+        return;
+    struct packet *p = packet_of_row(m->stanza, 0);
+    p->former_n = m->former_n;
+    p->bound_index = m->bound_index;
+    if (early_delivery_is(p) && early_delivery_is_stored(w, p))
+        (void)0; /* it was on its way for long: everybody gets, or has, the message itself */
+    else if (s && !s->is_ending)
+        session_output_packet(s, p, (enum packet_wrap)m->wrap, false, false);
+    else if (m->wrap == PACKET_WRAP_NONE && packet_is_request(p))
+        delivery_bounce(w, p, "service-unavailable");
+    packet_unref(p);
+}
+
+static void session_mirror_bounce(struct im_worker *w, const Live__Bounce *m)
+{
+    struct session *s =
+        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
+    if (!s || s->is_ending || !m->stanza)
+        return;
+    struct packet *p = packet_of_row(m->stanza, 0);
+    session_output_bounce(s, p, packet_reason(m->reason), 0);
+    packet_unref(p);
+}
+
+void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
+                          const struct sendmarks_mark *by)
+{
+    struct session *s = hashmap_find(&w->sessions, session_id);
+    const struct live_session *l = s ? NULL : hashmap_find(&w->copies, session_id);
+    if (s)
+        degraded_send_taken(s, n, by);
+    else if (l)
+        live_send_taken(w, l, n, by);
+}
+
+static void session_mirror_hear_taken(struct im_worker *w, const Live__Taken *m)
+{
+    struct session *s =
+        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
+    struct sendmarks_mark by = {.epoch = m->by ? m->by->epoch : 0,
+                                .seq = m->by ? m->by->seq : 0};
+    if (!s || !m->by || m->by->session_id.len != SESSION_ID_SIZE)
+        return;
+    memcpy(by.session_id, m->by->session_id.data, SESSION_ID_SIZE);
+    degraded_send_taken(s, m->n, &by);
+}
+
+/* Who asks is about to go on with a session of that user. Its owner may be out of his reach and
+ * not of ours. */
+static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    const struct span user = span_text(note->user);
+    const struct user *u = user_find(w, user);
+    if (note->echo->is_answer) {
+        live_receive_answered(&w->inlet, note->echo->ticket);
+        return;
+    }
+    if (u)
+        live_send_tell_user(w, from, u);
+    live_send_echo(w, from, user, note->echo->ticket, true);
+}
+
+void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    switch (note->body_case) {
+    case LIVE__NOTE__BODY_SESSION:
+        session_mirror_update(w, note);
+        break;
+    case LIVE__NOTE__BODY_DIRECTED:
+        session_mirror_direct(w, note->directed);
+        break;
+    case LIVE__NOTE__BODY_PACKET:
+        session_mirror_deliver(w, note->packet);
+        break;
+    case LIVE__NOTE__BODY_BOUNCE:
+        session_mirror_bounce(w, note->bounce);
+        break;
+    case LIVE__NOTE__BODY_ECHO:
+        session_mirror_echo(w, from, note);
+        break;
+    case LIVE__NOTE__BODY_TAKEN:
+        session_mirror_hear_taken(w, note->taken);
+        break;
+    case LIVE__NOTE__BODY_TRACE:
+        trace_hear(w, from, note);
+        break;
+    case LIVE__NOTE__BODY_GATE:
+        remote_domain_heard(w, from, note);
+        break;
+    case LIVE__NOTE__BODY__NOT_SET:
+    case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:
+        break;
+    }
+}
+
+/* ---- Now and then ----------------------------------------------------------------------- */
+
+static bool session_mirror_is_over(const struct im_worker *w, const struct live_session *l,
+                                   bool is_log_skipped)
+{
+    Store__SessionRow *row = NULL;
+    if (l->is_replaced)
+        return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_HEIR_MS;
+    if (l->epoch == 0) { /* the log does not know it, and never will when its node is gone */
+        const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
+        return lost_ms && im_worker_now_ms(w) - lost_ms > w->settings.resume_window_ms;
+    }
+    if (!is_log_skipped)
+        return false;
+    if (read_session(im_view(w->im), session_mirror_id(l), &row) < 1)
+        return true;
+    const bool is_over = row->ended_us != 0;
+    store__session_row__free_unpacked(row, NULL);
+    return is_over;
+}
+
+/* A client that signed in anew and says no word. */
+static void session_mirror_sweep_heir(struct im_worker *w, struct live_session *l)
+{
+    if (session_mirror_is_heir(l) &&
+        im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_HEIR_MS)
+        availability_gone(user_find(w, l->bare), l);
+}
+
+void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
+{
+    const size_t count = hashmap_count(&w->copies);
+    struct live_session **over = (struct live_session **)mem_zeroed(count + 1, sizeof(void *));
+    size_t over_count = 0;
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
+        if (session_mirror_is_over(w, value, is_log_skipped))
+            over[over_count++] = value;
+        else
+            session_mirror_sweep_heir(w, value);
+    for (size_t i = 0; i < over_count; i++)
+        session_mirror_end(w, over[i]);
+    free((void *)over);
+}
+
+void session_mirror_done(struct im_worker *w)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);)
+        session_mirror_free(value);
+    hashmap_done(&w->copies);
+}

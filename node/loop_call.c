@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/loop_call.h"
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+
+struct loop_call {
+    struct message message; /* must stay first */
+    void (*fn)(void *arg);
+    void *arg;
+};
+
+static void loop_call_deliver(struct message *message, void *owner)
+{
+    const struct loop_call errand = *(struct loop_call *)message;
+    (void)owner;
+    free(message);
+    errand.fn(errand.arg);
+}
+
+static void loop_call_discard(struct message *message)
+{
+    free(message);
+}
+
+void loop_call_send(struct loop *loop, void (*fn)(void *arg), void *arg)
+{
+    struct loop_call *errand = mem_zeroed(1, sizeof(*errand));
+    *errand = (struct loop_call){
+        .message = {.deliver = loop_call_deliver, .discard = loop_call_discard},
+        .fn = fn,
+        .arg = arg};
+    loop_reply(loop, &errand->message);
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/node_monitor.h"
+
+#include <assert.h>
+#include <signal.h>
+#include <systemd/sd-daemon.h>
+
+#include "base/event/atomic_cell.h"
+#include "base/event/loop.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/util/mem.h"
+
+enum {
+    WATCH_TURN_MS = 1000,
+    WATCH_STUCK_TURNS = 5,         /* a loop that stands still so long is reported, unfed */
+    WATCH_CERTIFICATE_TURNS = 5,   /* between looks at the files */
+    WATCH_TICKET_TURNS = 12 * 3600 /* keys serve for twice that: one term new, one old */
+};
+
+static const struct {
+    int number;
+    enum node_monitor_signal means;
+} watch_signals[] = {
+    {SIGTERM, NODE_MONITOR_STOP},  {SIGINT, NODE_MONITOR_STOP},  {SIGHUP, NODE_MONITOR_RELOAD},
+    {SIGUSR1, NODE_MONITOR_DEBUG}, {SIGUSR2, NODE_MONITOR_DUMP},
+};
+enum { WATCH_SIGNALS = sizeof(watch_signals) / sizeof(watch_signals[0]) };
+
+struct watched_loop {
+    struct loop *loop;
+    uint64_t beat;
+    unsigned still_turns;
+};
+
+struct node_monitor {
+    struct loop *loop;
+    struct node_monitor_events events;
+    uv_signal_t signals[WATCH_SIGNALS];
+    unsigned handles_open;
+    struct wheel_timer timer;
+    uint64_t turn;
+    struct watched_loop loops[NODE_MONITOR_LOOPS_MAX];
+    size_t loop_count;
+    struct tlsctx *contexts[NODE_MONITOR_CONTEXTS_MAX];
+    size_t context_count;
+    struct tlsctx_ticket_key current, previous;
+    bool has_shared_tickets; /* with the other nodes: not for us to renew */
+    bool is_watched;         /* the service manager waits for our beats */
+};
+
+static void watch_signalled(uv_signal_t *handle, int number)
+{
+    struct node_monitor *watch = handle->data;
+    for (size_t i = 0; i < WATCH_SIGNALS; i++)
+        if (watch_signals[i].number == number)
+            watch->events.signalled(watch_signals[i].means, watch->events.arg);
+}
+
+/* Whether every loop has turned lately. */
+static bool watch_loops_turn(struct node_monitor *watch)
+{
+    unsigned stillest = 0;
+    for (size_t i = 0; i < watch->loop_count; i++) {
+        struct watched_loop *l = &watch->loops[i];
+        const uint64_t beat = loop_beat(l->loop);
+        l->still_turns = beat == l->beat ? l->still_turns + 1 : 0;
+        l->beat = beat;
+        if (l->still_turns == WATCH_STUCK_TURNS)
+            log_error("node: a thread is stalled", LOG_STR("thread", loop_name(l->loop)));
+        if (l->still_turns > stillest)
+            stillest = l->still_turns;
+    }
+    atomic_cell_set(watch->events.still_ms, (uint64_t)stillest * WATCH_TURN_MS);
+    return stillest < WATCH_STUCK_TURNS;
+}
+
+static void watch_hand_out_tickets(struct node_monitor *watch)
+{
+    for (size_t i = 0; i < watch->context_count; i++)
+        tlsctx_tickets_set(watch->contexts[i], &watch->current, &watch->previous);
+}
+
+static void watch_renew_tickets(struct node_monitor *watch)
+{
+    if (watch->has_shared_tickets)
+        return;
+    watch->previous = watch->current;
+    entropy_fill(&watch->current, sizeof(watch->current));
+    watch_hand_out_tickets(watch);
+}
+
+void node_monitor_set_tickets(struct node_monitor *watch,
+                              const struct tlsctx_ticket_key *current,
+                              const struct tlsctx_ticket_key *previous)
+{
+    /* Without a former one of the cluster's, those that this process has given out are good. */
+    watch->previous = previous ? *previous : watch->current;
+    watch->current = *current;
+    watch->has_shared_tickets = true;
+    watch_hand_out_tickets(watch);
+}
+
+static void watch_turn(struct wheel_timer *timer, void *arg)
+{
+    struct node_monitor *watch = arg;
+
+    watch->turn++;
+    if (watch_loops_turn(watch) && watch->is_watched)
+        (void)sd_notify(0, "WATCHDOG=1");
+    if (watch->turn % WATCH_TICKET_TURNS == 0)
+        watch_renew_tickets(watch);
+    if (watch->turn % WATCH_CERTIFICATE_TURNS == 0) {
+        bool has_changed = false;
+        for (size_t i = 0; i < watch->context_count; i++)
+            has_changed |= tlsctx_files_changed(watch->contexts[i]);
+        if (has_changed)
+            watch->events.certificates_changed(watch->events.arg);
+    }
+    wheel_set(loop_wheel(watch->loop), timer, loop_now_ms(watch->loop) + WATCH_TURN_MS);
+}
+
+static void watch_handle_closed(uv_handle_t *handle)
+{
+    struct node_monitor *watch = handle->data;
+    if (--watch->handles_open == 0)
+        free(watch);
+}
+
+int node_monitor_open(struct loop *loop, const struct node_monitor_events *events,
+                      struct node_monitor **ret_watch)
+{
+    struct node_monitor *watch = mem_zeroed(1, sizeof(*watch));
+    watch->loop = loop;
+    watch->events = *events;
+    watch->timer = (struct wheel_timer){.expired = watch_turn, .arg = watch};
+    watch->is_watched = sd_watchdog_enabled(0, NULL) > 0;
+    entropy_fill(&watch->current, sizeof(watch->current));
+    entropy_fill(&watch->previous, sizeof(watch->previous));
+
+    for (size_t i = 0; i < WATCH_SIGNALS; i++) {
+        int rc = uv_signal_init(loop_uv(loop), &watch->signals[i]);
+        watch->signals[i].data = watch;
+        watch->handles_open += rc == 0;
+        if (rc == 0)
+            rc = uv_signal_start(&watch->signals[i], watch_signalled, watch_signals[i].number);
+        if (rc < 0) {
+            node_monitor_close(watch);
+            return rc;
+        }
+    }
+    wheel_set(loop_wheel(loop), &watch->timer, loop_now_ms(loop) + WATCH_TURN_MS);
+    *ret_watch = watch;
+    return 0;
+}
+
+void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop)
+{
+    assert(watch->loop_count < NODE_MONITOR_LOOPS_MAX);
+    watch->loops[watch->loop_count++] = (struct watched_loop){.loop = loop};
+}
+
+void node_monitor_add_context(struct node_monitor *watch, struct tlsctx *ctx)
+{
+    assert(watch->context_count < NODE_MONITOR_CONTEXTS_MAX);
+    watch->contexts[watch->context_count++] = ctx;
+    tlsctx_tickets_set(ctx, &watch->current, &watch->previous);
+}
+
+void node_monitor_close(struct node_monitor *watch)
+{
+    if (!watch)
+        return;
+    wheel_cancel(loop_wheel(watch->loop), &watch->timer);
+    const unsigned count = watch->handles_open;
+    if (count == 0)
+        free(watch);
+    for (unsigned i = 0; i < count; i++)
+        uv_close((uv_handle_t *)&watch->signals[i], watch_handle_closed);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Node monitor: handles signals, watches certificate files and the age of ticket keys, and
+ * checks that every loop is making progress. systemd's watchdog is fed only while all are.
+ *
+ * Threads: the main loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct atomic_cell;
+struct loop;
+struct node_monitor;
+struct tlsctx;
+struct tlsctx_ticket_key;
+
+enum node_monitor_signal {
+    NODE_MONITOR_STOP,   /* TERM, INT */
+    NODE_MONITOR_RELOAD, /* HUP */
+    NODE_MONITOR_DEBUG,  /* USR1 */
+    NODE_MONITOR_DUMP,   /* USR2 */
+};
+
+struct node_monitor_events {
+    void (*signalled)(enum node_monitor_signal signal, void *arg);
+    void (*certificates_changed)(void *arg); /* on disk, since they were last loaded */
+    struct atomic_cell *still_ms; /* set every second: the longest current loop stall */
+    void *arg;
+};
+
+enum { NODE_MONITOR_LOOPS_MAX = 80, NODE_MONITOR_CONTEXTS_MAX = 8 };
+
+/* Starts monitoring on the main loop. */
+int node_monitor_open(struct loop *loop, const struct node_monitor_events *events,
+                      struct node_monitor **ret_watch);
+
+/* Adds a loop to check; it must outlive the monitor. At most NODE_MONITOR_LOOPS_MAX. */
+void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop);
+
+/* Adds a TLS context, to watch its files and rotate its ticket keys. */
+void node_monitor_add_context(struct node_monitor *watch, struct tlsctx *ctx);
+
+/* Installs the cluster's ticket keys in all contexts, permanently replacing the process's own
+ * keys. previous may be NULL. */
+void node_monitor_set_tickets(struct node_monitor *watch,
+                              const struct tlsctx_ticket_key *current,
+                              const struct tlsctx_ticket_key *previous);
+
+/* Closes the handles and frees the monitor in a later loop iteration. Accepts NULL. */
+void node_monitor_close(struct node_monitor *watch);

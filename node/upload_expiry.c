@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/upload_expiry.h"
+
+#include <stdlib.h>
+#include <uv.h>
+
+#include "admin/core/cluster_settings.h"
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/mem.h"
+#include "cluster/transfer/filestore.h"
+#include "replication/replica.h"
+
+enum { UPLOAD_EXPIRY_ROUND_MS = 3600000 };
+#define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
+
+struct upload_expiry {
+    uv_work_t work; /* must stay first */
+    struct upload_expiry_config config;
+    struct wheel_timer timer;
+    uint64_t before_us, drafts_before_us, count;
+    bool is_working;
+    void (*closed)(void *arg); /* set: it closes */
+    void *arg;
+};
+
+static void upload_expiry_finish(struct upload_expiry *f)
+{
+    f->closed(f->arg);
+    free(f);
+}
+
+static void upload_expiry_set_timer(struct upload_expiry *f, uint64_t in_ms)
+{
+    wheel_set(loop_wheel(f->config.loop), &f->timer, loop_now_ms(f->config.loop) + in_ms);
+}
+
+static void upload_expiry_work(uv_work_t *work)
+{
+    struct upload_expiry *f = (struct upload_expiry *)work;
+    f->count = filestore_sweep(f->config.data_dir, f->before_us, f->drafts_before_us);
+}
+
+static void upload_expiry_worked(uv_work_t *work, int status)
+{
+    struct upload_expiry *f = (struct upload_expiry *)work;
+    (void)status;
+    f->is_working = false;
+    if (f->count)
+        log_info("upload: removed old files", LOG_U64("count", f->count));
+    if (f->closed)
+        upload_expiry_finish(f);
+    else
+        upload_expiry_set_timer(f, UPLOAD_EXPIRY_ROUND_MS);
+}
+
+static void upload_expiry_due(struct wheel_timer *timer, void *arg)
+{
+    struct upload_expiry *f = arg;
+    struct cluster_settings settings;
+    const uint64_t now_us = f->config.now_us();
+    (void)timer;
+    if (cluster_settings_load(&settings, replica_view(f->config.replica)) < 0) {
+        upload_expiry_set_timer(f, UPLOAD_EXPIRY_ROUND_MS);
+        return;
+    }
+    const uint64_t keep_us = settings.upload_keep_days * UPLOAD_EXPIRY_DAY_US;
+    f->before_us = keep_us && now_us > keep_us ? now_us - keep_us : 0;
+    f->drafts_before_us = now_us > UPLOAD_EXPIRY_DAY_US ? now_us - UPLOAD_EXPIRY_DAY_US : 0;
+    f->is_working = true;
+    (void)uv_queue_work(loop_uv(f->config.loop), &f->work, upload_expiry_work,
+                        upload_expiry_worked);
+}
+
+struct upload_expiry *upload_expiry_open(const struct upload_expiry_config *config)
+{
+    struct upload_expiry *f = mem_zeroed(1, sizeof(*f));
+    f->config = *config;
+    f->timer = (struct wheel_timer){.expired = upload_expiry_due, .arg = f};
+    upload_expiry_set_timer(f, config->first_ms);
+    return f;
+}
+
+void upload_expiry_close(struct upload_expiry *f, void (*closed)(void *arg), void *arg)
+{
+    if (!f) {
+        closed(arg);
+        return;
+    }
+    wheel_cancel(loop_wheel(f->config.loop), &f->timer);
+    f->closed = closed;
+    f->arg = arg;
+    if (!f->is_working)
+        upload_expiry_finish(f);
+}

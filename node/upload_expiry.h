@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Upload expiry job: deletes files older than upload.keep_days, and the remains of interrupted
+ * uploads. Each node cleans its own file store (cluster/transfer/filestore.h).
+ *
+ * Threads: the loop it is opened on; disk access runs on a file thread. */
+#pragma once
+
+#include <stdint.h>
+
+struct upload_expiry;
+struct loop;
+struct replica;
+
+struct upload_expiry_config {
+    struct loop *loop;
+    struct replica *replica; /* this and data_dir are borrowed for the job's life */
+    const char *data_dir;
+    uint64_t first_ms;        /* delay before the first run */
+    uint64_t (*now_us)(void); /* wall clock */
+};
+
+/* Starts the job. Each run begins an hour after the previous one ends. */
+struct upload_expiry *upload_expiry_open(const struct upload_expiry_config *config);
+
+/* Calls closed() once nothing is in progress and the job is freed; at once if f is NULL. */
+void upload_expiry_close(struct upload_expiry *f, void (*closed)(void *arg), void *arg);

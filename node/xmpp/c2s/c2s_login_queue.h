@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Login queue: connections wait here for their TLS handshake and their password check
+ * (node/auth/login_limit.h). A waiting connection does not read.
+ *
+ * Threads: the connections' loop. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/event/loop.h"
+#include "node/auth/login_limit.h"
+
+struct c2s;
+struct c2s_service;
+
+struct c2s_turns {
+    struct login_limit pacing;
+    struct wheel_timer timer;
+    uint64_t worked_us; /* thread CPU time when the timer was set */
+    uint64_t busy_ms;   /* when a connection last took a step */
+};
+
+void c2s_login_queue_open(struct c2s_service *s);
+void c2s_login_queue_close(struct c2s_service *s);
+
+/* Runs the step now, or queues the connection for it. */
+void c2s_login_queue_take(struct c2s *c, enum login_limit_step step);
+
+/* Removes a closed connection from the queue. */
+void c2s_login_queue_forget(struct c2s *c);
+
+/* Whether a client from this address would wait so long that it should retry later. */
+bool c2s_login_queue_is_far(const struct c2s *c);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/c2s/c2s_redirect.h"
+
+#include "base/event/loop.h"
+#include "cluster/ha/redirect.h"
+#include "node/xmpp/c2s/c2s_state.h"
+#include "node/xmpp/c2s/redirect_guard.h"
+#include "node/xmpp/web/c2s_web.h"
+#include "proto/auth/address.h"
+
+/* Its bare address, if the client says one; nobody has checked that. */
+static struct span hints_claimed(const struct c2s *c, struct address_text *storage)
+{
+    struct address address;
+    const struct span from = xmpp_stream_from(c->xmpp);
+    if (from.size == 0 || address_parse(from, storage, &address) < 0 ||
+        span_is_none(address.local))
+        return SPAN_NONE;
+    return address_bare(&address);
+}
+
+void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer)
+{
+    struct address_text storage;
+    const struct redirect_node *homes[2];
+    const struct redirect *signpost = c->service->config.signpost;
+    const struct span user = signpost ? hints_claimed(c, &storage) : SPAN_NONE;
+    if (user.size == 0)
+        return;
+    offer->home_count = redirect_homes(signpost, user, homes);
+    for (size_t i = 0; i < offer->home_count; i++)
+        offer->homes[i] = homes[i]->address;
+}
+
+bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
+{
+    const struct c2s_config *config = &c->service->config;
+    struct address_text storage;
+    if (c->is_let_in || c->door == C2S_DOOR_BOSH || !config->signpost ||
+        !redirect_is_away(config->signpost))
+        return false;
+    c->is_let_in = true;
+    const struct span user = hints_claimed(c, &storage);
+    const struct redirect_node *node =
+        redirect_detour(config->signpost, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
+                        c->is_direct_tls);
+    if (!node || !redirect_guard_take(config->detour, &c->peer, loop_now_ms(config->loop)))
+        return false;
+    if (c->web)
+        c2s_web_uri(c, node, C2S_WEB_PATH, ret_host);
+    else
+        redirect_format(node, c->is_direct_tls, ret_host);
+    return true;
+}
+
+void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host)
+{
+    const struct redirect *signpost = c->service->config.signpost;
+    const struct redirect_node *node =
+        signpost ? redirect_refuge(signpost, user, c->is_direct_tls) : NULL;
+    if (node &&
+        c->door < C2S_DOOR_WEB) /* XEP-0198 names hosts of TCP; host-meta names the others */
+        redirect_format(node, c->is_direct_tls, ret_host);
+}

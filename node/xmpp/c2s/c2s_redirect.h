@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Redirect and failover hints for a client connection (cluster/ha/redirect.h). A single node
+ * gives none.
+ *
+ * Threads: the connection's loop. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "proto/xmpp/stream/xmpp_stream.h"
+
+struct c2s;
+
+/* Adds the home and backup nodes of the user that the client claims to be. */
+void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
+
+/* Whether to redirect the client; if so, appends the target. Checked once per connection. */
+bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host);
+
+/* Appends the failover target to use if this node fails. */
+void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host);

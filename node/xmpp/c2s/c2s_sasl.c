@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/c2s/c2s_sasl.h"
+
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/auth/auth_penalty.h"
+#include "node/auth/credentials.h"
+#include "node/auth/fast_token.h"
+#include "node/xmpp/core/xmpp_metrics.h"
+#include "proto/auth/sasl_exchange.h"
+#include "proto/auth/user_agent.h"
+#include "proto/xmpp/stream/xmpp_stream.h"
+
+/* The steps of one try. Whatever ends a step, c2s_sasl_follow() starts the next.
+ *
+ *     start, next -> follow -> challenged()                     the client's turn
+ *                           -> serve -> answered -> follow      the store's turn
+ *                           -> grant -> granted                 a token, if one is due
+ *                           -> succeeded() or refused()
+ */
+static void c2s_sasl_follow(struct c2s_sasl *s, enum sasl_exchange_action action);
+static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need);
+static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg);
+static bool c2s_sasl_grant(struct c2s_sasl *s);
+static void c2s_sasl_granted(const struct fast_token_grant *grant, void *arg);
+
+struct c2s_sasl {
+    const struct c2s_sasl_service *service;
+    const struct bytestream *stream;
+    struct sockaddr_storage peer;
+    const struct c2s_sasl_events *events;
+    void *arg;
+    struct sasl_exchange exchange;
+    struct credentials_check *check;  /* what the store is asked just now */
+    struct token_call *call;          /* the same, about tokens */
+    struct message later;             /* an event that waits for its turn */
+    enum sasl_exchange_action action; /* which it is */
+    bool is_later_queued;
+    bool is_freed; /* while the event was queued */
+
+    /* Of the last try. */
+    struct strbuf agent;
+    enum hashed_token_kind wanted; /* a token of this kind is asked for; 0: none */
+    uint64_t count;
+    bool is_invalidated;
+    uint64_t credentials; /* what they were when the store was asked */
+    struct fast_token_grant grant;
+    bool has_grant;
+
+    X509 *certificate;
+    struct arena identity_arena;
+    struct certificate_identity identity;
+};
+
+/* ---- Life ---------------------------------------------------------------------------------
+ */
+
+static struct channel_binding_set c2s_sasl_bindings(const struct bytestream *stream)
+{
+    struct channel_binding_set set = {0};
+    uint8_t bytes[TLSCTX_ENDPOINT_HASH_MAX];
+    const char *version = bytestream_tls_version(stream);
+
+    if (version && strcmp(version, "TLSv1.3") == 0 &&
+        bytestream_exporter(stream, CHANNEL_BINDING_EXPORTER_LABEL, bytes,
+                            CHANNEL_BINDING_EXPORTER_SIZE) == 0)
+        (void)channel_binding_put(&set, CHANNEL_BINDING_TLS_EXPORTER,
+                                  span_of(bytes, CHANNEL_BINDING_EXPORTER_SIZE));
+    const int size = bytestream_endpoint_hash(stream, bytes);
+    if (size > 0)
+        (void)channel_binding_put(&set, CHANNEL_BINDING_TLS_SERVER_END_POINT,
+                                  span_of(bytes, (size_t)size));
+    return set;
+}
+
+static void c2s_sasl_release(struct c2s_sasl *s)
+{
+    sasl_exchange_done(&s->exchange);
+    strbuf_done(&s->agent);
+    OPENSSL_cleanse(&s->grant, sizeof(s->grant));
+    X509_free(s->certificate);
+    arena_done(&s->identity_arena);
+    free(s);
+}
+
+static void c2s_sasl_later_ran(struct message *message, void *owner);
+static void c2s_sasl_later_dropped(struct message *message);
+
+struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct bytestream *stream,
+                              struct span domain, const struct sockaddr_storage *peer,
+                              bool is_page, const struct c2s_sasl_events *events, void *arg)
+{
+    struct c2s_sasl *s = mem_zeroed(1, sizeof(*s));
+    *s = (struct c2s_sasl){
+        .service = service,
+        .stream = stream,
+        .peer = *peer,
+        .events = events,
+        .arg = arg,
+        .later = {.deliver = c2s_sasl_later_ran, .discard = c2s_sasl_later_dropped},
+        .certificate = bytestream_peer_certificate(stream)};
+    if (s->certificate)
+        certificate_identity_read(s->certificate, &s->identity_arena, &s->identity);
+
+    struct sasl_exchange_offer offer = {.domain = domain,
+                                        .is_tls =
+                                            is_page || bytestream_tls_version(stream) != NULL,
+                                        .certificate = s->identity.count ? &s->identity : NULL};
+    if (!is_page)
+        offer.bindings = c2s_sasl_bindings(stream);
+    credentials_offer(service->desk, &offer);
+    sasl_exchange_init(&s->exchange, &offer);
+    return s;
+}
+
+/* Nobody waits for them any more. */
+static void c2s_sasl_forget_questions(struct c2s_sasl *s)
+{
+    credentials_cancel(s->check);
+    fast_token_cancel(s->call);
+    s->check = NULL;
+    s->call = NULL;
+}
+
+void c2s_sasl_free(struct c2s_sasl *s)
+{
+    if (!s)
+        return;
+    c2s_sasl_forget_questions(s);
+    s->is_freed = true;
+    if (!s->is_later_queued)
+        c2s_sasl_release(s);
+}
+
+void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
+{
+    *ret_offer = (struct xmpp_stream_offer){.mechanisms = s->exchange.mechanisms,
+                                            .mechanism_count = s->exchange.mechanism_count,
+                                            .bindings = s->exchange.bindings,
+                                            .binding_count = s->exchange.binding_count};
+    if (s->service->tokens && fast_token_is_open(s->service->tokens)) {
+        ret_offer->tokens = s->exchange.tokens;
+        ret_offer->token_count = s->exchange.token_count;
+    }
+}
+
+/* ---- The store's turn -----------------------------------------------------------------------
+ */
+
+static void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
+{
+    strbuf_add(out, s->exchange.user);
+    strbuf_add_byte(out, '@');
+    strbuf_add(out, s->exchange.offer.domain);
+}
+
+static void c2s_sasl_token_checked(enum sasl_exchange_action next, bool is_old, void *arg)
+{
+    struct c2s_sasl *s = arg;
+    s->call = NULL;
+    if (is_old && !s->is_invalidated && s->wanted == 0) /* XEP-0484, 3.5 */
+        s->wanted = s->exchange.token;
+    c2s_sasl_follow(s, next);
+}
+
+static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
+{
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+    uint64_t delay_ms = 0;
+
+    c2s_sasl_account(s, &account);
+    c2s_sasl_forget_questions(s); /* of a try that the client left behind */
+    if (s->wanted || need == SASL_EXCHANGE_NEED_TOKEN)
+        s->credentials = fast_token_credentials(s->service->tokens, strbuf_span(&account));
+    if (need == SASL_EXCHANGE_NEED_BEARER) /* a FAST token would outlive its revocation */
+        s->wanted = 0;
+    if (need == SASL_EXCHANGE_NEED_TOKEN) { /* no brake: nobody guesses one */
+        const struct fast_token_use use = {.user = strbuf_span(&account),
+                                           .agent = strbuf_span(&s->agent),
+                                           .count = s->count,
+                                           .is_invalidated = s->is_invalidated};
+        s->call =
+            fast_token_check(s->service->tokens, &s->exchange, &use, c2s_sasl_token_checked, s);
+        return;
+    }
+    const int rc = need == SASL_EXCHANGE_NEED_BEARER
+                       ? 0
+                       : auth_penalty_ask(s->service->guessing, strbuf_span(&account), &s->peer,
+                                          loop_now_ms(s->service->loop), &delay_ms);
+    if (rc == 0) {
+        s->check = credentials_serve(s->service->desk, &s->exchange, need, delay_ms,
+                                     c2s_sasl_answered, s);
+        return;
+    }
+    /* Too many wrong tries wait before this one. */
+    const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE] = {0};
+    const uint64_t question = s->exchange.question;
+    c2s_sasl_follow(
+        s, need == SASL_EXCHANGE_NEED_CREDENTIALS
+               ? sasl_exchange_credentials(&s->exchange, question, SASL_EXCHANGE_UNAVAILABLE,
+                                           NULL, nonce)
+               : sasl_exchange_verdict(&s->exchange, question, SASL_EXCHANGE_UNAVAILABLE));
+}
+
+static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
+{
+    struct c2s_sasl *s = arg;
+    s->check = NULL;
+    c2s_sasl_follow(s, action);
+}
+
+/* ---- What the exchange decided
+ * ---------------------------------------------------------------- */
+
+static void c2s_sasl_refuse(struct c2s_sasl *s)
+{
+    const struct sasl_exchange *x = &s->exchange;
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+
+    c2s_sasl_account(s, &account);
+    if (x->is_guess)
+        auth_penalty_failed(s->service->guessing, strbuf_span(&account), &s->peer,
+                            loop_now_ms(s->service->loop));
+    metric_add(s->service->metrics->refused, 1);
+    log_info("sign_in: refused", LOG_SPAN("user", strbuf_span(&account)),
+             LOG_STR("mechanism", x->mechanism),
+             LOG_STR("condition", sasl_condition_name(x->condition)), LOG_STR("why", x->why));
+    s->events->refused(s->arg, x->condition, x->why, x->is_exhausted);
+}
+
+static void c2s_sasl_succeed(struct c2s_sasl *s)
+{
+    const struct sasl_exchange *x = &s->exchange;
+    const char *tls = bytestream_tls_version(s->stream);
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+
+    c2s_sasl_account(s, &account);
+    if (x->asked !=
+        SASL_EXCHANGE_NEED_BEARER) /* a token must not reset the password throttle */
+        auth_penalty_succeeded(s->service->guessing, strbuf_span(&account), &s->peer,
+                               loop_now_ms(s->service->loop));
+    metric_add(s->service->metrics->signed_in, 1);
+    log_info("sign_in: signed in", LOG_SPAN("user", strbuf_span(&account)),
+             LOG_STR("mechanism", x->mechanism), LOG_STR("tls", tls ? tls : "HTTPS"));
+    s->events->succeeded(s->arg, strbuf_span(&account),
+                         x->output.size ? strbuf_span(&x->output) : SPAN_NONE,
+                         s->has_grant ? &s->grant : NULL);
+}
+
+/* Whether a token has to be made before the client hears of its success. */
+static bool c2s_sasl_grant(struct c2s_sasl *s)
+{
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+
+    if (s->wanted == 0 || s->agent.size == 0 || !s->service->tokens ||
+        !fast_token_is_open(s->service->tokens))
+        return false;
+    c2s_sasl_account(s, &account);
+    if (s->exchange.asked == SASL_EXCHANGE_NEED_TOKEN &&
+        !fast_token_is_renewable(s->service->tokens, strbuf_span(&account)))
+        return false;
+    s->call =
+        fast_token_issue(s->service->tokens, strbuf_span(&account), strbuf_span(&s->agent),
+                         s->wanted, s->credentials, c2s_sasl_granted, s);
+    return true;
+}
+
+static void c2s_sasl_granted(const struct fast_token_grant *grant, void *arg)
+{
+    struct c2s_sasl *s = arg;
+    s->call = NULL;
+    s->has_grant = grant != NULL;
+    if (grant)
+        s->grant = *grant;
+    c2s_sasl_succeed(s);
+}
+
+/* An event that was decided inside a call of the owner's. */
+static void c2s_sasl_later_ran(struct message *message, void *owner)
+{
+    struct c2s_sasl *s =
+        (struct c2s_sasl *)((char *)message - offsetof(struct c2s_sasl, later));
+    (void)owner;
+
+    s->is_later_queued = false;
+    if (s->is_freed) {
+        c2s_sasl_release(s);
+        return;
+    }
+    if (s->action == SASL_EXCHANGE_CHALLENGE)
+        s->events->challenged(s->arg, strbuf_span(&s->exchange.output));
+    else if (s->action != SASL_EXCHANGE_SUCCESS)
+        c2s_sasl_refuse(s);
+    else if (!c2s_sasl_grant(s))
+        c2s_sasl_succeed(s);
+}
+
+static void c2s_sasl_later_dropped(struct message *message)
+{
+    struct c2s_sasl *s =
+        (struct c2s_sasl *)((char *)message - offsetof(struct c2s_sasl, later));
+    s->is_later_queued = false;
+    if (s->is_freed)
+        c2s_sasl_release(s);
+}
+
+static void c2s_sasl_follow(struct c2s_sasl *s, enum sasl_exchange_action action)
+{
+    switch (action) {
+    case SASL_EXCHANGE_WAIT:
+        return;
+    case SASL_EXCHANGE_NEED_CREDENTIALS:
+    case SASL_EXCHANGE_NEED_PLAIN_CHECK:
+    case SASL_EXCHANGE_NEED_EXTERNAL:
+    case SASL_EXCHANGE_NEED_TOKEN:
+    case SASL_EXCHANGE_NEED_BEARER:
+        c2s_sasl_serve(s, action);
+        return;
+    case SASL_EXCHANGE_CHALLENGE:
+    case SASL_EXCHANGE_SUCCESS:
+    case SASL_EXCHANGE_FAILURE:
+        break;
+    }
+    s->action = action;
+    if (!s->is_later_queued) {
+        s->is_later_queued = true;
+        loop_later(s->service->loop, &s->later);
+    }
+}
+
+/* A token is given for a mechanism that this stream was offered. */
+static enum hashed_token_kind c2s_sasl_wanted(const struct c2s_sasl *s, struct span mechanism)
+{
+    for (size_t i = 0; s->service->tokens && i < s->exchange.token_count; i++)
+        if (span_is(mechanism, s->exchange.tokens[i]))
+            return hashed_token_find(mechanism);
+    return 0;
+}
+
+void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
+                    const struct c2s_sasl_wishes *wishes)
+{
+    static const struct c2s_sasl_wishes none = {0};
+    const struct c2s_sasl_wishes *w = wishes ? wishes : &none;
+
+    strbuf_clear(&s->agent);
+    strbuf_add(&s->agent, span_first(w->agent, USER_AGENT_ID_MAX));
+    s->wanted = c2s_sasl_wanted(s, w->request);
+    s->count = w->count;
+    s->is_invalidated = w->is_invalidated;
+    sasl_exchange_expect(&s->exchange, w->from);
+    const bool is_token = wishes && s->service->tokens && hashed_token_find(mechanism);
+    c2s_sasl_follow(s, (is_token ? sasl_exchange_begin_token
+                                 : sasl_exchange_begin)(&s->exchange, mechanism, payload));
+}
+
+void c2s_sasl_next(struct c2s_sasl *s, struct span payload)
+{
+    c2s_sasl_follow(s, sasl_exchange_respond(&s->exchange, payload));
+}
+
+void c2s_sasl_abort(struct c2s_sasl *s)
+{
+    c2s_sasl_forget_questions(s);
+    (void)sasl_exchange_abort(&s->exchange); /* the stream has answered it already */
+}

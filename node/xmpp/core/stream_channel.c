@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/core/stream_channel.h"
+
+#include "base/event/loop.h"
+#include "base/event/mailbox.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+
+struct stream_channel {
+    struct loop *lower_loop;
+    const struct stream_channel_lower *lower;
+    void *lower_arg;
+
+    struct loop *upper_loop;
+    const struct stream_channel_upper *upper; /* of the upper thread, like the next one */
+    void *upper_arg;
+};
+
+enum stream_channel_word {
+    STREAM_CHANNEL_BIND,
+    STREAM_CHANNEL_RESUME,
+    STREAM_CHANNEL_STANZA,
+    STREAM_CHANNEL_DRAINED,
+    STREAM_CHANNEL_GONE, /* the last one upwards */
+    STREAM_CHANNEL_ANSWER,
+    STREAM_CHANNEL_WRITE,
+    STREAM_CHANNEL_PAUSE,
+    STREAM_CHANNEL_SHUT,
+    STREAM_CHANNEL_RELEASE,
+};
+
+struct stream_channel_item {
+    struct message message; /* must stay first */
+    struct stream_channel *line;
+    enum stream_channel_word word;
+    bool flag;
+    uint64_t seq; /* of STREAM_CHANNEL_RESUME: h; of STREAM_CHANNEL_BIND: wishes; of
+                     STREAM_CHANNEL_ANSWER: size of address */
+    struct stream_channel_answer answer;
+    struct arena arena; /* of STREAM_CHANNEL_STANZA */
+    struct xml_node *node;
+    size_t size;
+    char bytes[]; /* resource, previd, address, or what to write */
+};
+
+static void item_discard(struct message *message)
+{
+    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    arena_done(&item->arena);
+    free(item);
+}
+
+static void item_arrived_up(struct message *message, void *owner)
+{
+    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    const struct stream_channel *line = item->line;
+    const struct span bytes = span_of(item->bytes, item->size);
+    (void)owner;
+
+    if (item->word == STREAM_CHANNEL_STANZA)
+        line->upper->stanza(line->upper_arg, &item->arena, item->node);
+    else if (item->word == STREAM_CHANNEL_BIND)
+        line->upper->bind(line->upper_arg, bytes, (unsigned)item->seq);
+    else if (item->word == STREAM_CHANNEL_RESUME)
+        line->upper->resume(line->upper_arg, bytes, (uint32_t)item->seq);
+    else if (item->word == STREAM_CHANNEL_DRAINED)
+        line->upper->drained(line->upper_arg, item->seq);
+    else
+        line->upper->gone(line->upper_arg, item->flag);
+    item_discard(message);
+}
+
+static void item_arrived_down(struct message *message, void *owner)
+{
+    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    struct stream_channel *line = item->line;
+    const struct span bytes = span_of(item->bytes, item->size);
+    (void)owner;
+
+    if (item->word == STREAM_CHANNEL_ANSWER) {
+        item->answer.address = span_first(bytes, item->seq);
+        item->answer.enabled = span_from(bytes, item->seq);
+        line->lower->answered(line->lower_arg, &item->answer);
+    } else if (item->word == STREAM_CHANNEL_WRITE) {
+        line->lower->write(line->lower_arg, item->seq, bytes);
+    } else if (item->word == STREAM_CHANNEL_PAUSE) {
+        line->lower->pause(line->lower_arg, item->flag);
+    } else if (item->word == STREAM_CHANNEL_SHUT) {
+        line->lower->shut(line->lower_arg, bytes);
+    } else {
+        line->lower->released(line->lower_arg);
+        free(line);
+    }
+    item_discard(message);
+}
+
+static struct stream_channel_item *stream_channel_item_new(struct stream_channel *line,
+                                                           enum stream_channel_word word,
+                                                           struct span bytes)
+{
+    struct stream_channel_item *item = mem_resized(NULL, sizeof(*item) + bytes.size, 1);
+    *item = (struct stream_channel_item){.line = line, .word = word, .size = bytes.size};
+    item->message.deliver = word <= STREAM_CHANNEL_GONE ? item_arrived_up : item_arrived_down;
+    item->message.discard = item_discard;
+    if (bytes.size)
+        memcpy(item->bytes, bytes.ptr, bytes.size);
+    return item;
+}
+
+struct stream_channel *stream_channel_new(struct loop *lower_loop,
+                                          const struct stream_channel_lower *lower,
+                                          void *lower_arg, struct loop *upper_loop)
+{
+    struct stream_channel *line = mem_zeroed(1, sizeof(*line));
+    *line = (struct stream_channel){.lower_loop = lower_loop,
+                                    .lower = lower,
+                                    .lower_arg = lower_arg,
+                                    .upper_loop = upper_loop};
+    return line;
+}
+
+void stream_channel_free(struct stream_channel *line)
+{
+    free(line);
+}
+
+void stream_channel_join(struct stream_channel *line, const struct stream_channel_upper *upper,
+                         void *upper_arg)
+{
+    line->upper = upper;
+    line->upper_arg = upper_arg;
+}
+
+int stream_channel_stanza(struct stream_channel *line, struct arena *arena,
+                          struct xml_node *node)
+{
+    struct stream_channel_item *item =
+        stream_channel_item_new(line, STREAM_CHANNEL_STANZA, SPAN_NONE);
+    item->arena = *arena;
+    item->node = node;
+
+    const int rc = loop_post(line->upper_loop, &item->message);
+    if (rc < 0) {
+        free(item); /* the arena is still the caller's */
+        return rc;
+    }
+    *arena = (struct arena){0};
+    return 0;
+}
+
+/* Sends an item up, past the mailbox's limit: at most one of its kind is under way. */
+static void stream_channel_tell_upper(struct stream_channel *line,
+                                      enum stream_channel_word word, bool flag, uint64_t seq,
+                                      struct span bytes)
+{
+    struct stream_channel_item *item = stream_channel_item_new(line, word, bytes);
+    item->flag = flag;
+    item->seq = seq;
+    loop_reply(line->upper_loop, &item->message);
+}
+
+void stream_channel_bind(struct stream_channel *line, struct span resource, unsigned wishes)
+{
+    stream_channel_tell_upper(line, STREAM_CHANNEL_BIND, false, wishes, resource);
+}
+
+void stream_channel_resume(struct stream_channel *line, struct span previd, uint32_t h)
+{
+    stream_channel_tell_upper(line, STREAM_CHANNEL_RESUME, false, h, previd);
+}
+
+void stream_channel_drained(struct stream_channel *line, uint64_t seq)
+{
+    stream_channel_tell_upper(line, STREAM_CHANNEL_DRAINED, false, seq, SPAN_NONE);
+}
+
+void stream_channel_gone(struct stream_channel *line, bool is_orderly)
+{
+    stream_channel_tell_upper(line, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
+}
+
+void stream_channel_answer(struct stream_channel *line,
+                           const struct stream_channel_answer *answer)
+{
+    CLEANUP(strbuf_done) struct strbuf texts = {0};
+    strbuf_add(&texts, answer->address);
+    strbuf_add(&texts, answer->enabled);
+    struct stream_channel_item *item =
+        stream_channel_item_new(line, STREAM_CHANNEL_ANSWER, strbuf_span(&texts));
+    item->answer = *answer;
+    item->seq = answer->address.size;
+    loop_reply(line->lower_loop, &item->message);
+}
+
+static void stream_channel_tell_lower(struct stream_channel *line,
+                                      enum stream_channel_word word, bool flag, uint64_t seq,
+                                      struct span bytes)
+{
+    struct stream_channel_item *item = stream_channel_item_new(line, word, bytes);
+    item->flag = flag;
+    item->seq = seq;
+    loop_reply(line->lower_loop, &item->message);
+}
+
+void stream_channel_write(struct stream_channel *line, uint64_t seq, struct span bytes)
+{
+    stream_channel_tell_lower(line, STREAM_CHANNEL_WRITE, false, seq, bytes);
+}
+
+void stream_channel_pause(struct stream_channel *line, bool is_paused)
+{
+    stream_channel_tell_lower(line, STREAM_CHANNEL_PAUSE, is_paused, 0, SPAN_NONE);
+}
+
+void stream_channel_shut(struct stream_channel *line, struct span last)
+{
+    stream_channel_tell_lower(line, STREAM_CHANNEL_SHUT, false, 0, last);
+}
+
+void stream_channel_release(struct stream_channel *line)
+{
+    stream_channel_tell_lower(line, STREAM_CHANNEL_RELEASE, false, 0, SPAN_NONE);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Upload configuration: where this node stores files and how clients reach them. Shared by slot
+ * requests (iq_upload.h) and the HTTPS handlers (upload_put.h, upload_get.h). Immutable; owned
+ * by the node's worker set. Threads: any. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+struct fileservice;
+struct replica;
+
+struct upload_config {
+    const char *data_dir;
+    const char *domain;
+    uint16_t web_port;        /* the same on all nodes; 0 disables uploads */
+    uint64_t node_id;         /* this node */
+    struct replica *replica;  /* settings, and the secret that signs slots */
+    struct fileservice *desk; /* access to other nodes; NULL if there never are any */
+};
+
+/* Prefixed to the domain, this gives the service's JID and its HTTPS host. */
+#define UPLOAD_CONFIG_HOST "upload."

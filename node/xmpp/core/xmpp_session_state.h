@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Internal state of an XMPP session, shared by the modules that operate on it: lifecycle,
+ * stream management, CPU limit, input, capabilities, IQ handlers and rendering.
+ *
+ * Threads: the user's worker only. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/wheel.h"
+#include "base/sys/token_bucket.h"
+#include "base/util/span.h"
+#include "proto/xmpp/stream/stream_error.h"
+
+struct xmpp_cpu_limit_item;
+
+struct xmpp_share {
+    struct token_bucket allowance;             /* µs */
+    struct wheel_timer timer;                  /* armed while the client is throttled */
+    struct xmpp_cpu_limit_item *first, **rest; /* queued elements */
+    bool is_window_closed;                     /* the session's window is closed (frontend.h) */
+    bool is_paused;                            /* the connection was told to pause */
+};
+
+struct admin_server;
+struct im;
+struct im_worker;
+struct iq_account_change;
+struct iq_command_run;
+struct stream_channel;
+struct pool;
+struct session;
+struct session_request;
+struct upload_config;
+struct xmpp_metrics;
+
+/* Acknowledgements of one stream (XEP-0198). */
+struct xmpp_flow {
+    bool is_on;
+    bool is_resumable;
+    uint64_t counted; /* inbound stanzas of the session */
+    bool is_ack_owed; /* the last reply to the client's <r/> did not cover everything */
+    bool is_asked;    /* our <r/> is unanswered */
+    struct wheel_timer answer; /* deadline for answering the client's <r/> */
+    struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */
+};
+
+struct xmpp_front {
+    struct im *im;
+    struct im_worker *worker;
+    struct stream_channel *line;
+    char *user; /* bare JID */
+    char *lang; /* of the stream; "" if not given */
+    char *address, *tls;
+    char *refuge; /* failover target as host:port; kept until sent to the client */
+    const struct xmpp_metrics *metrics;
+    struct pool *pool;
+    struct admin_server *admin;
+    const struct upload_config *uploads;      /* NULL: uploads are disabled */
+    struct session *session;                  /* NULL before bind and after the end */
+    struct session_request *request;          /* bind or resume in progress */
+    unsigned wishes;                          /* enum stream_channel_wish, for that bind */
+    struct iq_account_change *account_change; /* password change in progress, or NULL */
+    struct iq_command_run *command;           /* admin command in progress, or NULL */
+    char *caps;   /* the client's last capabilities, or NULL (xmpp_caps.h) */
+    bool is_shut; /* the stream is closing: no input or output */
+    struct xmpp_flow flow;
+    struct xmpp_share share;
+    struct wheel_timer bookmarks; /* pending notification: legacy_bookmarks.h */
+    struct wheel_timer silence;   /* liveness check of an idle client */
+};
+
+/* Processes a client element that has passed the CPU limit. Takes ownership of *arena, which
+ * holds it. */
+void xmpp_session_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
+
+/* Ends the stream with an error. Detaches a resumable session unless it has already ended. */
+void xmpp_session_fail(struct xmpp_front *f, enum stream_error_condition condition,
+                       const char *text);

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/muc/muc_input.h"
+
+#include <string.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/room/rooms.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_body.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/muc/muc_iq.h"
+#include "node/xmpp/pep/user_avatar.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/im/csi.h"
+#include "proto/xmpp/im/message_class.h"
+#include "proto/xmpp/muc/muc_message.h"
+#include "proto/xmpp/muc/muc_presence.h"
+
+/* ---- Refusals --------------------------------------------------------------------------- */
+
+/* The payload as it goes on: what only a room may say is taken out, too. */
+static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
+{
+    (void)muc_presence_strip(in->stanza->node);
+    xmpp_body_write(in->front, in->stanza->node, out);
+}
+
+/* ---- Presence --------------------------------------------------------------------------- */
+
+/* The ticket is that of xmpp_iq_ticket(). What went well the feed says. */
+static void muc_entered(struct session *s, struct span ticket, int rc,
+                        const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
+
+    if (xmpp_iq_is_done(rc, result))
+        return;
+    struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, STANZA_ERROR, asked.to,
+                                    session_info_address(s), asked.id);
+    xml_node_add_new(&arena, n, "x", XMPP_NS_MUC);
+    xml_node_add(n, stanza_error_node(&arena, muc_iq_condition(rc, result), NULL));
+    xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
+    session_write(s, strbuf_span(&out));
+}
+
+static void muc_enter(struct xmpp_iq *in)
+{
+    struct xmpp_front *f = in->front;
+    CLEANUP(strbuf_done) struct strbuf body = {0}, ticket = {0};
+    Store__RoomHistory history = STORE__ROOM_HISTORY__INIT;
+    struct muc_presence_join join;
+
+    if (muc_presence_parse(in->stanza, in->arena, monoclock_wall_us(), &join) < 0) {
+        xmpp_iq_fail(in, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    user_avatar_mark(f, in->arena, in->stanza->node);
+    muc_body(in, &body);
+    history.has_messages_max = join.history.stanzas != UINT32_MAX;
+    history.messages_max = join.history.stanzas;
+    history.has_size_max = join.history.chars != UINT32_MAX;
+    history.size_max = join.history.chars;
+    history.since_us = join.history.since_us;
+    const struct rooms_entry entry = {.room = address_bare(&in->to),
+                                      .nick = in->to.resource,
+                                      .password = join.password,
+                                      .body = strbuf_span(&body),
+                                      .is_joining = join.is_joining,
+                                      .history = &history};
+    xmpp_iq_ticket(in, &ticket);
+    rooms_enter(f->session, in->n, &entry, strbuf_span(&ticket), muc_entered);
+}
+
+static void muc_presence(struct xmpp_iq *in)
+{
+    struct session *session = in->front->session;
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    if (span_is_none(in->to.local) || in->stanza->type == STANZA_ERROR ||
+        in->stanza->type == STANZA_PROBE) {
+        session_handled(session, in->n); /* nobody is there to be shown anything */
+    } else if (in->stanza->type == STANZA_UNAVAILABLE) {
+        muc_body(in, &body);
+        rooms_leave(session, in->n, address_bare(&in->to), strbuf_span(&body), SPAN_NONE, NULL);
+    } else if (in->stanza->type != STANZA_AVAILABLE) {
+        xmpp_iq_fail(in, STANZA_ERROR_NOT_ALLOWED); /* nobody subscribes to a room */
+    } else if (address_is_bare(&in->to)) {
+        xmpp_iq_fail(in, STANZA_ERROR_JID_MALFORMED); /* XEP-0045, 7.2.1 */
+    } else {
+        muc_enter(in);
+    }
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+/* What type says nothing of: a message to a room is weighed like one to a person. */
+static enum packet_class muc_class(const struct xmpp_iq *in)
+{
+    struct stanza like_chat = *in->stanza;
+    struct message_class class;
+    like_chat.type = STANZA_CHAT;
+    message_class_of(&like_chat, &class);
+    return class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE;
+}
+
+/* Into the log. fields: to, kind, class, body and what else is said of it. */
+static void muc_send(struct xmpp_iq *in, struct packet fields)
+{
+    struct session *session = in->front->session;
+    const struct span origin_id = stanza_id_origin(in->stanza->node);
+
+    fields.is_private = true;
+    fields.is_important = fields.is_important || csi_weigh(in->stanza) == CSI_SEND;
+    fields.from = session_info_address(session);
+    fields.room = address_bare(&in->to);
+    fields.id = in->stanza->id;
+    fields.lang = xmpp_body_lang(in->front, in->stanza);
+    fields.origin_id = span_is_none(origin_id) ? in->stanza->id : origin_id;
+    struct packet *p = packet_new(&fields);
+    session_send(session, in->n, p);
+    packet_unref(p);
+}
+
+/* What the client wrote, to all or to one. */
+static void muc_say(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    muc_body(in, &body);
+    muc_send(in, (struct packet){.kind = kind,
+                                 .class = is_subject ? PACKET_KEEP : muc_class(in),
+                                 .is_subject = is_subject,
+                                 .to = address_full(&in->to),
+                                 .body = strbuf_span(&body)});
+}
+
+/* What the room writes to somebody because of it: the content of message. */
+static void muc_send_made(struct xmpp_iq *in, const struct xml_node *message, struct span to,
+                          enum packet_class class, Store__RoomRole only_role)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    xml_writer_children(&body, message, SPAN(XMPP_NS_CLIENT));
+    muc_send(in, (struct packet){.kind = PACKET_NORMAL,
+                                 .class = class,
+                                 .is_important = true,
+                                 .only_role = (uint32_t)only_role,
+                                 .to = to,
+                                 .body = strbuf_span(&body)});
+}
+
+static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
+{
+    struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
+    const struct span room = address_bare(&in->to), user = span_text(in->front->user);
+    const struct muc_message_person *person = m->people;
+    Store__RoomRow *own = NULL;
+
+    /* One stanza is one entry of the log: who invites several says so once for each. */
+    if (m->person_count != 1 || !im_is_local(in->front->im, address_bare(&person->address))) {
+        xmpp_iq_fail(in, m->person_count == 1 ? STANZA_ERROR_REMOTE_SERVER_NOT_FOUND
+                                              : STANZA_ERROR_NOT_ACCEPTABLE);
+        return;
+    }
+    const Store__RoomRow *row = rooms_row(in->front->worker, room, &own);
+    const struct span password =
+        row && row->config ? span_text(row->config->password) : SPAN_NONE;
+    if (m->kind == MUC_MESSAGE_INVITE)
+        muc_message_add_invite(in->arena, n, room, user, person,
+                               rooms_nick(in->front->session, room).size ? password
+                                                                         : SPAN_NONE);
+    else
+        muc_message_add_decline(in->arena, n, user, person->reason);
+    muc_send_made(in, n, address_bare(&person->address), PACKET_QUEUE,
+                  STORE__ROOM_ROLE__ROLE_NONE);
+    if (own)
+        store__room_row__free_unpacked(own, NULL);
+}
+
+static void muc_ask_voice(struct xmpp_iq *in)
+{
+    struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
+    const struct span room = address_bare(&in->to);
+    muc_message_add_voice(in->arena, n, rooms_nick(in->front->session, room),
+                          session_info_address(in->front->session));
+    muc_send_made(in, n, room, PACKET_QUEUE, STORE__ROOM_ROLE__ROLE_MODERATOR);
+}
+
+static void muc_to_room(struct xmpp_iq *in)
+{
+    struct muc_message m;
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+
+    if (muc_message_parse(in->stanza, in->arena, &m, &condition) < 0) {
+        xmpp_iq_fail(in, condition);
+        return;
+    }
+    switch (m.kind) {
+    case MUC_MESSAGE_TALK:
+    case MUC_MESSAGE_SUBJECT:
+        muc_say(in, PACKET_GROUPCHAT, m.kind == MUC_MESSAGE_SUBJECT);
+        return;
+    case MUC_MESSAGE_INVITE:
+    case MUC_MESSAGE_DECLINE:
+        muc_pass_on(in, &m);
+        return;
+    case MUC_MESSAGE_ASK_VOICE:
+        muc_ask_voice(in);
+        return;
+    case MUC_MESSAGE_GRANT_VOICE:
+        muc_iq_grant_voice(in, m.nick);
+        return;
+    case MUC_MESSAGE_REFUSE_VOICE:
+        session_handled(in->front->session, in->n);
+        return;
+    }
+}
+
+static void muc_message(struct xmpp_iq *in)
+{
+    static const enum packet_kind kinds[] = {[STANZA_NORMAL] = PACKET_NORMAL,
+                                             [STANZA_CHAT] = PACKET_CHAT,
+                                             [STANZA_HEADLINE] = PACKET_HEADLINE};
+
+    if (in->stanza->type == STANZA_ERROR)
+        session_handled(in->front->session, in->n);
+    else if (span_is_none(in->to.local))
+        xmpp_iq_fail(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (address_is_bare(&in->to))
+        muc_to_room(in);
+    else if (in->stanza->type == STANZA_GROUPCHAT)
+        xmpp_iq_fail(in, STANZA_ERROR_BAD_REQUEST); /* XEP-0045, 7.5 */
+    else
+        muc_say(in, kinds[in->stanza->type], false);
+}
+
+/* ---- All -------------------------------------------------------------------------------- */
+
+void muc_input_stanza(struct xmpp_iq *in)
+{
+    switch (in->stanza->kind) {
+    case STANZA_PRESENCE:
+        muc_presence(in);
+        break;
+    case STANZA_MESSAGE:
+        muc_message(in);
+        break;
+    case STANZA_IQ:
+        muc_iq_handle(in);
+        break;
+    }
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Client stanzas to the MUC service, a room or an occupant (XEP-0045, 7 and 8). Presence and
+ * messages go into the log. Requests are answered by muc_iq.c or relayed between occupants.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include "node/xmpp/core/xmpp_iq.h"
+
+/* Handles a stanza of any kind; in->to satisfies rooms_is(). Completes like a request in
+ * xmpp_iq.h. */
+void muc_input_stanza(struct xmpp_iq *in);

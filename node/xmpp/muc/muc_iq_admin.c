@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/muc/muc_iq_admin.h"
+
+#include "base/util/arena.h"
+#include "node/im/core/im.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/muc/muc_iq.h"
+#include "proto/xmpp/muc/muc_admin.h"
+#include "replication/read/read_room.h"
+
+/* ---- What there is ---------------------------------------------------------------------- */
+
+struct lists_walk {
+    struct arena *arena;
+    struct xml_node *query;
+    const struct muc_admin_item *wanted;
+    bool sees_addresses;
+};
+
+static struct span lists_text(struct arena *arena, const char *text)
+{
+    return *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
+}
+
+static bool lists_member(struct span address, const Store__RoomMemberRow *row, void *arg)
+{
+    const struct lists_walk *walk = arg;
+
+    if (muc_render_affiliation(row->affiliation) == walk->wanted->affiliation)
+        muc_admin_add(walk->arena, walk->query,
+                      &(struct muc_admin_item){.has_affiliation = true,
+                                               .affiliation = walk->wanted->affiliation,
+                                               .address = arena_copy(walk->arena, address),
+                                               .nick = lists_text(walk->arena, row->nick),
+                                               .reason = lists_text(walk->arena, row->reason)});
+    return true;
+}
+
+static bool lists_occupant(const Store__RoomOccupantRow *row, void *arg)
+{
+    const struct lists_walk *walk = arg;
+
+    if ((enum muc_role)row->role == walk->wanted->role)
+        muc_admin_add(
+            walk->arena, walk->query,
+            &(struct muc_admin_item){.has_affiliation = true,
+                                     .has_role = true,
+                                     .affiliation = muc_render_affiliation(row->affiliation),
+                                     .role = walk->wanted->role,
+                                     .address = walk->sees_addresses
+                                                    ? lists_text(walk->arena, row->address)
+                                                    : SPAN_NONE,
+                                     .nick = lists_text(walk->arena, row->nick)});
+    return true;
+}
+
+static void lists_show(struct xmpp_iq *iq, const struct muc_admin_item *wanted)
+{
+    const struct span room = address_bare(&iq->to);
+    struct lists_walk walk = {iq->arena, muc_admin_list(iq->arena), wanted, true};
+    const int rc = wanted->has_role
+                       ? read_room_occupants(xmpp_iq_view(iq), room, lists_occupant, &walk)
+                       : read_room_members(xmpp_iq_view(iq), room, lists_member, &walk);
+
+    if (rc < 0)
+        xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
+    else
+        xmpp_iq_result(iq, walk.query);
+}
+
+/* ---- What becomes of whom --------------------------------------------------------------- */
+
+/* The address behind a nick, for an affiliation that is given by it. */
+static struct span lists_address(const struct xmpp_iq *iq, struct span nick)
+{
+    Store__RoomOccupantRow *row = NULL;
+    struct span address = SPAN_NONE;
+
+    if (read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), nick, &row) == 1)
+        address = arena_copy(iq->arena, im_bare(span_text(row->address)));
+    if (row)
+        store__room_occupant_row__free_unpacked(row, NULL);
+    return address;
+}
+
+/* Returns false for a nick that nobody has. */
+static bool lists_fill_step(const struct xmpp_iq *iq, const struct muc_admin_item *item,
+                            Store__RoomStep *step)
+{
+    const struct span address = span_is_none(item->address) && item->has_affiliation
+                                    ? lists_address(iq, item->nick)
+                                    : item->address;
+
+    step->reason = muc_iq_text(iq->arena, item->reason);
+    if (item->has_role) {
+        step->kind = STORE__ROOM_STEP__KIND__SET_ROLE;
+        step->nick = muc_iq_text(iq->arena, item->nick);
+        step->role = (Store__RoomRole)item->role;
+        return true;
+    }
+    step->kind = STORE__ROOM_STEP__KIND__AFFILIATE;
+    step->address = muc_iq_text(iq->arena, address);
+    step->affiliation = muc_render_stored_affiliation(item->affiliation);
+    if (!span_is_none(item->address)) /* 9.3.1: the nick that is reserved with it */
+        step->nick = muc_iq_text(iq->arena, item->nick);
+    return !span_is_none(address);
+}
+
+static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request)
+{
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+
+    change.steps = arena_zeroed(iq->arena, request->item_count * sizeof(void *));
+    for (size_t i = 0; i < request->item_count; i++) {
+        Store__RoomStep *step = arena_zeroed(iq->arena, sizeof(*step));
+        store__room_step__init(step);
+        if (!lists_fill_step(iq, &request->items[i], step)) {
+            xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+            return;
+        }
+        change.steps[change.n_steps++] = step;
+    }
+    muc_iq_change(iq, &change);
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+/* 9.5: members may see who else is one where addresses are no secret. */
+static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item *wanted,
+                          struct muc_iq_asker asker)
+{
+    Store__RoomRow *row = NULL;
+    const bool is_public = wanted->has_affiliation && wanted->affiliation >= MUC_MEMBER &&
+                           asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
+
+    if (asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ||
+        (wanted->has_role && asker.role == STORE__ROOM_ROLE__ROLE_MODERATOR))
+        return true;
+    if (!is_public || read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
+        return false;
+    const bool is_open = row->config && row->config->is_open;
+    store__room_row__free_unpacked(row, NULL);
+    return is_open;
+}
+
+void muc_iq_admin_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    const bool is_set = iq->stanza->type == STANZA_SET;
+    const struct muc_iq_asker asker = muc_iq_asker(iq);
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+    struct muc_admin request;
+
+    if (muc_admin_parse(payload, is_set, iq->arena, &request, &condition) < 0) {
+        xmpp_iq_fail(iq, condition);
+        return;
+    }
+    const bool may_ask =
+        is_set ? asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ||
+                     asker.role == STORE__ROOM_ROLE__ROLE_MODERATOR
+               : lists_may_see(iq, &request.items[0], asker);
+    if (!may_ask)
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    else if (is_set)
+        lists_change(iq, &request);
+    else
+        lists_show(iq, &request.items[0]);
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/muc/muc_iq_owner.h"
+
+#include "base/util/arena.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/muc/muc_iq.h"
+#include "proto/xmpp/muc/muc_owner.h"
+#include "replication/read/read_room.h"
+
+/* ---- Options ---------------------------------------------------------------------------- */
+
+static enum muc_config_privacy options_privacy(const Store__RoomConfig *c)
+{
+    if (c->is_private_off)
+        return MUC_CONFIG_NOBODY;
+    if (c->private_role == STORE__ROOM_ROLE__ROLE_MODERATOR)
+        return MUC_CONFIG_MODERATORS;
+    return c->private_role == STORE__ROOM_ROLE__ROLE_PARTICIPANT ? MUC_CONFIG_PARTICIPANTS
+                                                                 : MUC_CONFIG_ANYONE;
+}
+
+void muc_iq_owner_show(const Store__RoomConfig *stored, struct muc_config *ret_config)
+{
+    *ret_config = (struct muc_config){
+        .name = span_text(stored->name),
+        .description = span_text(stored->description),
+        .lang = span_text(stored->lang),
+        .password = span_text(stored->password),
+        .is_protected = stored->password[0] != '\0',
+        .is_public = !stored->is_hidden,
+        .is_persistent = stored->is_persistent,
+        .is_moderated = stored->is_moderated,
+        .is_members_only = stored->is_members_only,
+        .shows_addresses = stored->is_open,
+        .is_archived = !stored->is_passing,
+        .can_change_subject = stored->is_subject_free,
+        .can_invite = stored->is_invite_free,
+        .privacy = options_privacy(stored),
+        .occupants_max = stored->occupants_max,
+    };
+}
+
+static void options_take_privacy(enum muc_config_privacy privacy, Store__RoomConfig *c)
+{
+    c->is_private_off = privacy == MUC_CONFIG_NOBODY;
+    c->private_role = privacy == MUC_CONFIG_MODERATORS     ? STORE__ROOM_ROLE__ROLE_MODERATOR
+                      : privacy == MUC_CONFIG_PARTICIPANTS ? STORE__ROOM_ROLE__ROLE_PARTICIPANT
+                                                           : STORE__ROOM_ROLE__ROLE_NONE;
+}
+
+static void options_take_texts(struct arena *arena, const struct muc_config *said,
+                               Store__RoomConfig *c)
+{
+    if (said->fields & MUC_CONFIG_HAS_NAME)
+        c->name = muc_iq_text(arena, said->name);
+    if (said->fields & MUC_CONFIG_HAS_DESCRIPTION)
+        c->description = muc_iq_text(arena, said->description);
+    if (said->fields & MUC_CONFIG_HAS_LANG)
+        c->lang = muc_iq_text(arena, said->lang);
+    if (said->fields & MUC_CONFIG_HAS_PASSWORD)
+        c->password = muc_iq_text(arena, said->password);
+    if ((said->fields & MUC_CONFIG_HAS_IS_PROTECTED) && !said->is_protected)
+        c->password = muc_iq_text(arena, SPAN_NONE);
+}
+
+/* What the form says over what was there. */
+static void options_take(struct arena *arena, const struct muc_config *said,
+                         Store__RoomConfig *c)
+{
+    const struct {
+        unsigned field;
+        bool value;
+        protobuf_c_boolean *option;
+    } switches[] = {
+        {MUC_CONFIG_HAS_IS_PUBLIC, !said->is_public, &c->is_hidden},
+        {MUC_CONFIG_HAS_IS_PERSISTENT, said->is_persistent, &c->is_persistent},
+        {MUC_CONFIG_HAS_IS_MODERATED, said->is_moderated, &c->is_moderated},
+        {MUC_CONFIG_HAS_IS_MEMBERS_ONLY, said->is_members_only, &c->is_members_only},
+        {MUC_CONFIG_HAS_SHOWS_ADDRESSES, said->shows_addresses, &c->is_open},
+        {MUC_CONFIG_HAS_IS_ARCHIVED, !said->is_archived, &c->is_passing},
+        {MUC_CONFIG_HAS_CAN_CHANGE_SUBJECT, said->can_change_subject, &c->is_subject_free},
+        {MUC_CONFIG_HAS_CAN_INVITE, said->can_invite, &c->is_invite_free},
+    };
+
+    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
+        if (said->fields & switches[i].field)
+            *switches[i].option = switches[i].value;
+    options_take_texts(arena, said, c);
+    if (said->fields & MUC_CONFIG_HAS_PRIVACY)
+        options_take_privacy(said->privacy, c);
+    if (said->fields & MUC_CONFIG_HAS_OCCUPANTS_MAX)
+        c->occupants_max = said->occupants_max;
+}
+
+/* ---- Owners and admins ------------------------------------------------------------------ */
+
+/* Those of a room, and what becomes of them. */
+struct options_people {
+    struct arena *arena;
+    struct muc_config *config; /* to be shown */
+    const struct muc_config *said;
+    Store__RoomChange *change;
+};
+
+static struct muc_config_people *options_list(struct muc_config *config,
+                                              Store__RoomAffiliation affiliation)
+{
+    if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
+        return &config->owners;
+    return affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ? &config->admins : NULL;
+}
+
+static bool options_show_person(struct span address, const Store__RoomMemberRow *row, void *arg)
+{
+    const struct options_people *people = arg;
+    struct muc_config_people *list = options_list(people->config, row->affiliation);
+
+    if (!list || list->count == MUC_CONFIG_PEOPLE_MAX)
+        return true;
+    if (!list->addresses)
+        list->addresses =
+            arena_zeroed(people->arena, MUC_CONFIG_PEOPLE_MAX * sizeof(list->addresses[0]));
+    list->addresses[list->count++] = arena_copy(people->arena, address);
+    return true;
+}
+
+static bool options_has(const struct muc_config_people *list, struct span address)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (span_equal(list->addresses[i], address))
+            return true;
+    return false;
+}
+
+static void options_affiliate(const struct options_people *people, struct span address,
+                              Store__RoomAffiliation affiliation)
+{
+    Store__RoomStep *step = arena_zeroed(people->arena, sizeof(*step));
+
+    store__room_step__init(step);
+    step->kind = STORE__ROOM_STEP__KIND__AFFILIATE;
+    step->address = muc_iq_text(people->arena, address);
+    step->affiliation = affiliation;
+    people->change->steps[people->change->n_steps++] = step;
+}
+
+/* The lists of the form take the place of those that there are; who is in both owns the room.
+ */
+static void options_take_people(const struct options_people *people)
+{
+    const struct muc_config *now = people->config, *said = people->said;
+    const struct {
+        const struct muc_config_people *now, *said;
+        Store__RoomAffiliation affiliation;
+        bool is_said;
+    } lists[] = {
+        {&now->owners, &said->owners, STORE__ROOM_AFFILIATION__AFFILIATION_OWNER,
+         said->fields & MUC_CONFIG_HAS_OWNERS},
+        {&now->admins, &said->admins, STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN,
+         said->fields & MUC_CONFIG_HAS_ADMINS},
+    };
+
+    people->change->steps =
+        arena_zeroed(people->arena, sizeof(void *) * 4 * MUC_CONFIG_PEOPLE_MAX);
+    for (size_t i = 0; i < 2; i++) {
+        const bool other_is_said = lists[1 - i].is_said;
+        for (size_t j = 0; lists[i].is_said && j < lists[i].said->count; j++) {
+            const struct muc_config_people before = {lists[i].said->addresses, j};
+            const struct span address = lists[i].said->addresses[j];
+            if (!options_has(lists[i].now, address) && !options_has(&before, address) &&
+                !(i == 1 && other_is_said && options_has(lists[0].said, address)))
+                options_affiliate(people, address, lists[i].affiliation);
+        }
+        for (size_t j = 0; lists[i].is_said && j < lists[i].now->count; j++) {
+            const struct span address = lists[i].now->addresses[j];
+            if (!options_has(lists[i].said, address) &&
+                !(other_is_said && options_has(lists[1 - i].said, address)))
+                options_affiliate(people, address, STORE__ROOM_AFFILIATION__AFFILIATION_NONE);
+        }
+    }
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
+                              const struct muc_config *said, struct muc_config *now)
+{
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    Store__RoomConfig config = *row->config;
+    const struct options_people people = {iq->arena, now, said, &change};
+
+    options_take(iq->arena, said, &config);
+    options_take_people(&people);
+    change.config = &config;
+    muc_iq_change(iq, &change);
+}
+
+static void options_destroy(struct xmpp_iq *iq, const struct muc_owner *request)
+{
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+
+    change.is_destroyed = true;
+    change.reason = muc_iq_text(iq->arena, request->reason);
+    change.alternate = muc_iq_text(iq->arena, request->alternate);
+    muc_iq_change(iq, &change);
+}
+
+static void options_answer(struct xmpp_iq *iq, const Store__RoomRow *row,
+                           const struct muc_owner *request)
+{
+    struct muc_config config;
+    struct options_people people = {.arena = iq->arena, .config = &config};
+
+    muc_iq_owner_show(row->config, &config);
+    (void)read_room_members(xmpp_iq_view(iq), address_bare(&iq->to), options_show_person,
+                            &people);
+    switch (request->kind) {
+    case MUC_OWNER_FORM:
+        xmpp_iq_result(iq, muc_owner_form(iq->arena, &config));
+        return;
+    case MUC_OWNER_CONFIGURE:
+        options_configure(iq, row, &request->config, &config);
+        return;
+    case MUC_OWNER_CANCEL: /* 10.1.3: a room that was never opened is none */
+        if (row->is_locked)
+            options_destroy(iq, request);
+        else
+            xmpp_iq_result(iq, NULL);
+        return;
+    case MUC_OWNER_DESTROY:
+        options_destroy(iq, request);
+        return;
+    }
+}
+
+void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+    Store__RoomRow *row = NULL;
+    struct muc_owner request;
+
+    if (muc_owner_parse(payload, iq->stanza->type == STANZA_SET, iq->arena, &request,
+                        &condition) < 0)
+        xmpp_iq_fail(iq, condition);
+    else if (muc_iq_asker(iq).affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
+        xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
+    else if (read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1 || !row->config)
+        xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
+    else
+        options_answer(iq, row, &request);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
+}

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/session/component_session.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/xmpp/core/server_info.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/iq/iq_router.h"
+#include "proto/auth/address.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/entity_query.h"
+#include "proto/xmpp/im/message_class.h"
+#include "proto/xmpp/im/presence_stanza.h"
+#include "proto/xmpp/stream/stream_error.h"
+
+enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* a message that waited for longer says so */
+
+struct component_session {
+    struct message message; /* must stay first: on its way to the worker */
+    struct im *im;
+    struct stream_channel *line;
+    char *domain;
+    struct gate *gate; /* NULL: closed */
+};
+
+/* One stanza of the component's. */
+struct component_stanza {
+    struct component_session *front;
+    struct arena *arena;
+    struct stanza stanza;
+    struct address from, to;
+};
+
+/* ---- To the component ------------------------------------------------------------------- */
+
+static void component_write(const struct component_session *f, const struct strbuf *out)
+{
+    stream_channel_write(f->line, 0, strbuf_span(out));
+}
+
+static void component_fail(struct component_session *f, enum stream_error_condition condition)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (!f->gate)
+        return;
+    remote_domain_close(STEAL(f->gate));
+    stream_error_format(&out, condition, NULL, SPAN_NONE);
+    stream_channel_shut(f->line, strbuf_span(&out));
+}
+
+static void component_packet(void *arg, const struct packet *p, const char *reason)
+{
+    const struct component_session *f = arg;
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (reason) {
+        xmpp_render_bounce(arg, p, reason, &out);
+    } else {
+        struct xml_node *n = xmpp_render_plain(&arena, p, p->from);
+        if (p->index && p->stamp_us + COMPONENT_LATE_US < monoclock_wall_us())
+            delay_add(&arena, n, im_domain(f->im), p->stamp_us);
+        xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
+    }
+    component_write(f, &out);
+}
+
+static void component_presence(void *arg, const struct presence *p)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    xmpp_render_presence_to(p, p->to, &out);
+    component_write(arg, &out);
+}
+
+static void component_window(void *arg, bool is_open)
+{
+    const struct component_session *f = arg;
+    stream_channel_pause(f->line, !is_open);
+}
+
+static void component_replaced(void *arg)
+{
+    component_fail(arg, STREAM_ERROR_CONFLICT);
+}
+
+static const struct gate_front component_gate = {.packet = component_packet,
+                                                 .presence = component_presence,
+                                                 .window = component_window,
+                                                 .replaced = component_replaced};
+
+/* ---- From the component ----------------------------------------------------------------- */
+
+static void component_refuse(const struct component_stanza *in,
+                             enum stanza_error_condition condition)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (!stanza_may_answer(&in->stanza))
+        return;
+    xml_writer_node(&out, stanza_error_reply(in->arena, &in->stanza, condition, NULL),
+                    SPAN(XMPP_NS_CLIENT));
+    component_write(in->front, &out);
+}
+
+static void component_body(const struct component_stanza *in, struct strbuf *out)
+{
+    xml_writer_children(out, in->stanza.node, SPAN(XMPP_NS_CLIENT));
+}
+
+static void component_send(const struct component_stanza *in)
+{
+    static const enum packet_class classes[] = {[MESSAGE_CLASS_PASS] = PACKET_PASS,
+                                                [MESSAGE_CLASS_QUEUE] = PACKET_QUEUE,
+                                                [MESSAGE_CLASS_KEEP] = PACKET_KEEP};
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    const struct span origin_id = stanza_id_origin(in->stanza.node);
+    struct message_class class = {.kind = MESSAGE_CLASS_PASS};
+    if (in->stanza.kind == STANZA_MESSAGE)
+        message_class_of(&in->stanza, &class);
+    component_body(in, &body);
+    struct packet *p = packet_new(&(struct packet){
+        .kind = xmpp_render_kind_of(&in->stanza),
+        .class = classes[class.kind],
+        .is_private = class.is_private,
+        .is_carbon_received = class.is_carbon_received,
+        .is_important = true,
+        .from = address_full(&in->from),
+        .to = address_full(&in->to),
+        .id = in->stanza.id,
+        .lang = in->stanza.lang,
+        .origin_id = origin_id,
+        .body = strbuf_span(&body),
+    });
+    remote_domain_send(in->front->gate, p);
+    packet_unref(p);
+}
+
+static void component_show(const struct component_stanza *in)
+{
+    static const enum presence_kind kinds[] = {
+        [STANZA_AVAILABLE] = PRESENCE_AVAILABLE, [STANZA_UNAVAILABLE] = PRESENCE_UNAVAILABLE,
+        [STANZA_SUBSCRIBE] = PRESENCE_ASK,       [STANZA_SUBSCRIBED] = PRESENCE_GRANT,
+        [STANZA_UNSUBSCRIBE] = PRESENCE_CANCEL,  [STANZA_UNSUBSCRIBED] = PRESENCE_DENY,
+        [STANZA_ERROR] = PRESENCE_FAULT,         [STANZA_PROBE] = PRESENCE_PROBE,
+    };
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    struct presence_stanza parsed;
+    if (presence_stanza_parse(&in->stanza, in->arena, &parsed) < 0) {
+        component_refuse(in, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    component_body(in, &body);
+    struct presence *p = presence_new(&(struct presence){
+        .kind = kinds[in->stanza.type],
+        .priority = parsed.priority,
+        .from = address_full(&in->from),
+        .to = address_full(&in->to),
+        .id = in->stanza.id,
+        .lang = in->stanza.lang,
+        .body = strbuf_span(&body),
+        .stamp_us = monoclock_wall_us(),
+    });
+    remote_domain_send_presence(in->front->gate, p);
+    presence_unref(p);
+}
+
+/* To the server itself. */
+static void component_ask(const struct component_stanza *in)
+{
+    const struct xml_node *payload = stanza_payload(&in->stanza);
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    struct span node;
+    if (!stanza_may_answer(&in->stanza))
+        return;
+    struct xml_node *result = stanza_result(in->arena, &in->stanza);
+    const enum disco_request request = payload ? disco_parse(payload, &node) : DISCO_NONE;
+    if (request == DISCO_INFO)
+        xml_node_add(result, server_info(im_view(in->front->im), in->arena, node));
+    else if (request == DISCO_ITEMS)
+        xml_node_add(result, disco_items(in->arena, node));
+    else if (!payload || entity_query_parse(payload, false) != ENTITY_QUERY_PING) {
+        component_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+        return;
+    }
+    xml_writer_node(&out, result, SPAN(XMPP_NS_CLIENT));
+    component_write(in->front, &out);
+}
+
+/* To an account, which answers like anybody else's request. */
+static void component_ask_account(struct component_stanza *in)
+{
+    in->stanza.from = address_full(&in->from);
+    in->stanza.to = address_full(&in->to);
+    struct xmpp_iq iq = {.worker = im_worker_of(in->front->im, in->from.domain),
+                         .asker = address_bare(&in->from),
+                         .arena = in->arena,
+                         .stanza = &in->stanza,
+                         .to = in->to};
+    iq_router_handle(&iq);
+}
+
+/* A component's stanzas have a namespace of their own, where clients' have theirs. */
+static void component_adopt(struct xml_node *node)
+{
+    const struct span old = SPAN(XMPP_NS_COMPONENT), new = SPAN(XMPP_NS_CLIENT);
+    if (span_equal(node->ns, old))
+        node->ns = new;
+    for (struct xml_node *child = node->first_child; child; child = child->next)
+        if (span_equal(child->ns, old))
+            child->ns = new;
+}
+
+static void component_stanza(void *arg, struct arena *arena, struct xml_node *node)
+{
+    struct component_session *f = arg;
+    struct component_stanza in = {.front = f, .arena = arena};
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+    if (!f->gate)
+        return; /* it has failed */
+    component_adopt(node);
+    const int rc = stanza_parse(node, &in.stanza, &condition);
+    if (rc == STANZA_FOREIGN) {
+        component_fail(f, STREAM_ERROR_UNSUPPORTED_STANZA_TYPE);
+    } else if (span_is_none(in.stanza.to) || span_is_none(in.stanza.from)) {
+        component_fail(f, STREAM_ERROR_IMPROPER_ADDRESSING);
+    } else if (address_parse_in(in.stanza.from, arena, &in.from) < 0 ||
+               !span_is(in.from.domain, f->domain)) {
+        component_fail(f, STREAM_ERROR_INVALID_FROM);
+    } else if (rc == STANZA_INVALID) {
+        component_refuse(&in, condition);
+    } else if (address_parse_in(in.stanza.to, arena, &in.to) < 0) {
+        component_refuse(&in, STANZA_ERROR_JID_MALFORMED);
+    } else if (in.stanza.kind == STANZA_PRESENCE) {
+        component_show(&in);
+    } else if (span_equal(address_full(&in.to), in.to.domain) &&
+               im_is_local(f->im, in.to.domain)) {
+        if (in.stanza.kind == STANZA_IQ)
+            component_ask(&in);
+        else
+            component_refuse(&in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    } else if ((in.stanza.type == STANZA_GET || in.stanza.type == STANZA_SET) &&
+               address_is_bare(&in.to) && im_is_local(f->im, address_full(&in.to))) {
+        component_ask_account(&in);
+    } else {
+        component_send(&in);
+    }
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+static void component_session_free(struct component_session *f)
+{
+    free(f->domain);
+    free(f);
+}
+
+static void component_gone(void *arg, bool is_orderly)
+{
+    struct component_session *f = arg;
+    (void)is_orderly;
+    if (f->gate)
+        remote_domain_close(f->gate);
+    stream_channel_release(f->line);
+    component_session_free(f);
+}
+
+static void component_drained(void *arg, uint64_t seq)
+{
+    (void)arg;
+    (void)seq;
+}
+
+static const struct stream_channel_upper component_line = {
+    .stanza = component_stanza, .drained = component_drained, .gone = component_gone};
+
+static void component_arrived(struct message *message, void *owner)
+{
+    struct component_session *f = (struct component_session *)message;
+    (void)owner;
+    stream_channel_join(f->line, &component_line, f);
+    f->gate = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
+                                 span_text(f->domain), &component_gate, f);
+}
+
+static void component_turned_away(struct message *message)
+{
+    component_session_free((struct component_session *)message);
+}
+
+int component_session_start(struct im *im, struct stream_channel *line, struct span domain)
+{
+    struct component_session *f = mem_zeroed(1, sizeof(*f));
+    f->message =
+        (struct message){.deliver = component_arrived, .discard = component_turned_away};
+    f->im = im;
+    f->line = line;
+    f->domain = mem_text(domain.ptr, domain.size);
+    const int rc = loop_post(im_loop_of(im, domain), &f->message);
+    if (rc < 0)
+        component_session_free(f);
+    return rc;
+}

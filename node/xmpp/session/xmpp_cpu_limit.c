@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/session/xmpp_cpu_limit.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/xml/xml_node.h"
+
+/* So much of a second's share may be taken at once: others wait that long at most. */
+enum { SHARE_BURST_PART = 5 };
+
+struct xmpp_cpu_limit_item {
+    struct xmpp_cpu_limit_item *next;
+    struct arena arena;
+    struct xml_node *node;
+};
+
+static bool share_is_ahead(const struct xmpp_share *share)
+{
+    return wheel_is_set(&share->timer);
+}
+
+static void share_tell(struct xmpp_front *f)
+{
+    struct xmpp_share *share = &f->share;
+    const bool is_paused = share->is_window_closed || share_is_ahead(share) || share->first;
+    if (is_paused == share->is_paused || f->is_shut)
+        return;
+    share->is_paused = is_paused;
+    stream_channel_pause(f->line, is_paused);
+}
+
+static void share_over(struct wheel_timer *timer, void *arg);
+
+static void share_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+{
+    struct xmpp_share *share = &f->share;
+    const uint32_t rate = im_worker_settings(f->worker)->work_ms * 1000;
+    const uint64_t began_us = monoclock_us();
+    xmpp_session_take(f, arena, node);
+    const uint64_t now_us = monoclock_us(), now_ms = loop_now_ms(im_worker_loop(f->worker));
+    const uint64_t wait_ms = token_bucket_charge(
+        &share->allowance, rate, rate / SHARE_BURST_PART, now_us - began_us, now_ms);
+    if (wait_ms == 0 || !f->session)
+        return;
+    share->timer = (struct wheel_timer){.expired = share_over, .arg = f};
+    wheel_set(loop_wheel(im_worker_loop(f->worker)), &share->timer, now_ms + wait_ms);
+}
+
+/* Takes the first one out of the queue; the caller frees it. */
+static struct xmpp_cpu_limit_item *share_next(struct xmpp_share *share)
+{
+    struct xmpp_cpu_limit_item *item = share->first;
+    if (item)
+        share->first = item->next;
+    return item;
+}
+
+static void share_item_free(struct xmpp_cpu_limit_item *item)
+{
+    arena_done(&item->arena);
+    free(item);
+}
+
+static void share_over(struct wheel_timer *timer, void *arg)
+{
+    struct xmpp_front *f = arg;
+    (void)timer;
+    while (f->share.first && !share_is_ahead(&f->share)) {
+        struct xmpp_cpu_limit_item *item = share_next(&f->share);
+        share_take(f, &item->arena, item->node);
+        share_item_free(item);
+    }
+    share_tell(f);
+}
+
+void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+{
+    struct xmpp_share *share = &f->share;
+    if (!share->first && !share_is_ahead(share)) {
+        share_take(f, arena, node);
+        if (share_is_ahead(share))
+            share_tell(f);
+        return;
+    }
+    struct xmpp_cpu_limit_item *item = mem_zeroed(1, sizeof(*item));
+    *item = (struct xmpp_cpu_limit_item){.arena = *arena, .node = node};
+    *arena = (struct arena){0};
+    if (!share->first)
+        share->rest = &share->first;
+    *share->rest = item;
+    share->rest = &item->next;
+}
+
+void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open)
+{
+    f->share.is_window_closed = !is_open;
+    share_tell(f);
+}
+
+/* Nobody would hear the answer. */
+static bool share_is_question(const struct xml_node *node)
+{
+    return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");
+}
+
+void xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly)
+{
+    for (struct xmpp_cpu_limit_item *item = NULL; (item = share_next(&f->share));) {
+        if ((is_orderly || !f->flow.is_on) && !share_is_question(item->node))
+            xmpp_session_take(f, &item->arena, item->node);
+        share_item_free(item);
+    }
+}
+
+void xmpp_cpu_limit_done(struct xmpp_front *f)
+{
+    struct xmpp_cpu_limit_item *item = NULL;
+    if (f->worker)
+        wheel_cancel(loop_wheel(im_worker_loop(f->worker)), &f->share.timer);
+    while ((item = share_next(&f->share)))
+        share_item_free(item);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Per-client CPU limit. A small request can be expensive (a search, the room list, a megabyte
+ * of items), so the worker time spent on each client's elements is measured. Above the setting
+ * xmpp.work, reading pauses and the elements already read are queued here in order.
+ *
+ * The queue is bounded by one read of the connection. Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/event/wheel.h"
+#include "base/sys/token_bucket.h"
+#include "base/util/arena.h"
+
+struct xml_node;
+struct xmpp_front;
+
+/* Passes a client element to xmpp_session_take(), now or when the limit allows. Takes ownership
+ * of *arena, which holds it. */
+void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
+
+/* The session's window opens or closes. */
+void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open);
+
+/* The connection is gone: processes the queue at once, except for queries. A client with stream
+ * management that was cut off resends instead, since none of it was counted. */
+void xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly);
+
+/* Call before the front end is freed. */
+void xmpp_cpu_limit_done(struct xmpp_front *f);

@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/session/xmpp_session.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "node/im/core/frontend.h"
+#include "node/im/core/im.h"
+#include "node/im/session/session.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_metrics.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/iq_account.h"
+#include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_mam.h"
+#include "node/xmpp/pep/legacy_bookmarks.h"
+#include "node/xmpp/pep/user_avatar.h"
+#include "node/xmpp/pep/xmpp_caps.h"
+#include "node/xmpp/session/xmpp_cpu_limit.h"
+#include "node/xmpp/session/xmpp_input.h"
+#include "node/xmpp/session/xmpp_sm.h"
+#include "proto/auth/address.h"
+#include "proto/xmpp/core/stanza_error.h"
+#include "proto/xmpp/im/csi.h"
+#include "proto/xmpp/stream/sm_stanza.h"
+
+enum { FRONT_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
+
+/* ---- The end --------------------------------------------------------------------------------
+ */
+
+static void front_free(struct xmpp_front *f)
+{
+    xmpp_sm_stop(f);
+    xmpp_cpu_limit_done(f);
+    legacy_bookmarks_stop(f);
+    free(f->user);
+    free(f->lang);
+    free(f->address);
+    free(f->tls);
+    free(f->refuge);
+    free(f->caps);
+    free(f);
+}
+
+/* Requests that are being dealt with elsewhere have no front to come back to. */
+static void front_cancel(struct xmpp_front *f, bool has_session)
+{
+    iq_account_cancel(f, has_session);
+    iq_command_cancel(f, has_session);
+}
+
+static void front_has_session(struct xmpp_front *f, struct session *s)
+{
+    f->session = s;
+    metric_add(f->metrics->sessions, 1);
+}
+
+static struct session *front_lose_session(struct xmpp_front *f)
+{
+    metric_add(f->metrics->sessions, -1);
+    return STEAL(f->session);
+}
+
+/* Sends the last words; the connection reports stream_channel_gone() when it is closed. */
+static void front_shut(struct xmpp_front *f, struct span last)
+{
+    f->is_shut = true;
+    xmpp_sm_stop(f);
+    legacy_bookmarks_stop(f);
+    stream_channel_shut(f->line, last);
+}
+
+void xmpp_session_fail(struct xmpp_front *f, enum stream_error_condition condition,
+                       const char *text)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (f->is_shut)
+        return;
+    if (f->session) {
+        front_cancel(f, true);
+        session_detach(front_lose_session(f));
+    }
+    stream_error_format(&out, condition, text, SPAN_NONE);
+    front_shut(f, strbuf_span(&out));
+}
+
+/* What the client is told when its session ends under it. */
+static enum stream_error_condition front_condition(enum session_end why)
+{
+    switch (why) {
+    case SESSION_END_REPLACED:
+    case SESSION_END_RESUMED:
+        return STREAM_ERROR_CONFLICT;
+    case SESSION_END_REVOKED:
+    case SESSION_END_REMOVED:
+        return STREAM_ERROR_NOT_AUTHORIZED;
+    case SESSION_END_SHUTDOWN:
+    case SESSION_END_ELSEWHERE:
+        return STREAM_ERROR_SYSTEM_SHUTDOWN;
+    case SESSION_END_OVERFLOW:
+        return STREAM_ERROR_POLICY_VIOLATION;
+    case SESSION_END_EXPIRED:
+        return STREAM_ERROR_CONNECTION_TIMEOUT;
+    case SESSION_END_CLOSED:
+        break;
+    }
+    return STREAM_ERROR_RESOURCE_CONSTRAINT;
+}
+
+static void front_ended(void *arg, enum session_end why)
+{
+    struct xmpp_front *f = arg;
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    front_cancel(f, why == SESSION_END_RESUMED);
+    (void)front_lose_session(f);
+    if (f->is_shut)
+        return;
+    if (why != SESSION_END_ELSEWHERE)
+        stream_error_format(&out, front_condition(why), NULL, SPAN_NONE);
+    front_shut(f, strbuf_span(&out));
+}
+
+static void front_gone(void *arg, bool is_orderly)
+{
+    struct xmpp_front *f = arg;
+
+    if (f->request)
+        session_request_cancel(f->request);
+    xmpp_cpu_limit_flush(f, is_orderly);
+    front_cancel(f, true);
+    if (f->session && is_orderly)
+        session_close(front_lose_session(f));
+    else if (f->session)
+        session_detach(front_lose_session(f));
+    stream_channel_release(f->line);
+    front_free(f);
+}
+
+/* ---- What the session writes
+ * ------------------------------------------------------------------ */
+
+static void front_write(void *arg, uint64_t seq, struct span wire)
+{
+    struct xmpp_front *f = arg;
+    /* With acknowledgements TCP's word is not asked for. */
+    stream_channel_write(f->line, f->flow.is_on ? 0 : seq, wire);
+    xmpp_sm_wrote(f);
+}
+
+static void front_safe_moved(void *arg, uint64_t safe)
+{
+    (void)safe;
+    xmpp_sm_safe_moved(arg);
+}
+
+static void front_window(void *arg, bool is_open)
+{
+    xmpp_cpu_limit_window(arg, is_open);
+}
+
+static void front_describe(void *arg, struct frontend_description *ret_description)
+{
+    const struct xmpp_front *f = arg;
+    *ret_description = (struct frontend_description){
+        .protocol = "xmpp", .address = f->address, .tls = f->tls, .show = ""};
+}
+
+static void front_published(void *arg, struct span node)
+{
+    user_avatar_published(arg, node);
+    legacy_bookmarks_published(arg, node);
+}
+
+static const struct frontend front_table = {
+    .describe = front_describe,
+    .render_packet = xmpp_render_packet,
+    .render_presence = xmpp_render_presence,
+    .render_roster_item = xmpp_render_roster_item,
+    .render_block_push = xmpp_render_block_push,
+    .render_bounce = xmpp_render_bounce,
+    .write = front_write,
+    .safe_moved = front_safe_moved,
+    .window = front_window,
+    .published = front_published,
+    .ended = front_ended,
+};
+
+/* ---- Bind and resume
+ * ---------------------------------------------------------------------------- */
+
+static void front_refuse_bind(struct xmpp_front *f, enum stanza_error_condition condition)
+{
+    const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_BIND_REFUSED,
+                                                 .condition = (int)condition};
+    stream_channel_answer(f->line, &answer);
+}
+
+/* Turns acknowledgements on, and writes what the client is told. */
+static void front_enable_acks(struct xmpp_front *f, bool is_resumable, struct strbuf *out)
+{
+    char id[FRONT_SM_ID_SIZE];
+
+    session_enable_acks(f->session, is_resumable);
+    xmpp_sm_start(f, is_resumable, 0);
+    sm_stanza_enabled(out, is_resumable ? hex_write(session_info_id(f->session), id) : SPAN(""),
+                      session_info_resume_window_ms(f->session) / 1000,
+                      is_resumable ? span_text(f->refuge) : SPAN_NONE);
+    free(f->refuge);
+    f->refuge = NULL;
+}
+
+/* XEP-0386, 3.2: what is enabled is so from the first stanza on. */
+static void front_enable(struct xmpp_front *f, struct strbuf *out)
+{
+    session_archive_queried(f->session);
+    iq_mam_describe(f, out);
+    if (f->wishes & STREAM_CHANNEL_WISH_ACKS)
+        front_enable_acks(f, f->wishes & STREAM_CHANNEL_WISH_RESUMABLE, out);
+    if (f->wishes & STREAM_CHANNEL_WISH_CARBONS)
+        session_set_carbons(f->session, true);
+    if (f->wishes & STREAM_CHANNEL_WISH_INACTIVE)
+        session_set_active(f->session, false);
+}
+
+static void front_bound(void *arg, int rc, struct session *s)
+{
+    struct xmpp_front *f = arg;
+
+    f->request = NULL;
+    if (rc == 0) {
+        CLEANUP(strbuf_done) struct strbuf enabled = {0};
+        front_has_session(f, s);
+        if (f->wishes & STREAM_CHANNEL_WISH_BIND2)
+            front_enable(f, &enabled);
+        const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_BOUND,
+                                                     .address = session_info_address(s),
+                                                     .enabled = strbuf_span(&enabled)};
+        stream_channel_answer(f->line, &answer);
+        return;
+    }
+    front_refuse_bind(f, rc == ERR_NOT_FOUND || rc == ERR_DENIED
+                             ? STANZA_ERROR_NOT_ALLOWED
+                             : STANZA_ERROR_RESOURCE_CONSTRAINT);
+}
+
+static void front_bind(void *arg, struct span resource, unsigned wishes)
+{
+    struct xmpp_front *f = arg;
+    struct address_part storage;
+    struct span prepared = SPAN("");
+
+    f->wishes = wishes;
+    if (f->session || f->request)
+        front_refuse_bind(f, STANZA_ERROR_NOT_ALLOWED);
+    else if (resource.size && address_resource(resource, &storage, &prepared) < 0)
+        front_refuse_bind(f, STANZA_ERROR_BAD_REQUEST);
+    else
+        session_bind(
+            f->worker,
+            &(struct session_wish){.user = span_text(f->user),
+                                   .resource = prepared,
+                                   .is_resumable = wishes & STREAM_CHANNEL_WISH_RESUMABLE},
+            &front_table, f, front_bound, &f->request);
+}
+
+static void front_refuse_resume(struct xmpp_front *f, enum stanza_error_condition condition,
+                                bool has_h, uint64_t h)
+{
+    metric_add(f->metrics->resume_failed, 1);
+    const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_RESUME_REFUSED,
+                                                 .condition = (int)condition,
+                                                 .has_h = has_h,
+                                                 .h = (uint32_t)h};
+    stream_channel_answer(f->line, &answer);
+}
+
+static void front_resumed(void *arg, enum session_resumed outcome, struct session *s,
+                          uint64_t h)
+{
+    struct xmpp_front *f = arg;
+
+    f->request = NULL;
+    switch (outcome) {
+    case SESSION_RESUMED: {
+        front_has_session(f, s);
+        metric_add(f->metrics->resumed, 1);
+        xmpp_sm_start(f, true, h);
+        const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_RESUMED,
+                                                     .h = (uint32_t)h,
+                                                     .address = session_info_address(s)};
+        stream_channel_answer(f->line, &answer);
+        xmpp_caps_resumed(f);
+        return;
+    }
+    case SESSION_RESUME_FAILED:
+        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, true, h);
+        return;
+    case SESSION_RESUME_UNKNOWN:
+        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
+        return;
+    case SESSION_RESUME_BAD_COUNT:
+        xmpp_session_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
+                          "h exceeds the number of stanzas sent");
+        return;
+    case SESSION_RESUME_BUSY:
+        front_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);
+        return;
+    }
+}
+
+/* Our resumption ids are session ids in hexadecimal. */
+static bool front_read_id(struct span text, char id[SESSION_ID_SIZE])
+{
+    if (text.size != FRONT_SM_ID_SIZE)
+        return false;
+    for (size_t i = 0; i < SESSION_ID_SIZE; i++) {
+        const char digits[3] = {text.ptr[2 * i], text.ptr[2 * i + 1], '\0'};
+        if (strspn(digits, "0123456789abcdef") != 2)
+            return false;
+        id[i] = (char)(unsigned char)strtoul(digits, NULL, 16);
+    }
+    return true;
+}
+
+static void front_resume(void *arg, struct span previd, uint32_t h)
+{
+    struct xmpp_front *f = arg;
+    char id[SESSION_ID_SIZE];
+
+    if (f->session || f->request)
+        front_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
+    else if (!front_read_id(previd, id))
+        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
+    else
+        session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h, &front_table,
+                       f, front_resumed, &f->request);
+}
+
+/* ---- Elements from the client
+ * --------------------------------------------------------------------- */
+
+static void front_take_sm(struct xmpp_front *f, const struct sm_stanza *sm)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    switch (sm->kind) {
+    case SM_STANZA_NONE:
+    case SM_STANZA_MALFORMED:
+        xmpp_session_fail(f, STREAM_ERROR_BAD_FORMAT, NULL);
+        return;
+    case SM_STANZA_REQUEST:
+        xmpp_sm_requested(f);
+        return;
+    case SM_STANZA_ACK:
+        xmpp_sm_acked(f, sm->h);
+        return;
+    case SM_STANZA_RESUME:
+        sm_stanza_failed(&out, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
+        break;
+    case SM_STANZA_ENABLE:
+        if (f->flow.is_on) {
+            sm_stanza_failed(&out, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
+            break;
+        }
+        front_enable_acks(f, sm->wants_resume, &out);
+        break;
+    }
+    stream_channel_write(f->line, 0, strbuf_span(&out));
+}
+
+void xmpp_session_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+{
+    struct sm_stanza sm;
+
+    if (!f->session)
+        return; /* it ended while this was on its way */
+    sm_stanza_parse(node, &sm);
+    const enum csi_state state = csi_parse(node);
+    if (sm.kind != SM_STANZA_NONE)
+        front_take_sm(f, &sm);
+    else if (state != CSI_NONE)
+        session_set_active(f->session, state == CSI_ACTIVE);
+    else
+        xmpp_input_stanza(f, arena, node);
+}
+
+static void front_element(void *arg, struct arena *arena, struct xml_node *node)
+{
+    struct xmpp_front *f = arg;
+    if (f->session)
+        xmpp_sm_heard(f);
+    xmpp_cpu_limit_element(f, arena, node);
+}
+
+static void front_drained(void *arg, uint64_t seq)
+{
+    const struct xmpp_front *f = arg;
+    if (f->session && !f->flow.is_on)
+        session_delivered(f->session, seq);
+}
+
+/* ---- The beginning
+ * ---------------------------------------------------------------------------------- */
+
+static const struct stream_channel_upper front_line = {.bind = front_bind,
+                                                       .resume = front_resume,
+                                                       .stanza = front_element,
+                                                       .drained = front_drained,
+                                                       .gone = front_gone};
+
+/* The front on its way to the user's worker. */
+struct front_arrival {
+    struct message message; /* must stay first */
+    struct xmpp_front *front;
+};
+
+static void front_arrived(struct message *message, void *owner)
+{
+    struct front_arrival *arrival = (struct front_arrival *)message;
+    struct xmpp_front *f = arrival->front;
+    (void)owner;
+
+    f->worker = im_worker_of(f->im, span_text(f->user));
+    stream_channel_join(f->line, &front_line, f);
+    xmpp_sm_open(f);
+    legacy_bookmarks_open(f);
+    free(arrival);
+}
+
+static void front_turned_away(struct message *message)
+{
+    struct front_arrival *arrival = (struct front_arrival *)message;
+    /* The worker stops; the connection ends with its own worker. */
+    free(arrival->front->user);
+    free(arrival->front->lang);
+    free(arrival->front->address);
+    free(arrival->front->tls);
+    free(arrival->front->refuge);
+    free(arrival->front);
+    free(arrival);
+}
+
+int xmpp_session_start(struct im *im, struct stream_channel *line,
+                       const struct xmpp_session_client *client)
+{
+    struct xmpp_front *f = mem_zeroed(1, sizeof(*f));
+    *f = (struct xmpp_front){.im = im,
+                             .line = line,
+                             .metrics = client->metrics,
+                             .pool = client->pool,
+                             .admin = client->admin,
+                             .uploads = client->uploads,
+                             .user = mem_text(client->user.ptr, client->user.size),
+                             .lang = mem_text(client->lang.ptr, client->lang.size),
+                             .address = mem_text(client->address.ptr, client->address.size),
+                             .tls = mem_text(client->tls.ptr, client->tls.size),
+                             .refuge = mem_text(client->refuge.ptr, client->refuge.size)};
+    struct front_arrival *arrival = mem_zeroed(1, sizeof(*arrival));
+    *arrival = (struct front_arrival){
+        .message = {.deliver = front_arrived, .discard = front_turned_away}, .front = f};
+
+    const int rc = loop_post(im_loop_of(im, client->user), &arrival->message);
+    if (rc < 0)
+        front_turned_away(&arrival->message);
+    return rc;
+}

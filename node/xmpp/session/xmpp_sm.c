@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/session/xmpp_sm.h"
+
+#include "base/event/loop.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "node/im/core/im.h"
+#include "node/im/session/session.h"
+#include "node/xmpp/core/stream_channel.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/stanza.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/entity_query.h"
+#include "proto/xmpp/stream/sm_stanza.h"
+
+static void flow_set(const struct xmpp_front *f, struct wheel_timer *timer, uint64_t in_ms)
+{
+    struct loop *loop = im_worker_loop(f->worker);
+    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + in_ms);
+}
+
+static void flow_cancel(const struct xmpp_front *f, struct wheel_timer *timer)
+{
+    wheel_cancel(loop_wheel(im_worker_loop(f->worker)), timer);
+}
+
+/* ---- Answering ------------------------------------------------------------------------------
+ */
+
+static void flow_answer(struct xmpp_front *f)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const uint64_t safe = session_info_safe(f->session);
+
+    sm_stanza_ack(&out, (uint32_t)safe);
+    stream_channel_write(f->line, 0, strbuf_span(&out));
+    f->flow.is_ack_owed = safe < f->flow.counted;
+    flow_cancel(f, &f->flow.answer);
+}
+
+static void flow_answer_due(struct wheel_timer *timer, void *arg)
+{
+    struct xmpp_front *f = arg;
+    (void)timer;
+    if (f->session)
+        flow_answer(f);
+}
+
+void xmpp_sm_requested(struct xmpp_front *f)
+{
+    if (!f->flow.is_on)
+        return; /* XEP-0198, 4: only once it was enabled */
+    if (session_info_safe(f->session) >= f->flow.counted) {
+        flow_answer(f);
+        return;
+    }
+    f->flow.is_ack_owed = true;
+    if (!wheel_is_set(&f->flow.answer))
+        flow_set(f, &f->flow.answer, XMPP_SM_ANSWER_MS);
+}
+
+void xmpp_sm_safe_moved(struct xmpp_front *f)
+{
+    if (f->flow.is_on && f->flow.is_ack_owed && f->session &&
+        session_info_safe(f->session) >= f->flow.counted)
+        flow_answer(f);
+}
+
+void xmpp_sm_counted(struct xmpp_front *f)
+{
+    f->flow.counted++;
+}
+
+/* ---- Asking ---------------------------------------------------------------------------------
+ */
+
+static void flow_ask(struct xmpp_front *f)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    sm_stanza_request(&out);
+    stream_channel_write(f->line, 0, strbuf_span(&out));
+    f->flow.is_asked = true;
+    flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
+}
+
+static void flow_ask_due(struct wheel_timer *timer, void *arg)
+{
+    struct xmpp_front *f = arg;
+    (void)timer;
+    if (!f->session)
+        return;
+    if (f->flow.is_asked)
+        xmpp_session_fail(f, STREAM_ERROR_CONNECTION_TIMEOUT, "no acknowledgement");
+    else if (session_unacked(f->session) > 0)
+        flow_ask(f);
+}
+
+void xmpp_sm_wrote(struct xmpp_front *f)
+{
+    if (!f->flow.is_on || f->flow.is_asked || !f->session)
+        return;
+    if (session_unacked(f->session) >= XMPP_SM_ASK_COUNT)
+        flow_ask(f);
+    else if (!wheel_is_set(&f->flow.ask))
+        flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
+}
+
+void xmpp_sm_acked(struct xmpp_front *f, uint32_t h)
+{
+    if (!f->flow.is_on)
+        return;
+    /* First, for what had no room until now is written from inside session_acked(). */
+    f->flow.is_asked = false;
+    flow_cancel(f, &f->flow.ask);
+    if (session_acked(f->session, h) < 0) {
+        xmpp_session_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
+                          "h exceeds the number of stanzas sent");
+        return;
+    }
+    if (f->session && !f->flow.is_asked && session_unacked(f->session) > 0)
+        flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
+}
+
+/* ---- Silence --------------------------------------------------------------------------------
+ */
+
+void xmpp_sm_heard(struct xmpp_front *f)
+{
+    flow_set(f, &f->silence, im_worker_settings(f->worker)->silence_ms);
+}
+
+/* Asks the client for a sign of life; TCP finds out when there is nobody to answer. */
+static void flow_silence_due(struct wheel_timer *timer, void *arg)
+{
+    struct xmpp_front *f = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    (void)timer;
+
+    xmpp_sm_heard(f);
+    if (!f->session)
+        return;
+    if (f->flow.is_on) {
+        if (!f->flow.is_asked)
+            flow_ask(f);
+        return;
+    }
+    struct xml_node *iq =
+        stanza_new(&arena, STANZA_IQ, STANZA_GET, routing_domain(span_text(f->user)),
+                   session_info_address(f->session), SPAN("alive"));
+    xml_node_add(iq, entity_query_ping(&arena));
+    xml_writer_node(&out, iq, SPAN(XMPP_NS_CLIENT));
+    session_write(f->session, strbuf_span(&out));
+}
+
+/* ---- Life
+ * ------------------------------------------------------------------------------------ */
+
+void xmpp_sm_open(struct xmpp_front *f)
+{
+    f->flow.answer = (struct wheel_timer){.expired = flow_answer_due, .arg = f};
+    f->flow.ask = (struct wheel_timer){.expired = flow_ask_due, .arg = f};
+    f->silence = (struct wheel_timer){.expired = flow_silence_due, .arg = f};
+    xmpp_sm_heard(f);
+}
+
+void xmpp_sm_stop(struct xmpp_front *f)
+{
+    flow_cancel(f, &f->flow.answer);
+    flow_cancel(f, &f->flow.ask);
+    flow_cancel(f, &f->silence);
+    f->flow.is_on = false;
+}
+
+void xmpp_sm_start(struct xmpp_front *f, bool is_resumable, uint64_t h)
+{
+    f->flow.is_on = true;
+    f->flow.is_resumable = is_resumable;
+    f->flow.counted = h;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stream management acknowledgements (XEP-0198) in both directions, and the liveness check of
+ * idle clients.
+ *
+ * A client's <r/> is answered as soon as all its stanzas have taken effect, or after
+ * XMPP_SM_ANSWER_MS with the current h; later commits are then acknowledged unsolicited. The
+ * server sends <r/> XMPP_SM_ASK_MS after the first unacknowledged stanza, or sooner if many
+ * accumulate. Without an answer within xmpp.answer_within, the stream is considered dead and
+ * the session is detached.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct xmpp_front;
+
+enum {
+    XMPP_SM_ANSWER_MS = 250,
+    XMPP_SM_ASK_MS = 1000,
+    XMPP_SM_ASK_COUNT = 32, /* unacknowledged stanzas that trigger <r/> at once */
+};
+
+/* Call once the stream channel is joined. */
+void xmpp_sm_open(struct xmpp_front *f);
+
+/* Stops all timers. */
+void xmpp_sm_stop(struct xmpp_front *f);
+
+/* Enables acknowledgements, with h client stanzas already counted. */
+void xmpp_sm_start(struct xmpp_front *f, bool is_resumable, uint64_t h);
+
+void xmpp_sm_heard(struct xmpp_front *f);             /* any element was received */
+void xmpp_sm_counted(struct xmpp_front *f);           /* a stanza was received */
+void xmpp_sm_wrote(struct xmpp_front *f);             /* a stanza was sent */
+void xmpp_sm_safe_moved(struct xmpp_front *f);        /* the safe count advanced */
+void xmpp_sm_requested(struct xmpp_front *f);         /* <r/> */
+void xmpp_sm_acked(struct xmpp_front *f, uint32_t h); /* <a h='…'/> */

@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/xep0227_export.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/packet.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/pep/iq_pubsub.h"
+#include "node/xmpp/pep/pep_batch.h"
+#include "proto/auth/address.h"
+#include "proto/auth/scram_verifier.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/pubsub_stanza.h"
+#include "proto/xmpp/im/blocking_stanza.h"
+#include "proto/xmpp/im/mam_query.h"
+#include "proto/xmpp/im/roster_stanza.h"
+#include "replication/read/read.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_item.h"
+
+/* The parts in their order; the cursor says "part number node". */
+enum portable_part { PART_ACCOUNT, PART_ITEMS, PART_OFFLINE, PART_ARCHIVE, PART_END };
+
+struct portable_writer {
+    const struct statedb_view *view;
+    struct span user;
+    struct strbuf *out;
+    struct arena arena;
+    size_t start; /* of this piece, in out */
+    /* Where the piece ends; 0 and empty: with the part. */
+    uint64_t number;
+    struct strbuf node;
+    int rc;
+};
+
+static bool writer_is_full(const struct portable_writer *w)
+{
+    return w->out->size - w->start >= XEP0227_EXPORT_SIZE;
+}
+
+static void writer_add(struct portable_writer *w, const struct xml_node *n)
+{
+    xml_writer_node(w->out, n, SPAN(XMPP_NS_PORTABLE));
+}
+
+/* ---- The account ------------------------------------------------------------------------ */
+
+static void writer_add_bytes(struct portable_writer *w, struct xml_node *parent,
+                             const char *name, ProtobufCBinaryData bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    base64_encode(&text, span_of(bytes.data, bytes.len));
+    xml_node_add_leaf(&w->arena, parent, name, arena_copy(&w->arena, strbuf_span(&text)));
+}
+
+static void writer_add_verifier(struct portable_writer *w, const Store__Verifier *v)
+{
+    if (v->kind < 1 || (int)v->kind > SCRAM_VERIFIER_KINDS)
+        return;
+    struct xml_node *n = xml_node_new(&w->arena, "scram-credentials", XMPP_NS_PORTABLE_SCRAM);
+    xml_node_set(&w->arena, n, "mechanism",
+                 span_text(scram_verifier_kind_name((enum scram_verifier_kind)v->kind)));
+    xml_node_add_leaf(&w->arena, n, "iter-count", decimal_text(&w->arena, v->iterations));
+    writer_add_bytes(w, n, "salt", v->salt);
+    writer_add_bytes(w, n, "server-key", v->server_key);
+    writer_add_bytes(w, n, "stored-key", v->stored_key);
+    writer_add(w, n);
+}
+
+struct writer_roster {
+    struct portable_writer *w;
+    struct xml_node *query;
+};
+
+/* Who only asks stands beside the roster as the stanza that asked. */
+static void writer_add_asker(struct portable_writer *w, struct span contact,
+                             const Store__RosterRow *row)
+{
+    struct xml_node *n = xml_node_new(&w->arena, "presence", XMPP_NS_CLIENT);
+    xml_node_set(&w->arena, n, "type", SPAN("subscribe"));
+    xml_node_set(&w->arena, n, "from", contact);
+    xml_node_set(&w->arena, n, "to", w->user);
+    if (row->pending_body.len)
+        xml_node_add_raw(&w->arena, n, span_of(row->pending_body.data, row->pending_body.len));
+    writer_add(w, n);
+}
+
+static bool writer_contact(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    const struct writer_roster *roster = arg;
+    struct roster_stanza_item item;
+    if (row->is_pending_in)
+        writer_add_asker(roster->w, contact, row);
+    if (!row->is_listed)
+        return true;
+    xmpp_render_item_of_row(contact, row, &item);
+    struct xml_node *borrowed = roster_stanza_query(&roster->w->arena, SPAN_NONE);
+    roster_stanza_add_item(&roster->w->arena, borrowed, &item);
+    xml_node_add(roster->query, xml_node_copy(&roster->w->arena, borrowed->first_child));
+    return true;
+}
+
+struct writer_blocks {
+    struct portable_writer *w;
+    struct span items[BLOCKING_STANZA_ITEMS_MAX];
+    size_t count;
+};
+
+static bool writer_block(struct span address, const Store__BlockRow *row, void *arg)
+{
+    struct writer_blocks *blocks = arg;
+    (void)row;
+    blocks->items[blocks->count++] = arena_copy(&blocks->w->arena, address);
+    return blocks->count < BLOCKING_STANZA_ITEMS_MAX;
+}
+
+static void writer_account(struct portable_writer *w)
+{
+    Store__UserRow *row = NULL;
+    const int found = read_user(w->view, w->user, &row);
+    if (found != 1) {
+        w->rc = found < 0 ? found : ERR_NOT_FOUND;
+        return;
+    }
+    for (size_t i = 0; i < row->n_verifiers; i++)
+        writer_add_verifier(w, row->verifiers[i]);
+    store__user_row__free_unpacked(row, NULL);
+
+    struct writer_roster roster = {.w = w, .query = roster_stanza_query(&w->arena, SPAN_NONE)};
+    w->rc = read_roster(w->view, w->user, writer_contact, &roster);
+    writer_add(w, roster.query);
+    struct writer_blocks *blocks = arena_zeroed(&w->arena, sizeof(*blocks));
+    blocks->w = w;
+    if (w->rc == 0)
+        w->rc = read_blocks(w->view, w->user, writer_block, blocks);
+    if (blocks->count)
+        writer_add(w, blocking_stanza_new(&w->arena, BLOCKING_STANZA_LIST, blocks->items,
+                                          blocks->count));
+}
+
+/* ---- Items: vCard, private data, and what is published ---------------------------------- */
+
+struct writer_items {
+    struct portable_writer *w;
+    struct span node;
+    uint64_t *numbers; /* the newest first */
+    size_t count, capacity;
+    struct span after; /* nodes up to this one are written */
+    bool is_found;
+};
+
+static bool writer_number(uint64_t number, const Store__ItemRow *row, void *arg)
+{
+    struct writer_items *items = arg;
+    (void)row;
+    if (items->count == items->capacity) {
+        items->capacity = items->capacity ? 2 * items->capacity : 64;
+        items->numbers = mem_resized(items->numbers, items->capacity, sizeof(uint64_t));
+    }
+    items->numbers[items->count++] = number;
+    return true;
+}
+
+/* One item in its place: hidden nodes are what an old client would be shown. */
+static void writer_item(struct portable_writer *w, struct span node, const Store__ItemRow *row)
+{
+    const struct span payload = span_of(row->payload.data, row->payload.len);
+    if (!pep_batch_is_hidden(node)) {
+        struct xml_node *pubsub = pubsub_stanza_items(&w->arena, node);
+        pubsub_stanza_add_item(&w->arena, pubsub, span_text(row->id), payload);
+        writer_add(w, pubsub);
+        return;
+    }
+    struct xml_node *element = pep_batch_element(&w->arena, payload);
+    struct xml_node *query = xml_node_new(&w->arena, "query", XMPP_NS_PRIVATE);
+    if (element && span_is(node, PEP_BATCH_PRIVATE)) {
+        xml_node_add(query, element);
+        writer_add(w, query);
+    } else if (element) {
+        writer_add(w, element);
+    }
+}
+
+static void writer_configuration(struct portable_writer *w, struct span node,
+                                 const Store__ItemNodeRow *row)
+{
+    static const Store__ItemOptions standard = STORE__ITEM_OPTIONS__INIT;
+    const struct pubsub_stanza_options options =
+        iq_pubsub_options_of(&w->arena, row->options ? row->options : &standard);
+    if (!pep_batch_is_hidden(node))
+        writer_add(w, pubsub_stanza_configuration(&w->arena, node, &options));
+}
+
+/* The items of a node behind the one of the cursor, the oldest first. */
+static void writer_node_items(struct portable_writer *w, struct span node)
+{
+    struct writer_items items = {.w = w, .node = node};
+    const uint64_t after = w->number;
+    w->rc = read_item_each(w->view, w->user, node, writer_number, &items);
+    w->number = 0;
+    for (size_t i = items.count; i > 0 && w->rc == 0 && !writer_is_full(w); i--) {
+        Store__ItemRow *row = NULL;
+        const uint64_t number = items.numbers[i - 1];
+        if (number <= after || read_item_at(w->view, w->user, node, number, &row) != 1)
+            continue;
+        writer_item(w, node, row);
+        store__item_row__free_unpacked(row, NULL);
+        w->number = i > 1 ? number : 0;
+    }
+    free(items.numbers);
+}
+
+/* Finds the node of the cursor, or the one behind it. */
+static bool writer_next_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+{
+    struct writer_items *items = arg;
+    struct portable_writer *w = items->w;
+    const bool is_same = span_equal(node, items->after);
+    if (span_compare(node, items->after) < 0 || (is_same && w->number == 0))
+        return true;
+    items->is_found = true;
+    items->node = arena_copy(&w->arena, node);
+    if (!is_same)
+        writer_configuration(w, node, row);
+    return false;
+}
+
+/* Returns whether all is written. */
+static bool writer_items(struct portable_writer *w)
+{
+    while (w->rc == 0 && !writer_is_full(w)) {
+        struct writer_items items = {.w = w, .after = strbuf_span(&w->node)};
+        w->rc = read_item_nodes(w->view, w->user, writer_next_node, &items);
+        if (!items.is_found)
+            return true;
+        if (!span_equal(items.node, items.after))
+            w->number = 0;
+        writer_node_items(w, items.node);
+        strbuf_clear(&w->node);
+        strbuf_add(&w->node, items.node);
+    }
+    return false;
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+static bool writer_waiting(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct portable_writer *w = arg;
+    Store__MessageRow *message = NULL;
+    w->number = index;
+    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE ||
+        read_message(w->view, index, &message) != 1)
+        return true;
+    struct packet *p = packet_of_row(message, index);
+    store__message_row__free_unpacked(message, NULL);
+    struct xml_node *n = xmpp_render_plain(&w->arena, p, p->from);
+    delay_add(&w->arena, n, address_domain_of(w->user), p->stamp_us);
+    writer_add(w, n);
+    packet_unref(p);
+    return !writer_is_full(w);
+}
+
+static bool writer_archived(const struct read_archive_row *row, void *arg)
+{
+    static const struct mam_query any = {0};
+    struct portable_writer *w = arg;
+    struct packet *p = packet_of_row(row->message, row->index);
+    w->number = row->index;
+    writer_add(w, mam_query_result(&w->arena, &any, decimal_text(&w->arena, row->index),
+                                   row->stamp_us, xmpp_render_plain(&w->arena, p, p->from)));
+    packet_unref(p);
+    return !writer_is_full(w);
+}
+
+/* Rows up to w->number are written. An element around them begins with the first and ends with
+ * the last piece. Returns whether that was it. */
+static bool writer_messages(struct portable_writer *w, bool is_archive)
+{
+    const struct read_archive_query query = {
+        .with = SPAN_NONE, .after = w->number, .max = UINT32_MAX};
+    bool is_complete = false;
+    if (w->number == 0)
+        strbuf_add_text(w->out, is_archive ? "<archive xmlns='" XMPP_NS_PORTABLE_MAM "'>"
+                                           : "<offline-messages>");
+    w->rc = is_archive
+                ? read_archive(w->view, w->user, &query, writer_archived, w, &is_complete)
+                : read_inbox(w->view, w->user, w->number, writer_waiting, w);
+    if (writer_is_full(w))
+        return false;
+    strbuf_add_text(w->out, is_archive ? "</archive>" : "</offline-messages>");
+    return true;
+}
+
+/* ---- Pieces ----------------------------------------------------------------------------- */
+
+static enum portable_part writer_begin(struct portable_writer *w, struct span cursor,
+                                       bool is_archive_only)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    char *end = NULL;
+    if (cursor.size == 0)
+        return is_archive_only ? PART_ARCHIVE : PART_ACCOUNT;
+    strbuf_add(&text, cursor);
+    const unsigned long part = strtoul(text.data, &end, 10);
+    w->number = strtoull(end, &end, 10);
+    if (*end == ' ')
+        strbuf_add_text(&w->node, end + 1);
+    return part < PART_END ? (enum portable_part)part : PART_END;
+}
+
+int xep0227_export_write(const struct statedb_view *view, struct span user, struct span cursor,
+                         bool is_archive_only, struct strbuf *out, struct strbuf *ret_next)
+{
+    struct portable_writer w = {.view = view, .user = user, .out = out, .start = out->size};
+    enum portable_part part = writer_begin(&w, cursor, is_archive_only);
+    bool is_done = true;
+
+    while (part < PART_END && is_done && w.rc == 0) {
+        if (part == PART_ACCOUNT)
+            writer_account(&w);
+        else if (part == PART_ITEMS)
+            is_done = writer_items(&w);
+        else
+            is_done = writer_messages(&w, part == PART_ARCHIVE);
+        if (!is_done)
+            break;
+        part++;
+        w.number = 0;
+        strbuf_clear(&w.node);
+        is_done = !writer_is_full(&w);
+    }
+    strbuf_clear(ret_next);
+    if (part < PART_END)
+        strbuf_printf(ret_next, "%d %" PRIu64 " %s", (int)part, w.number,
+                      w.node.size ? w.node.data : "");
+    strbuf_done(&w.node);
+    arena_wipe(&w.arena);
+    return w.rc;
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_account.h"
+
+#include "replication/apply/apply.h"
+
+enum {
+    NOTE_ROLE_MAX = 32, /* bytes */
+    NOTE_FIELD_MAX = 256,
+    NOTE_WORD_MAX = 64,
+    NOTE_WORDS_MAX = 16, /* of one user */
+    NOTE_TEXT_MAX = 16 * 1024,
+};
+
+/* ---- Persons ---------------------------------------------------------------------------- */
+
+bool apply_account_is_person(const Store__Person *person)
+{
+    const char *const fields[] = {person->name, person->given, person->family, person->nick,
+                                  person->email};
+
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+        if (strlen(fields[i]) > NOTE_FIELD_MAX)
+            return false;
+    for (size_t i = 0; i < person->n_words; i++)
+        if (!person->words[i][0] || strlen(person->words[i]) > NOTE_WORD_MAX)
+            return false;
+    return person->n_words <= NOTE_WORDS_MAX;
+}
+
+/* Sets a->key to the row that leads from a word to the user. */
+static void note_word_key(struct apply *a, struct span user, const char *word)
+{
+    keyspace_word(&a->key, a->group, span_text(word));
+    strbuf_add_byte(&a->key, '\0');
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_WORD);
+    strbuf_add(&a->key, user);
+    strbuf_add_byte(&a->key, '\0');
+}
+
+void apply_account_person(struct apply *a, struct span user, const Store__Person *person)
+{
+    Store__UserRow *row = apply_user(a, user);
+
+    if (!row)
+        return;
+    for (size_t i = 0; row->person && i < row->person->n_words; i++) {
+        note_word_key(a, user, row->person->words[i]);
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
+    for (size_t i = 0; person && i < person->n_words; i++) {
+        note_word_key(a, user, person->words[i]);
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    }
+    row->person = (Store__Person *)(uintptr_t)person;
+    apply_user_put(a, user, row);
+}
+
+/* ---- Accounts --------------------------------------------------------------------------- */
+
+void apply_account_user(struct apply *a, const Store__UserNote *c)
+{
+    const struct span user = span_text(c->user);
+
+    if (!apply_is_bare(user) || (c->person && !apply_account_is_person(c->person)) ||
+        (c->office && strlen(c->office->role) > NOTE_ROLE_MAX)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__UserRow *row = apply_user(a, user);
+    if (!row) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (c->office) {
+        row->role = c->office->role;
+        apply_user_put(a, user, row);
+    }
+    if (c->person)
+        apply_account_person(a, user, c->person);
+}
+
+/* ---- Announcements ---------------------------------------------------------------------- */
+
+void apply_account_announce(struct apply *a, const Store__Announce *c)
+{
+    const bool is_kept = c->kind != STORE__ANNOUNCE__KIND__NOW;
+
+    if (c->kind > STORE__ANNOUNCE__KIND__WELCOME || (!is_kept && !c->text[0]) ||
+        strlen(c->subject) + strlen(c->text) > NOTE_TEXT_MAX) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (is_kept) {
+        Store__AnnouncementRow row = STORE__ANNOUNCEMENT_ROW__INIT;
+        keyspace_announcement(&a->key, a->group, c->kind);
+        const Store__AnnouncementRow *former =
+            apply_get(a, KEYSPACE_CLUSTER, &store__announcement_row__descriptor);
+        row.announce = (Store__Announce *)(uintptr_t)c;
+        /* A correction is no news to who has heard it. */
+        row.stamp_us = former && c->is_quiet ? former->stamp_us : a->stamp_us;
+        if (c->text[0])
+            apply_put(a, KEYSPACE_CLUSTER, &row.base);
+        else
+            apply_delete(a, KEYSPACE_CLUSTER);
+    }
+    if (!c->text[0] || c->is_quiet || c->kind == STORE__ANNOUNCE__KIND__WELCOME)
+        return;
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    feed.kind = STORE__FEED_ROW__KIND__ANNOUNCEMENT;
+    feed.announce = (Store__Announce *)(uintptr_t)c;
+    apply_feed(a, &feed);
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_users.h"
+
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/apply_object.h"
+#include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/user/apply_account.h"
+#include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_roster.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/apply/user/apply_token.h"
+
+enum {
+    DIRECTORY_VERIFIERS_MAX = 8, /* of one user: three kinds today */
+    DIRECTORY_SECRET_MAX = 128,  /* bytes of a salt or key; SHA-512 makes 64 */
+};
+
+static bool directory_is_verifier(const Store__Verifier *v)
+{
+    return v->kind >= STORE__VERIFIER__KIND__SCRAM_SHA_1 &&
+           v->kind <= STORE__VERIFIER__KIND__SCRAM_SHA_512 && v->iterations > 0 &&
+           v->salt.len > 0 && v->salt.len <= DIRECTORY_SECRET_MAX && v->stored_key.len > 0 &&
+           v->stored_key.len <= DIRECTORY_SECRET_MAX && v->server_key.len > 0 &&
+           v->server_key.len <= DIRECTORY_SECRET_MAX;
+}
+
+static bool directory_is_good_put(const Store__UserPut *c)
+{
+    const struct span user = span_text(c->user);
+
+    if (!apply_is_bare(user) || routing_domain(user).size == user.size ||
+        span_index(user, '@') == 0 || c->n_verifiers > DIRECTORY_VERIFIERS_MAX ||
+        (c->mode != STORE__USER_PUT__MODE__CREATE && c->mode != STORE__USER_PUT__MODE__REPLACE))
+        return false;
+    for (size_t i = 0; i < c->n_verifiers; i++)
+        if (!directory_is_verifier(c->verifiers[i]))
+            return false;
+    return true;
+}
+
+/* So that it can be said of who does not exist what is likely (fake_verifier.h). Who was there
+ * before anybody counted is not missed when he goes. */
+static void directory_count(struct apply *a, size_t count, Store__Verifier *const *verifiers,
+                            bool is_new)
+{
+    if (count == 0)
+        return;
+    keyspace_iterations(&a->key, a->group, verifiers[0]->iterations);
+    const uint64_t users = apply_get_number(a, KEYSPACE_CLUSTER);
+    if (is_new || users > 1)
+        apply_put_number(a, KEYSPACE_CLUSTER, is_new ? users + 1 : users - 1);
+    else if (users == 1)
+        apply_delete(a, KEYSPACE_CLUSTER);
+}
+
+static void directory_create(struct apply *a, const Store__UserPut *c)
+{
+    Store__UserRow row = STORE__USER_ROW__INIT;
+
+    row.verifiers = c->verifiers;
+    row.n_verifiers = c->n_verifiers;
+    row.is_disabled = c->is_disabled;
+    row.created_us = a->stamp_us;
+    row.roster_index = row.block_index = row.credentials_index = a->index;
+    apply_user_put(a, span_text(c->user), &row);
+    directory_count(a, c->n_verifiers, c->verifiers, true);
+    apply_object_user_created(a, span_text(c->user));
+}
+
+/* Tells the nodes that a user's credentials or rights have changed, and ends the sessions. */
+static void directory_revoke(struct apply *a, char *name, const Store__UserRow *row)
+{
+    Store__FeedRow feed = STORE__FEED_ROW__INIT;
+    feed.kind = STORE__FEED_ROW__KIND__USER_CHANGED;
+    feed.user = name;
+    struct span keep = SPAN_NONE;
+    if (a->session && !row->is_disabled) {
+        feed.session_id = a->session->session_id;
+        keep = span_of(feed.session_id.data, feed.session_id.len);
+    }
+    apply_feed(a, &feed);
+    apply_session_end_all(a, span_text(name), keep);
+    apply_token_forget(a, span_text(name)); /* also the kept session's: it has the password */
+}
+
+static void directory_replace(struct apply *a, const Store__UserPut *c, Store__UserRow *row)
+{
+    const struct span user = span_text(c->user);
+
+    if (c->n_verifiers == 0 && row->is_disabled == c->is_disabled)
+        return;
+    if (c->n_verifiers > 0) {
+        directory_count(a, row->n_verifiers, row->verifiers, false);
+        directory_count(a, c->n_verifiers, c->verifiers, true);
+        row->verifiers = c->verifiers;
+        row->n_verifiers = c->n_verifiers;
+    } else {
+        row->is_disabled = c->is_disabled;
+    }
+    row->credentials_index = a->index;
+    apply_user_put(a, user, row);
+    directory_revoke(a, c->user, row);
+}
+
+static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPut *c)
+{
+    const struct span user = span_text(c->user);
+
+    if (!directory_is_good_put(c) || (a->session && !span_is(user, a->session->user)))
+        return STORE__RESULT__OUTCOME__MALFORMED;
+    if (!apply_is_local(a, user)) {
+        apply_refuse(a, "wrong-domain");
+        return STORE__RESULT__OUTCOME__REFUSED;
+    }
+    Store__UserRow *row = apply_user(a, user);
+    if (c->mode == STORE__USER_PUT__MODE__CREATE) {
+        if (row)
+            return STORE__RESULT__OUTCOME__EXISTS;
+        directory_create(a, c);
+    } else {
+        if (!row)
+            return STORE__RESULT__OUTCOME__NOT_FOUND;
+        directory_replace(a, c, row);
+    }
+    return STORE__RESULT__OUTCOME__DONE;
+}
+
+void apply_users_put(struct apply *a, const Store__UserPut *c)
+{
+    apply_outcome(a, directory_put(a, c));
+}
+
+void apply_users_import(struct apply *a, const Store__UserImport *c)
+{
+    if (c->n_rows > APPLIER_IMPORT_MAX) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    a->result->rows = arena_zeroed(a->arena, (c->n_rows + 1) * sizeof(a->result->rows[0]));
+    a->result->n_rows = c->n_rows;
+    for (size_t i = 0; i < c->n_rows; i++)
+        a->result->rows[i] = directory_put(a, c->rows[i]);
+    apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
+}
+
+static Store__UserPut directory_put_of(char *user, const Store__ObjectAccount *account)
+{
+    Store__UserPut put = STORE__USER_PUT__INIT;
+    put.user = user;
+    put.verifiers = account->verifiers;
+    put.n_verifiers = account->n_verifiers;
+    put.is_disabled = account->is_disabled;
+    return put;
+}
+
+bool apply_users_is_account(char *user, const Store__ObjectAccount *account)
+{
+    const Store__UserPut put = directory_put_of(user, account);
+    return directory_is_good_put(&put) &&
+           (!account->person || apply_account_is_person(account->person));
+}
+
+void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account)
+{
+    Store__UserPut put = directory_put_of(user, account);
+    Store__UserRow *row = apply_user(a, span_text(user));
+    const bool is_new = row == NULL;
+
+    if (is_new)
+        directory_create(a, &put);
+    if (!is_new && put.n_verifiers > 0)
+        directory_replace(a, &put, row);
+    put.n_verifiers = 0;
+    if (!is_new && account->sets_disabled)
+        directory_replace(a, &put, row);
+    if (is_new)
+        row = apply_user(a, span_text(user));
+    if (row && row->is_im_disabled != account->is_im_disabled) {
+        row->is_im_disabled = account->is_im_disabled;
+        apply_user_put(a, span_text(user), row);
+        if (!is_new && row->is_im_disabled)
+            directory_revoke(a, user, row);
+    }
+    if (account->person)
+        apply_account_person(a, span_text(user), account->person);
+}
+
+void apply_users_remove(struct apply *a, const Store__UserRemove *c)
+{
+    const struct span user = span_text(c->user);
+
+    if (!apply_is_bare(user)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    const Store__UserRow *former = apply_user(a, user);
+    if (!former) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (apply_policy_holds(a, user)) {
+        apply_refuse(a, "held");
+        return;
+    }
+    directory_count(a, former->n_verifiers, former->verifiers, false);
+    apply_account_person(a, user, NULL);
+    apply_team_forget(a, user);
+    apply_policy_forget(a, user);
+    apply_session_forget(a, user);
+    apply_token_forget(a, user);
+    apply_roster_forget(a, user);
+    apply_block_forget(a, user);
+    apply_archive_forget(a, user);
+    apply_message_forget(a, user);
+    apply_item_forget(a, user);
+    apply_roomrow_forget(a, user);
+    apply_object_user_removed(a, user);
+    apply_counters_delete(a, user);
+    keyspace_text(&a->key, a->group, user);
+    apply_delete(a, KEYSPACE_USERS);
+
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    row.kind = STORE__FEED_ROW__KIND__USER_REMOVED;
+    row.user = c->user;
+    apply_feed(a, &row);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* User accounts.
+ *
+ * A change of credentials ends all of the user's sessions except the requesting one. Removing a
+ * user removes every key that names the user, including other users' rows; conversations are
+ * deleted from both archives. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+void apply_users_put(struct apply *a, const Store__UserPut *c);
+void apply_users_import(struct apply *a, const Store__UserImport *c);
+void apply_users_remove(struct apply *a, const Store__UserRemove *c);
+
+/* The account's part in a change of a directory entry (object/apply_object.h): whether it is
+ * well-formed, and the change itself, which creates the account if need be. */
+bool apply_users_is_account(char *user, const Store__ObjectAccount *account);
+void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account);

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/commit_batch.h"
+
+#include "base/util/err.h"
+#include "replication/apply/applier.h"
+#include "replication/log/raftdb.h"
+#include "replication/raft/command.h"
+#include "replication/state/statedb.h"
+
+int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg)
+{
+    struct commit_batch *a = arg;
+    struct logrecord record;
+    const int rc = raftdb_read(a->raftdb, index, &a->fetched, &record);
+    if (rc < 0)
+        return rc;
+    *ret_entry = (struct consensus_entry){.term = record.term,
+                                          .type = (enum consensus_entry_type)record.type,
+                                          .payload = record.payload};
+    return 0;
+}
+
+static int apply_command(struct commit_batch *a, struct statedb_batch *batch, uint64_t index,
+                         const struct consensus_entry *e, struct proposalqueue *done)
+{
+    struct command_header header = {0};
+    Store__Command *command = NULL;
+    Store__Result result = STORE__RESULT__INIT;
+    if (command_parse(e->payload, &a->arena, &header, &command) < 0)
+        (void)command_parse_header(e->payload, &header);
+    if (header.stamp_us > a->stamp_us)
+        a->stamp_us = header.stamp_us;
+    if (a->is_witness && (!command || !applier_concerns_cluster(command)))
+        return 0;
+    const int rc = applier_apply(batch, index, &header, command, &a->arena, &result);
+    if (rc < 0)
+        return rc;
+    if (command && command->body_case == STORE__COMMAND__BODY_STATE_VERDICT &&
+        statecheck_compare(&a->check, command->state_verdict->index,
+                           command->state_verdict->hash) < 0) {
+        a->condemned_index = command->state_verdict->index;
+        return ERR_CORRUPT;
+    }
+    struct proposal *p = proposer_applied(a->own, &header);
+    if (p) {
+        proposal_set_result(p, &result);
+        proposalqueue_push(done, p);
+    }
+    return 0;
+}
+
+void commit_batch_note(struct commit_batch *a, uint64_t index, struct span configuration)
+{
+    strbuf_clear(&a->configuration);
+    strbuf_add(&a->configuration, configuration);
+    a->configuration_index = index;
+}
+
+int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposalqueue *done)
+{
+    struct statedb_batch *batch = statedb_batch_begin(a->statedb);
+    uint64_t index = a->applied;
+    uint64_t term = 0;
+    bool has_change = false;
+    int rc = 0;
+    while (rc == 0 && !has_change && index < apply_to &&
+           index < a->applied + COMMIT_BATCH_ENTRIES_MAX &&
+           statedb_batch_size(batch) < COMMIT_BATCH_SIZE_MAX) {
+        struct consensus_entry e;
+        index++;
+        if (!consensus_entry(a->core, index, &e))
+            rc = commit_batch_read_back(index, &e, a);
+        if (rc < 0)
+            break;
+        term = e.term;
+        if (e.type == CONSENSUS_COMMAND) {
+            rc = apply_command(a, batch, index, &e, done);
+            arena_reset(&a->arena);
+        } else if (e.type == CONSENSUS_CHANGE) {
+            commit_batch_note(a, index, e.payload);
+            statedb_batch_configuration(batch, index);
+            has_change = true;
+        }
+        statecheck_note(&a->check, index, statedb_batch_hash(batch));
+    }
+    if (rc < 0)
+        statedb_batch_abandon(batch);
+    else
+        rc = statedb_batch_commit(batch, index, term);
+    if (rc < 0)
+        return rc;
+    a->applied = index;
+    return has_change;
+}
+
+void commit_batch_done(struct commit_batch *a)
+{
+    strbuf_done(&a->configuration);
+    strbuf_done(&a->fetched);
+    arena_done(&a->arena);
+}

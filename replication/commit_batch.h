@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies committed log entries to the state database: all ready entries in one batch, with one
+ * applied row. Matches them with this node's proposals.
+ *
+ * Plain data on the replication thread; core may be set later than the rest. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
+#include "replication/raft/consensus.h"
+#include "replication/raft/proposer.h"
+#include "replication/state/statecheck.h"
+
+struct raftdb;
+struct statedb;
+
+enum {
+    COMMIT_BATCH_ENTRIES_MAX = 1024, /* per batch */
+    COMMIT_BATCH_SIZE_MAX =
+        4 << 20, /* bytes of a batch, after which it takes no further entry */
+};
+
+struct commit_batch {
+    struct consensus *core;
+    struct raftdb *raftdb;
+    struct statedb *statedb;
+    struct proposer *own;
+    bool is_witness; /* applies only cluster commands */
+
+    uint64_t applied;
+    struct statecheck check;
+    uint64_t condemned_index;    /* index at which the state diverged; 0: none */
+    uint64_t stamp_us;           /* highest of the log so far */
+    struct strbuf configuration; /* of the last CHANGE applied */
+    uint64_t configuration_index;
+    struct arena arena;    /* command and result of one entry */
+    struct strbuf fetched; /* an entry read back from disk */
+};
+
+void commit_batch_done(struct commit_batch *a);
+
+/* Notes the membership in force at index. */
+void commit_batch_note(struct commit_batch *a, uint64_t index, struct span configuration);
+
+/* For consensus_config.read_entry; arg is the applyrun. */
+int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg);
+
+/* Applies entries up to apply_to (above applied). Stops early at a limit, or at a CHANGE, which
+ * the core must see before any later entry. Adds the applied proposals to done with rc set; the
+ * caller answers them. Returns 0; 1 if the last entry applied is a CHANGE; or ERR_STORAGE,
+ * ERR_CORRUPT (also: the state diverged) or ERR_FOREIGN (an entry needs a newer version). On
+ * error nothing was applied and the outcome of the proposals in done is unknown. */
+int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposalqueue *done);

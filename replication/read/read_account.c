@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_account.h"
+
+#include "base/util/cleanup.h"
+#include "replication/read/archivepolicy.h"
+#include "replication/read/read_core.h"
+#include "replication/read/read_team.h"
+#include "replication/state/keyspace.h"
+
+struct note_caller {
+    read_account_fn each;
+    void *arg;
+    size_t left;
+};
+
+/* A mention: what is named, then one byte and the user. */
+static int note_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    struct note_caller *c = arg;
+    (void)row;
+    if (c->left == 0)
+        return 0;
+    c->left--;
+    return c->each(span_from(keyspace_text_at(key, 1), 1), c->arg);
+}
+
+int read_account_word(const struct statedb_view *view, struct span beginning, size_t max,
+                      read_account_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct note_caller c = {.each = each, .arg = arg, .left = max};
+
+    keyspace_word(&key, KEYSPACE_GROUP, beginning);
+    return read_walk(view, KEYSPACE_MENTIONS, &key, key.size, NULL, note_found, &c);
+}
+
+int read_account_policies(const struct statedb_view *view, struct span after,
+                          read_account_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct note_caller c = {.each = each, .arg = arg, .left = SIZE_MAX};
+
+    keyspace_text(&key, KEYSPACE_GROUP, SPAN(""));
+    strbuf_add_byte(&key, KEYSPACE_MENTION_POLICY);
+    const size_t prefix_size = key.size;
+    if (!span_is_none(after)) {
+        strbuf_add(&key, after);
+        strbuf_add(&key, SPAN("\0\0")); /* the key right behind it */
+    }
+    return read_walk(view, KEYSPACE_MENTIONS, &key, prefix_size, NULL, note_found, &c);
+}
+
+static void note_weigh(const Store__ArchivePolicy *policy, bool is_own, uint64_t *weight,
+                       Store__ArchivePolicy *ret_policy)
+{
+    const uint64_t other = archivepolicy_weight(policy, is_own);
+    if (other <= *weight)
+        return;
+    *weight = other;
+    ret_policy->kind = policy->kind;
+    ret_policy->days = policy->days;
+}
+
+int read_account_policy(const struct statedb_view *view, struct span user,
+                        Store__ArchivePolicy *ret_policy)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__CountersRow *row = NULL;
+
+    store__archive_policy__init(ret_policy);
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    const int rc =
+        read_row(view, KEYSPACE_COUNTERS, &key, &store__counters_row__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    uint64_t weight = 0;
+    note_weigh(row->policy, true, &weight, ret_policy);
+    for (size_t i = 0; i < row->n_teams; i++) {
+        Store__TeamRow *team = NULL;
+        if (read_team(view, row->teams[i], &team) != 1)
+            continue;
+        note_weigh(team->archive, false, &weight, ret_policy);
+        store__team_row__free_unpacked(team, NULL);
+    }
+    store__counters_row__free_unpacked(row, NULL);
+    return 1;
+}
+
+int read_account_announcement(const struct statedb_view *view, Store__Announce__Kind kind,
+                              Store__AnnouncementRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_announcement(&key, KEYSPACE_GROUP, kind);
+    return read_row(view, KEYSPACE_CLUSTER, &key, &store__announcement_row__descriptor,
+                    ret_row);
+}

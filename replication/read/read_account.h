@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads user attributes and announcements. Ownership, threads and errors as in read.h. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+/* Users with a search word that has this prefix, at most max rows. A user with two such words
+ * appears twice. */
+typedef bool (*read_account_fn)(struct span user, void *arg);
+int read_account_word(const struct statedb_view *view, struct span beginning, size_t max,
+                      read_account_fn each, void *arg);
+
+/* Users after a name (SPAN_NONE: from the first) who have, or have had, an archive policy of
+ * their own or a team. */
+int read_account_policies(const struct statedb_view *view, struct span after,
+                          read_account_fn each, void *arg);
+/* The user's effective policy (archivepolicy.h); STANDARD if none is set. */
+int read_account_policy(const struct statedb_view *view, struct span user,
+                        Store__ArchivePolicy *ret_policy);
+
+/* Of kind DAY or WELCOME. */
+int read_account_announcement(const struct statedb_view *view, Store__Announce__Kind kind,
+                              Store__AnnouncementRow **ret_row);

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/routing.h"
+
+#include <stdio.h>
+
+#include "replication/read/read.h"
+#include "replication/read/read_object.h"
+
+struct span routing_domain(struct span address)
+{
+    const struct span bare = span_first(address, span_index(address, '/'));
+    const size_t at = span_index(bare, '@');
+    return at < bare.size ? span_from(bare, at + 1) : bare;
+}
+
+int routing_serves(const struct statedb_view *view, struct span own, struct span domain)
+{
+    return span_equal(domain, own) ? 1 : read_object_exists(view, READ_OBJECT_DOMAIN, domain);
+}
+
+int routing_of(const struct statedb_view *view, struct span own, struct span address)
+{
+    char name[sizeof(ROUTING_SETTING) + ROUTING_DOMAIN_MAX];
+    const struct span domain = routing_domain(address);
+    Store__SettingRow *row = NULL;
+
+    const int served = routing_serves(view, own, domain);
+    if (served != 0)
+        return served < 0 ? served : ROUTING_OURS;
+    if (domain.size == 0 || domain.size > ROUTING_DOMAIN_MAX)
+        return ROUTING_ELSEWHERE;
+    (void)snprintf(name, sizeof(name), ROUTING_SETTING "%.*s", SPAN_ARG(domain));
+    const int rc = read_setting(view, name, &row);
+    if (rc < 0)
+        return rc;
+    if (row)
+        store__setting_row__free_unpacked(row, NULL);
+    return rc == 1 ? ROUTING_COMPONENT : ROUTING_ELSEWHERE;
+}

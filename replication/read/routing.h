@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Classifies a JID as local, served by a component (XEP-0114), or remote, which is unreachable
+ * without server-to-server federation. Used by the state machine and the IM core.
+ *
+ * Pure: depends only on the state. Threads: any. */
+#pragma once
+
+#include "base/util/span.h"
+
+struct statedb_view;
+
+enum routing {
+    ROUTING_OURS,      /* of a domain of the cluster */
+    ROUTING_COMPONENT, /* of a domain with a setting ROUTING_SETTING */
+    ROUTING_ELSEWHERE,
+};
+
+/* The setting `component.DOMAIN` holds the secret of the component that serves the domain. */
+#define ROUTING_SETTING "component."
+enum {
+    ROUTING_DOMAIN_MAX = 128 - sizeof(ROUTING_SETTING)
+}; /* what a setting's name has room for */
+
+/* The domain of an address, bare or full, or the address itself when it is one. */
+struct span routing_domain(struct span address);
+
+/* Whether the cluster serves a prepared domain: the default one (own), or one with a domain
+ * object. Returns 1 or 0; or ERR_STORAGE. */
+int routing_serves(const struct statedb_view *view, struct span own, struct span domain);
+
+/* own: the cluster's default domain. Returns an enum routing; or ERR_STORAGE or ERR_CORRUPT. */
+int routing_of(const struct statedb_view *view, struct span own, struct span address);

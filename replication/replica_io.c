@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where a replicator meets threads, clocks and disks: struct replicator_world of a process. */
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/checkpoint_source.h"
+#include "replication/log/freespace.h"
+#include "replication/log/logwriter.h"
+#include "replication/raft/proposalqueue.h"
+#include "replication/raft/readindex.h"
+#include "replication/replica_core.h"
+#include "replication/snapshot/checkpoint_install.h"
+#include "replication/state/statedb_flush.h"
+#include "replication/state/statewriter.h"
+
+static uint64_t world_now_ms(void *arg)
+{
+    return loop_now_ms(((struct replica *)arg)->loop);
+}
+
+static uint64_t world_now_us(void *arg)
+{
+    return ((struct replica *)arg)->config.now_us();
+}
+
+static void turn_due(struct message *self, void *owner)
+{
+    (void)self;
+    replicator_turn(((struct replica *)owner)->replicator);
+}
+
+static void message_kept(struct message *self)
+{
+    (void)self; /* part of the replica */
+}
+
+static void world_turn(void *arg)
+{
+    struct replica *r = arg;
+    loop_later(r->loop, &r->turn);
+}
+
+/* What has arrived meanwhile goes first: a heartbeat that is due says that nobody answered. */
+static void tick_due(struct message *self, void *owner)
+{
+    (void)self;
+    struct replica *r = owner;
+    r->is_tick_queued = false;
+    loop_drain(r->loop);
+    replicator_tick(r->replicator);
+}
+
+static void tick_expired(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    struct replica *r = arg;
+    if (!r->is_tick_queued)
+        loop_at_turn_end(r->loop, &r->tick_due);
+    r->is_tick_queued = true;
+}
+
+static void world_wake(uint64_t at_ms, void *arg)
+{
+    struct replica *r = arg;
+    if (at_ms == UINT64_MAX)
+        wheel_cancel(loop_wheel(r->loop), &r->tick);
+    else
+        wheel_set(loop_wheel(r->loop), &r->tick, at_ms);
+}
+
+static void world_append(struct logwriter_request *request, void *arg)
+{
+    logwriter_append(((struct replica *)arg)->writer, request);
+}
+
+static void world_flush(void *arg)
+{
+    statewriter_flush(((struct replica *)arg)->flusher);
+}
+
+static void world_send(uint64_t to, struct span message, void *arg)
+{
+    const struct replica *r = arg;
+    if (r->events.send)
+        r->events.send(to, message, r->events.arg);
+}
+
+static void world_fetch(uint64_t index, uint64_t from, void *arg)
+{
+    const struct replica *r = arg;
+    if (r->events.wanted)
+        r->events.wanted(index, from, r->events.arg);
+}
+
+static void world_retire(struct statedb_disk *base, void *arg)
+{
+    checkpoint_install_retire(((struct replica *)arg)->taker, base);
+}
+
+static void world_outrun(void *arg)
+{
+    const struct replica *r = arg;
+    if (r->events.outrun)
+        r->events.outrun(r->events.arg);
+}
+
+static int world_check_space(void *arg)
+{
+    struct replica *r = arg;
+    return freespace_check(r->data_dir, r->config.free_space_min, &r->shared.disk_free,
+                           &r->shared.disk_size);
+}
+
+static void world_answer(struct proposal *p, void *arg)
+{
+    const struct replica *r = arg;
+    if (p->rc == 0)
+        storemetrics_took(r->metrics.commit_seconds, p->since_us, monoclock_us());
+    storemetrics_note(&r->metrics,
+                      p->rc == 0             ? STOREMETRICS_COMMITTED
+                      : p->rc == ERR_UNKNOWN ? STOREMETRICS_UNKNOWN
+                                             : STOREMETRICS_REFUSED,
+                      1);
+    proposalqueue_answer(p, p->rc);
+}
+
+static void read_came_home(struct message *self, void *owner)
+{
+    struct readindex_read *read = (struct readindex_read *)self;
+    read->ready(read, owner);
+}
+
+void replica_io_answer_read(struct readindex_read *read, void *arg)
+{
+    (void)arg;
+    read->message.deliver = read_came_home;
+    read->message.discard = message_kept;
+    loop_reply(read->home, &read->message);
+}
+
+static void world_applied(uint64_t index, void *arg)
+{
+    commit_watch_tell(&((struct replica *)arg)->listeners, index);
+}
+
+static void world_changed(void *arg)
+{
+    const struct replica *r = arg;
+    if (r->events.changed)
+        r->events.changed(r->events.arg);
+}
+
+static void world_failed(int rc, const char *why, void *arg)
+{
+    const struct replica *r = arg;
+    r->events.failed(rc, why, r->events.arg);
+}
+
+static void world_closed(void *arg)
+{
+    struct replica *r = arg;
+    wheel_cancel(loop_wheel(r->loop), &r->tick);
+    checkpoint_source_close(r->depot);
+    statewriter_close(STEAL(r->flusher)); /* and what it has under way */
+    if (!atomic_cell_get(&r->shared.is_failed))
+        (void)statedb_flush_all(r->statedb); /* saves the next start a replay, no more */
+    if (r->events.closed)
+        r->events.closed(r->events.arg);
+    loop_stop(r->loop);
+}
+
+struct replicator_world replica_io_world(struct replica *r)
+{
+    r->turn = (struct message){.deliver = turn_due, .discard = message_kept};
+    r->tick_due = (struct message){.deliver = tick_due, .discard = message_kept};
+    r->tick = (struct wheel_timer){.expired = tick_expired, .arg = r};
+    return (struct replicator_world){.now_ms = world_now_ms,
+                                     .now_us = world_now_us,
+                                     .turn = world_turn,
+                                     .wake = world_wake,
+                                     .append = world_append,
+                                     .flush = world_flush,
+                                     .fetch = world_fetch,
+                                     .retire = world_retire,
+                                     .outrun = world_outrun,
+                                     .send = world_send,
+                                     .check_space = world_check_space,
+                                     .answer = world_answer,
+                                     .answer_read = replica_io_answer_read,
+                                     .applied = world_applied,
+                                     .changed = world_changed,
+                                     .failed = world_failed,
+                                     .closed = world_closed,
+                                     .arg = r};
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/util/err.h"
+#include "replication/log/raftdb.h"
+#include "replication/replicator_core.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_flush.h"
+
+enum { FLUSHES_HELD_MAX = 4 }; /* of the state in memory, in sizes of a flush */
+
+bool replicator_compact_is_behind(const struct replicator *r)
+{
+    return statedb_flush_is_busy(r->statedb) &&
+           statedb_flush_size(r->statedb) > FLUSHES_HELD_MAX * r->config->flush_size;
+}
+
+/* In time, so that memory and the replay at the next start stay small. */
+void replicator_compact_turn(struct replicator *r)
+{
+    const uint64_t late_count = r->run.applied - statedb_get_flushed(r->statedb)->index;
+    if (!r->is_failed && (statedb_flush_size(r->statedb) > r->config->flush_size ||
+                          late_count > r->config->compact_after))
+        r->world.flush(r->world.arg);
+}
+
+/* How many entries up to index stay in the log. */
+static uint64_t upkeep_kept(const struct replicator *r, uint64_t index)
+{
+    const uint64_t kept = r->config->keep_entries;
+    if (r->pinned_index >= index || index - r->pinned_index <= kept)
+        return kept;
+    const uint64_t wanted = index - r->pinned_index;
+    return wanted < kept * REPLICATOR_PINNED_MAX ? wanted : kept * REPLICATOR_PINNED_MAX;
+}
+
+/* Entries may go only when the state that holds their effects is on the disk itself. A
+ * membership that is not there yet waits for the next flush. */
+void replicator_compact_compact(struct replicator *r)
+{
+    const struct replica_config *c = r->config;
+    const struct statedb_applied *flushed = statedb_get_flushed(r->statedb);
+    const uint64_t kept = upkeep_kept(r, flushed->index);
+    if (r->is_failed || replicator_install_is_under_way(r) ||
+        flushed->index < r->first_index + kept + c->compact_after ||
+        flushed->configuration_index != r->run.configuration_index)
+        return;
+    const struct consensus_event event = {
+        .type = CONSENSUS_COMPACTED,
+        .now_ms = r->world.now_ms(r->world.arg),
+        .snapshot = {.index = flushed->index,
+                     .term = flushed->term,
+                     .configuration_index = r->run.configuration_index,
+                     .configuration = strbuf_span(&r->run.configuration)},
+        .trailing = (uint32_t)kept,
+    };
+    const struct logrecord_snapshot snapshot = {.index = event.snapshot.index,
+                                                .term = event.snapshot.term,
+                                                .configuration_index =
+                                                    r->run.configuration_index,
+                                                .first_index = event.snapshot.index - kept + 1,
+                                                .stamp_us = r->run.stamp_us,
+                                                .configuration = event.snapshot.configuration};
+    int rc = statedb_flush_sync(r->statedb);
+    if (rc == 0)
+        rc = raftdb_compact(r->raftdb, &snapshot);
+    if (rc < 0) {
+        replicator_fail(r, rc, "cannot write a snapshot");
+        return;
+    }
+    if (replicator_step(r, &event) < 0) {
+        replicator_fail(r, ERR_CORRUPT, "the consensus core refused a snapshot");
+        return;
+    }
+    r->first_index = snapshot.first_index;
+    if (r->first_index > r->pinned_index && r->first_index - r->pinned_index > 1) {
+        r->pinned_index = UINT64_MAX;
+        r->world.outrun(r->world.arg);
+    }
+}

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/snapshot/checkpoint_install.h"
+
+#include "base/event/loop.h"
+#include "base/sys/dirtree.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "replication/snapshot/backup_restore.h"
+#include "replication/snapshot/checkpoint.h"
+#include "replication/snapshot/checkpoint_receive.h"
+#include "replication/state/statedb_disk.h"
+
+enum { READERS_LOOK_MS = 50 };
+
+struct checkpoint_install {
+    struct checkpoint_install_config config;
+    struct checkpoint_receive *arrival; /* the pool's thread's, like this: */
+    struct strbuf founding; /* of the state that arrives; empty: it is our cluster's */
+    struct checkpoint_install_retired
+        *retired; /* the loop's: they still have readers, or wait for the pool */
+    struct wheel_timer look;
+};
+
+/* ---- Pieces ----------------------------------------------------------------------------- */
+
+/* Carries the state to the replication thread. */
+struct checkpoint_install_result {
+    struct message message;
+    void (*take)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
+    Store__Checkpoint *about;
+    struct statedb_disk *base;
+};
+
+static void result_came(struct message *self, void *owner)
+{
+    const struct checkpoint_install_result *result =
+        (const struct checkpoint_install_result *)self;
+    result->take(result->about, result->base, owner);
+    free(self);
+}
+
+/* The replica is closing: the next start sweeps the files away. */
+static void result_discarded(struct message *self)
+{
+    const struct checkpoint_install_result *result =
+        (const struct checkpoint_install_result *)self;
+    checkpoint_free(result->about);
+    statedb_disk_close(result->base);
+    free(self);
+}
+
+static void end_arrival(struct checkpoint_install *t)
+{
+    checkpoint_receive_close(t->arrival);
+    t->arrival = NULL;
+}
+
+/* The files are a database: it becomes what it is to be here. */
+static int make_own(struct checkpoint_install *t, Store__Checkpoint *about,
+                    struct statedb_disk **base, struct strbuf *why)
+{
+    if (t->founding.size > 0)
+        return backup_restore_run(t->config.data_dir, strbuf_span(&t->founding), STEAL(*base),
+                                  about, base, why);
+    return t->config.is_witness ? statedb_disk_reduce(*base) : 0;
+}
+
+static int finish_arrival(struct checkpoint_install *t)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    struct checkpoint_install_result *result = mem_zeroed(1, sizeof(*result));
+    result->message = (struct message){.deliver = result_came, .discard = result_discarded};
+    result->take = t->founding.size > 0 ? t->config.refounded : t->config.fetched;
+    int rc = checkpoint_receive_finish(t->arrival, &result->base, &why);
+    result->about = checkpoint_receive_take_checkpoint(t->arrival);
+    if (rc == 0)
+        rc = make_own(t, result->about, &result->base, &why);
+    if (rc == 0)
+        loop_reply(t->config.loop, &result->message);
+    else
+        result_discarded(&result->message);
+    if (rc < 0 && why.size > 0)
+        log_warn("store: a snapshot cannot be installed", LOG_STR("why", why.data));
+    return rc == ERR_CORRUPT ? ERR_PROTOCOL : rc; /* nothing of it is worth keeping */
+}
+
+static int take_bytes(struct checkpoint_install *t, const struct checkpoint_install_piece *p)
+{
+    if (!p->is_manifest)
+        return t->arrival ? checkpoint_receive_take(t->arrival, strbuf_span(&p->bytes), p->crc)
+                          : ERR_PROTOCOL;
+    end_arrival(t);
+    strbuf_clear(&t->founding);
+    strbuf_add(&t->founding, strbuf_span(&p->founding));
+    return checkpoint_receive_open(t->config.data_dir, strbuf_span(&p->bytes),
+                                   t->config.free_space_min, &t->arrival);
+}
+
+static void take_piece(struct pool_job *job)
+{
+    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)job;
+    struct checkpoint_install *t = p->taker;
+    p->rc = take_bytes(t, p);
+    if (t->arrival) {
+        p->received = checkpoint_receive_received(t->arrival);
+        p->size = checkpoint_size(checkpoint_receive_checkpoint(t->arrival));
+        p->is_over = !checkpoint_receive_next(t->arrival, &p->file, &p->offset);
+    }
+    if (p->rc == 0 && p->is_over)
+        p->rc = finish_arrival(t);
+    else if (p->rc < 0 && (p->rc != ERR_CORRUPT || !t->arrival))
+        p->is_over = true;
+    if (p->is_over)
+        end_arrival(t);
+}
+
+static void piece_came_home(struct message *self, void *owner)
+{
+    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
+    p->taken(p, owner);
+}
+
+static void piece_found_no_home(struct message *self)
+{
+    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
+    p->dropped(p);
+}
+
+int checkpoint_install_take(struct checkpoint_install *t, struct checkpoint_install_piece *p)
+{
+    p->taker = t;
+    p->is_over = false;
+    p->job.work = take_piece;
+    p->job.done = (struct message){.deliver = piece_came_home, .discard = piece_found_no_home};
+    return pool_submit(t->config.pool, &p->job);
+}
+
+/* ---- Former states ---------------------------------------------------------------------- */
+
+struct checkpoint_install_retired {
+    struct pool_job job; /* first */
+    struct statedb_disk *base;
+    struct checkpoint_install_retired *next;
+};
+
+static void remove_base(struct pool_job *job)
+{
+    struct checkpoint_install_retired *former = (struct checkpoint_install_retired *)job;
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    strbuf_add_text(&path, former->base->path);
+    statedb_disk_close(STEAL(former->base));
+    (void)dirtree_remove(path.data); /* or the next start does */
+}
+
+static void base_removed(struct message *self, void *owner)
+{
+    (void)owner;
+    free(self);
+}
+
+static void base_not_removed(struct message *self)
+{
+    struct checkpoint_install_retired *former = (struct checkpoint_install_retired *)self;
+    statedb_disk_close(former->base);
+    free(former);
+}
+
+static void readers_looked(struct wheel_timer *timer, void *arg)
+{
+    struct checkpoint_install *t = arg;
+    for (struct checkpoint_install_retired **at = &t->retired; *at;) {
+        struct checkpoint_install_retired *former = *at;
+        struct checkpoint_install_retired *const next = former->next;
+        if (reader_count_are_gone(&former->base->readers) &&
+            pool_submit(t->config.pool, &former->job) == 0)
+            *at = next;
+        else
+            at = &former->next;
+    }
+    if (t->retired)
+        wheel_set(loop_wheel(t->config.loop), timer,
+                  loop_now_ms(t->config.loop) + READERS_LOOK_MS);
+}
+
+void checkpoint_install_retire(struct checkpoint_install *t, struct statedb_disk *base)
+{
+    struct checkpoint_install_retired *former = mem_zeroed(1, sizeof(*former));
+    former->base = base;
+    former->job =
+        (struct pool_job){.done = {.deliver = base_removed, .discard = base_not_removed},
+                          .work = remove_base,
+                          .home = t->config.loop};
+    former->next = t->retired;
+    t->retired = former;
+    readers_looked(&t->look, t);
+}
+
+/* ---- Life ------------------------------------------------------------------------------- */
+
+struct checkpoint_install *
+checkpoint_install_new(const struct checkpoint_install_config *config)
+{
+    struct checkpoint_install *t = mem_zeroed(1, sizeof(*t));
+    t->config = *config;
+    t->look = (struct wheel_timer){.expired = readers_looked, .arg = t};
+    return t;
+}
+
+void checkpoint_install_free(struct checkpoint_install *t)
+{
+    if (!t)
+        return;
+    while (t->retired) {
+        struct checkpoint_install_retired *former = t->retired;
+        t->retired = former->next;
+        base_not_removed(&former->job.done);
+    }
+    end_arrival(t);
+    strbuf_done(&t->founding);
+    free(t);
+}

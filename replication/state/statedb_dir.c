@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "base/sys/dirtree.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/log/raftdb.h"
+
+#define ASIDE "statedb-"
+
+void statedb_dir_aside(struct strbuf *ret_path, const char *data_dir, uint64_t index)
+{
+    strbuf_printf(ret_path, "%s/" ASIDE "%" PRIu64, data_dir, index);
+}
+
+/* What nobody will ask for again: the one state that counts is in its place by now. */
+static void sweep(const char *data_dir)
+{
+    DIR *d = opendir(data_dir);
+    if (!d)
+        return;
+    for (const struct dirent *e; (e = readdir(d)) != NULL;) {
+        const struct span name = span_text(e->d_name);
+        if (!span_has_prefix(name, SPAN(ASIDE)) &&
+            !span_has_prefix(name, SPAN(STATEDB_DIR_CHECKPOINT)))
+            continue;
+        CLEANUP(strbuf_done) struct strbuf path = {0};
+        strbuf_printf(&path, "%s/%s", data_dir, e->d_name);
+        (void)dirtree_remove(path.data); /* or the next start does */
+    }
+    (void)closedir(d);
+}
+
+static int put_in_place(const char *data_dir, uint64_t index, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    CLEANUP(strbuf_done) struct strbuf to = {0};
+    struct stat st;
+    statedb_dir_aside(&from, data_dir, index);
+    strbuf_printf(&to, "%s/statedb", data_dir);
+    if (stat(from.data, &st) != 0 && errno == ENOENT)
+        return 0; /* it is there: only the log was not told */
+    if (dirtree_remove(to.data) < 0 || rename(from.data, to.data) != 0 ||
+        dirtree_sync(data_dir) < 0) {
+        strbuf_printf(why, "%s cannot replace %s", from.data, to.data);
+        return ERR_STORAGE;
+    }
+    return 0;
+}
+
+int statedb_dir_settle(const char *data_dir, struct raftdb *raftdb, struct strbuf *why)
+{
+    uint64_t index = 0;
+    int rc = raftdb_get_aside(raftdb, &index);
+    if (rc < 0)
+        strbuf_add_text(why, "the log's record of the state directory is damaged");
+    if (rc == 0 && index > 0)
+        rc = put_in_place(data_dir, index, why);
+    if (rc == 0 && index > 0) {
+        rc = raftdb_clear_aside(raftdb);
+        if (rc < 0)
+            strbuf_add_text(why, "cannot record the state directory in the log database");
+    }
+    if (rc == 0)
+        sweep(data_dir);
+    return rc;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Location of the state in the data directory.
+ *
+ *   statedb/              the state at startup
+ *   statedb-INDEX/        staged: a snapshot at that index, installed while running
+ *   pull/                 being received (checkpoint_receive.h)
+ *   checkpoint-INDEX-N/   made for another node (checkpoint_source.h)
+ *
+ * An open database cannot be moved, so an installed snapshot is used in place. The write that
+ * empties the log records its location (raftdb.h), and the next start moves it:
+ *
+ *   log records "staged" -> statedb/ removed -> renamed -> record cleared
+ *
+ * A crash before the first step leaves the old state and log, plus an unreferenced directory
+ * that is removed. The next start completes the sequence after any later crash.
+ *
+ * Threads: before the store is open, or any; blocks. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+
+struct raftdb;
+
+#define STATEDB_DIR_PULL       "pull"
+#define STATEDB_DIR_CHECKPOINT "checkpoint-"
+
+/* Path of a state taken over at index. */
+void statedb_dir_aside(struct strbuf *ret_path, const char *data_dir, uint64_t index);
+
+/* Call before opening the state: completes the sequence above and removes leftovers of earlier
+ * runs. On failure (ERR_STORAGE, ERR_CORRUPT) a sentence is added to why. */
+int statedb_dir_settle(const char *data_dir, struct raftdb *raftdb, struct strbuf *why);

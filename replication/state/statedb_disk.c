@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb_disk.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+/* Family 0 is RocksDB's own "default", which holds the applied row alone. */
+enum { FAMILY_COUNT = KEYSPACE_CF_COUNT + 1, APPLIED_SIZE = 32 };
+enum { WRITE_BUFFER_SIZE = 4 << 20, WRITE_BUFFERS_SIZE = 32 << 20 };
+
+static uint64_t statedb_disk_u64be(struct cursor *c)
+{
+    const uint64_t high = cursor_u32be(c);
+    return high << 32 | cursor_u32be(c);
+}
+
+static int load_applied(struct statedb_disk *base, struct strbuf *why)
+{
+    size_t size = 0;
+    char *error = NULL;
+    char *value = rocksdb_get_cf(base->rocks.db, base->reading, base->rocks.families[0],
+                                 STATEDB_DISK_APPLIED_KEY, strlen(STATEDB_DISK_APPLIED_KEY),
+                                 &size, &error);
+    if (error)
+        return rocks_error(error, why);
+    if (!value)
+        return 0;
+    struct cursor c = cursor_of(value, size);
+    base->applied.index = statedb_disk_u64be(&c);
+    base->applied.term = statedb_disk_u64be(&c);
+    base->applied.configuration_index = statedb_disk_u64be(&c);
+    base->applied.hash = statedb_disk_u64be(&c);
+    rocksdb_free(value);
+    if (size != APPLIED_SIZE) {
+        strbuf_add_text(why, "the applied row of the state database is damaged");
+        return ERR_CORRUPT;
+    }
+    return 0;
+}
+
+/* Rows behind the last key of a family can be in memory only. */
+static int load_last_keys(struct statedb_disk *base, struct strbuf *why)
+{
+    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
+        rocksdb_iterator_t *it = rocksdb_create_iterator_cf(
+            base->rocks.db, base->reading, statedb_disk_family(base, (enum keyspace_cf)cf));
+        rocksdb_iter_seek_to_last(it);
+        if (rocksdb_iter_valid(it)) {
+            size_t size = 0;
+            const char *key = rocksdb_iter_key(it, &size);
+            strbuf_add(&base->last_keys[cf], span_of(key, size));
+        }
+        char *error = NULL;
+        rocksdb_iter_get_error(it, &error);
+        rocksdb_iter_destroy(it);
+        if (error)
+            return rocks_error(error, why);
+    }
+    return 0;
+}
+
+static void free_statebase(struct statedb_disk **base)
+{
+    statedb_disk_close(*base);
+}
+
+int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
+                      struct strbuf *why)
+{
+    const char *families[FAMILY_COUNT] = {"default"};
+    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        families[cf + 1] = keyspace_name((enum keyspace_cf)cf);
+    const struct rocks_config config = {.path = path,
+                                        .families = families,
+                                        .family_count = FAMILY_COUNT,
+                                        .retired = keyspace_retired(),
+                                        .may_create = may_create,
+                                        .has_read_cache = true,
+                                        .write_buffer_size = WRITE_BUFFER_SIZE,
+                                        .db_write_buffer_size = WRITE_BUFFERS_SIZE};
+
+    CLEANUP(free_statebase) struct statedb_disk *base = mem_zeroed(1, sizeof(*base));
+    int rc = rocks_open(&config, &base->rocks, why);
+    if (rc < 0)
+        return rc;
+    base->path = mem_text(path, strlen(path));
+    base->writing = rocksdb_writeoptions_create();
+    base->reading = rocksdb_readoptions_create();
+    rc = load_applied(base, why);
+    if (rc == 0)
+        rc = load_last_keys(base, why);
+    if (rc < 0)
+        return rc;
+    *ret_base = STEAL(base);
+    return 0;
+}
+
+int statedb_disk_reduce(struct statedb_disk *base)
+{
+    static const char behind_all[] = "\xff\xff\xff\xff\xff"; /* every key begins with a group */
+    static const bool is_kept[KEYSPACE_CF_COUNT] = {[KEYSPACE_CLUSTER] = true,
+                                                    [KEYSPACE_SETTINGS] = true,
+                                                    [KEYSPACE_PROPOSERS] = true,
+                                                    [KEYSPACE_PROPOSALS] = true};
+    char *error = NULL;
+    rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
+    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
+        if (is_kept[cf])
+            continue;
+        rocksdb_writebatch_delete_range_cf(batch,
+                                           statedb_disk_family(base, (enum keyspace_cf)cf), "",
+                                           0, behind_all, strlen(behind_all));
+        strbuf_clear(&base->last_keys[cf]);
+    }
+    rocksdb_write(base->rocks.db, base->writing, batch, &error);
+    rocksdb_writebatch_destroy(batch);
+    if (!error) /* or a power cut brought it all back, for good */
+        rocksdb_flush_wal(base->rocks.db, 1, &error);
+    return rocks_error(error, NULL);
+}
+
+void statedb_disk_close(struct statedb_disk *base)
+{
+    if (!base)
+        return;
+    if (base->reading)
+        rocksdb_readoptions_destroy(base->reading);
+    if (base->writing)
+        rocksdb_writeoptions_destroy(base->writing);
+    rocks_close(&base->rocks);
+    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        strbuf_done(&base->last_keys[cf]);
+    free(base->path);
+    free(base);
+}

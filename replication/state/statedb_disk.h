@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The on-disk database under a state (statedb.h). It can be opened separately and swapped in,
+ * so a node can install a snapshot while its old state is being read.
+ *
+ * Threads: open and close block on the disk and may run on any thread; an open base belongs to
+ * the statedb it was given to. Errors as in statedb.h. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/reader_count.h"
+#include "base/util/strbuf.h"
+#include "replication/log/rocks.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+
+#define STATEDB_DISK_APPLIED_KEY "applied" /* in family 0, RocksDB's own "default" */
+
+struct statedb_disk {
+    struct rocks rocks;
+    rocksdb_writeoptions_t *writing;
+    rocksdb_readoptions_t *reading;
+    char *path;
+    struct statedb_applied applied;             /* when it was opened */
+    struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* it holds no key above them */
+    struct reader_count readers;                /* outside of the statedb's lock */
+};
+
+/* As statedb_open(). */
+int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
+                      struct strbuf *why);
+
+/* Deletes what a witness does not keep (applier_concerns_cluster()); before it is in use. */
+int statedb_disk_reduce(struct statedb_disk *base);
+
+/* Nobody reads it any more. NULL is fine. */
+void statedb_disk_close(struct statedb_disk *base);
+
+static inline rocksdb_column_family_handle_t *
+statedb_disk_family(const struct statedb_disk *base, enum keyspace_cf cf)
+{
+    return base->rocks.families[(size_t)cf + 1];
+}

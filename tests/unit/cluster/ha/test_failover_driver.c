@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The states of real nodes, which stand in for each other. */
+#include "cluster/ha/failover_driver.h"
+
+#include "base/sys/metric.h"
+#include "replication/read/read_group.h"
+#include "tests/support/clusterworld.h"
+
+/* What every living node shows of one. */
+static bool shows(const struct clusterworld *w, uint64_t id, enum failover_state state,
+                  enum failover_reason reason)
+{
+    for (size_t at = 0; at < 3; at++) {
+        struct cluster_nodes *nodes =
+            w->nodes[at].cluster ? cluster_nodes(w->nodes[at].cluster) : NULL;
+        bool is_so = false;
+        for (size_t i = 0; nodes && i < nodes->count; i++)
+            is_so = is_so || (nodes->nodes[i].id == id && nodes->nodes[i].state == state &&
+                              nodes->nodes[i].state_reason == reason);
+        if (nodes)
+            shared_ref_unref(&nodes->value);
+        if (nodes && !is_so)
+            return false;
+    }
+    return true;
+}
+
+static void order(struct clusterworld *w, uint64_t id, Store__OrderKind what)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    Store__NodeOrder body = STORE__NODE_ORDER__INIT;
+    body.node_id = id;
+    body.order = what;
+    command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
+    command.node_order = &body;
+    clusterworld_commit(w, 2, &command);
+    assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+static void expect_pair(struct clusterworld *w, enum failover_state one,
+                        enum failover_reason one_reason, enum failover_state other,
+                        enum failover_reason other_reason)
+{
+    CLUSTERWORLD_UNTIL(w, shows(w, w->nodes[0].id, one, one_reason) &&
+                              shows(w, w->nodes[1].id, other, other_reason));
+}
+
+static void expect_normal(struct clusterworld *w)
+{
+    expect_pair(w, FAILOVER_NORMAL, FAILOVER_NO_REASON, FAILOVER_NORMAL, FAILOVER_NO_REASON);
+}
+
+static void put_group(struct clusterworld *w, size_t at, size_t count, bool is_ha, int mode)
+{
+    uint64_t ids[] = {w->nodes[0].id, w->nodes[1].id};
+    Store__Command command = STORE__COMMAND__INIT;
+    Store__GroupPut put = STORE__GROUP_PUT__INIT;
+    put.mode = (Store__GroupPut__Mode)mode;
+    put.name = (char *)"pair1";
+    put.node_ids = ids;
+    put.n_node_ids = count;
+    put.is_ha = is_ha;
+    put.fallback_s = 1;
+    command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
+    command.group_put = &put;
+    clusterworld_commit(w, at, &command);
+    assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+/* Three nodes, the first two of which are a group. */
+static void open_pair(struct clusterworld *w)
+{
+    clusterworld_open(w);
+    for (size_t i = 0; i < 3; i++)
+        clusterworld_start(w, i);
+    clusterworld_found(w);
+    clusterworld_add(w, 1);
+    clusterworld_add(w, 2);
+    CLUSTERWORLD_UNTIL(w, clusterworld_voters(w, 0) == 3 && clusterworld_voters(w, 2) == 3);
+    expect_normal(w);
+    put_group(w, 2, 2, true, STORE__GROUP_PUT__MODE__CREATE);
+}
+
+static void a_pair_stands_in_for_each_other(void **state)
+{
+    (void)state;
+    struct clusterworld w;
+    struct strbuf metrics = {0};
+    open_pair(&w);
+    order(&w, w.nodes[0].id, STORE__ORDER_KIND__ORDER_FAILOVER);
+    expect_pair(&w, FAILOVER_IDLE, FAILOVER_ADMIN_REQUEST, FAILOVER_BACKUP,
+                FAILOVER_ADMIN_REQUEST);
+    order(&w, w.nodes[0].id, STORE__ORDER_KIND__ORDER_FALLBACK);
+    expect_normal(&w);
+
+    clusterworld_stop(&w, 0); /* in order, and says so */
+    expect_pair(&w, FAILOVER_DOWN, FAILOVER_STOPPED, FAILOVER_BACKUP, FAILOVER_PEER_REBOOT);
+    metric_render(&metrics, false);
+    assert_non_null(strstr(metrics.data, "presenced_cluster_node_state{node=\"n1\","
+                                         "state=\"Down\"} 1"));
+    strbuf_done(&metrics);
+    clusterworld_start(&w, 0);
+    expect_normal(&w); /* its users return by themselves */
+    clusterworld_close(&w);
+}
+
+static void open_one(struct clusterworld *w)
+{
+    clusterworld_open(w);
+    clusterworld_start(w, 0);
+    clusterworld_found(w);
+    CLUSTERWORLD_UNTIL(w, shows(w, w->nodes[0].id, FAILOVER_NORMAL, FAILOVER_NO_REASON));
+}
+
+static void who_has_no_partner_yet_is_normal(void **state)
+{
+    (void)state;
+    struct clusterworld w;
+    open_one(&w);
+    put_group(&w, 0, 1, false, STORE__GROUP_PUT__MODE__CREATE);
+    CLUSTERWORLD_UNTIL(&w, shows(&w, w.nodes[0].id, FAILOVER_UNKNOWN, FAILOVER_HA_NOT_ENABLED));
+    put_group(&w, 0, 1, true, STORE__GROUP_PUT__MODE__REPLACE);
+    CLUSTERWORLD_UNTIL(&w, shows(&w, w.nodes[0].id, FAILOVER_NORMAL, FAILOVER_NO_REASON));
+    clusterworld_close(&w);
+}
+
+/* Of the first node, while the log says that it is up; else 0. */
+static uint64_t epoch_if_up(const struct clusterworld *w)
+{
+    Store__NodeRow *row = NULL;
+    assert_int_equal(read_node(replica_view(w->nodes[0].replica), w->nodes[0].id, &row), 1);
+    const uint64_t epoch = row->is_down ? 0 : row->epoch;
+    store__node_row__free_unpacked(row, NULL);
+    return epoch;
+}
+
+static bool is_no_end(const Store__NodeEventRow *row, void *arg)
+{
+    *(bool *)arg = row->to == STORE__NODE_CONDITION__CONDITION_DOWN;
+    return !*(bool *)arg;
+}
+
+/* It was cut off, and leads before the log says that it is back. */
+static void a_leader_is_not_gone(void **state)
+{
+    (void)state;
+    struct clusterworld w;
+    bool is_gone = false;
+    Store__Command command = STORE__COMMAND__INIT;
+    Store__NodeDown down = STORE__NODE_DOWN__INIT;
+    open_one(&w);
+    down.node_id = w.nodes[0].id;
+    down.epoch = epoch_if_up(&w);
+    command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
+    command.node_down = &down;
+    clusterworld_commit(&w, 0, &command);
+    assert_int_equal(w.outcome, STORE__RESULT__OUTCOME__DONE);
+    CLUSTERWORLD_UNTIL(&w, epoch_if_up(&w));
+    clusterworld_set(&w, 0, "auth.token_days", "3"); /* all that was said before is applied */
+    assert_int_equal(read_group_events(replica_view(w.nodes[0].replica), is_no_end, &is_gone),
+                     0);
+    assert_false(is_gone);
+    clusterworld_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pair_stands_in_for_each_other),
+        cmocka_unit_test(who_has_no_partner_yet_is_normal),
+        cmocka_unit_test(a_leader_is_not_gone),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <stdio.h>
+
+#include "cluster/ha/redirect.h"
+#include "tests/support/store.h"
+
+#define N FAILOVER_NORMAL
+
+/* Three nodes as node 1 sees them; node 3 has no direct TLS. */
+static struct redirect three(enum failover_state one, enum failover_state two,
+                             enum failover_state three)
+{
+    const enum failover_state states[] = {one, two, three};
+    struct redirect s = {.self = 1, .count = 3, .placement = {.count = 3}};
+    for (size_t i = 0; i < 3; i++) {
+        s.placement.nodes[i] = (struct placement_node){.id = i + 1, .state = states[i]};
+        s.nodes[i] = (struct redirect_node){
+            .id = i + 1, .port = 5222, .tls_port = (uint16_t)(i == 2 ? 0 : 5223)};
+        (void)snprintf(s.nodes[i].address, sizeof(s.nodes[i].address), "192.0.2.%zu", i + 1);
+    }
+    return s;
+}
+
+/* A user of that home and backup. */
+static struct span user_of(const struct redirect *s, uint64_t home, uint64_t backup,
+                           char room[32])
+{
+    for (int i = 0; i < 1000; i++) {
+        const struct span user =
+            span_of(room, (size_t)snprintf(room, 32, "user%d@demo.example", i));
+        const struct placement_home found = placement_find(&s->placement, user);
+        if (found.home == home && found.backup == backup)
+            return user;
+    }
+    fail_msg("nobody lives at %d", (int)home);
+    return SPAN_NONE;
+}
+
+static uint64_t id_of(const struct redirect_node *node)
+{
+    return node ? node->id : 0;
+}
+
+static void the_refuge_is_the_node_that_will_live(void **state)
+{
+    static const struct {
+        uint64_t home, backup;
+        enum failover_state two, three;
+        bool is_direct;
+        uint64_t want;
+    } rows[] = {
+        {1, 2, N, N, false, 2},             /* at home: the backup */
+        {2, 3, N, N, false, 2},             /* elsewhere: the home */
+        {2, 3, FAILOVER_DOWN, N, false, 3}, /* the home is down */
+        {1, 3, N, N, true, 2},              /* no such port at the backup */
+        {1, 2, FAILOVER_DOWN, FAILOVER_IDLE, false, 0},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        char room[32];
+        const struct redirect s = three(N, rows[i].two, rows[i].three);
+        const struct span user = user_of(&s, rows[i].home, rows[i].backup, room);
+        if (id_of(redirect_refuge(&s, user, rows[i].is_direct)) != rows[i].want)
+            fail_msg("row %zu", i);
+    }
+}
+
+static void who_serves_is_told(void **state)
+{
+    static const struct {
+        enum failover_state one, two, three;
+        uint64_t want[4]; /* ends with 0 */
+    } rows[] = {
+        {N, N, N, {1, 2, 3}},
+        {N, FAILOVER_DOWN, N, {1, 3}},
+        {FAILOVER_IDLE, N, N, {2, 3}},
+        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, {1, 2, 3}}, /* nobody: all */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
+        const struct redirect_node *nodes[PLACEMENT_NODES_MAX];
+        const size_t count = redirect_open(&s, nodes);
+        for (size_t k = 0; k <= count; k++)
+            if ((k < count ? nodes[k]->id : 0) != rows[i].want[k])
+                fail_msg("row %zu, place %zu", i, k);
+    }
+    struct redirect last = three(N, N, N);
+    const struct redirect_node *nodes[PLACEMENT_NODES_MAX];
+    last.self = 3;
+    assert_int_equal(redirect_open(&last, nodes), 3);
+    assert_int_equal(nodes[0]->id, 3);
+}
+
+static void who_is_away_sends_clients_on(void **state)
+{
+    static const struct {
+        enum failover_state one, two, three;
+        bool want;
+    } rows[] = {
+        {N, N, N, false},
+        {FAILOVER_FAILING_OVER, FAILOVER_TAKING_OVER, N, true},
+        {FAILOVER_IDLE, FAILOVER_DOWN, N, true},
+        {FAILOVER_FAILED_OVER, FAILOVER_BACKUP, FAILOVER_DOWN, false}, /* restarted */
+        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, false},          /* nobody else serves */
+        {FAILOVER_TAKING_BACK, FAILOVER_FALLING_BACK, N, false},
+    };
+    char room[32];
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
+        if (redirect_is_away(&s) != rows[i].want)
+            fail_msg("row %zu", i);
+    }
+    const struct redirect s = three(FAILOVER_IDLE, N, N);
+    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 3, 1, room), false)), 3);
+    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 1, 2, room), false)), 2);
+    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 3, 1, room), true)), 2);
+}
+
+static void the_home_comes_first_while_it_serves(void **state)
+{
+    const struct redirect_node *homes[2];
+    char room[32];
+    (void)state;
+    struct redirect s = three(N, N, N);
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 2);
+    assert_true(homes[0]->id == 2 && homes[1]->id == 1);
+    s = three(N, FAILOVER_DOWN, N);
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 2);
+    assert_true(homes[0]->id == 1 && homes[1]->id == 2);
+    s.count = 1;
+    assert_int_equal(redirect_homes(&s, user_of(&s, 2, 1, room), homes), 0);
+}
+
+static void addresses_are_written_for_clients(void **state)
+{
+    struct strbuf out = {0};
+    const struct redirect_node four = {.address = "192.0.2.1", .port = 5222, .tls_port = 5223};
+    const struct redirect_node six = {.address = "2001:db8::1", .port = 1, .tls_port = 2};
+    (void)state;
+    redirect_format(&four, false, &out);
+    strbuf_add_byte(&out, ' ');
+    redirect_format(&six, true, &out);
+    assert_string_equal(out.data, "192.0.2.1:5222 [2001:db8::1]:2");
+    strbuf_done(&out);
+}
+
+static void the_tables_are_read(void **state)
+{
+    struct store s;
+    struct redirect post;
+    (void)state;
+    store_open(&s);
+    (void)store_init(&s);
+    for (uint64_t id = 1; id <= 2; id++) {
+        Store__NodeUp up = STORE__NODE_UP__INIT;
+        up.node_id = id;
+        up.epoch = up.boot_id = 1;
+        up.node_name = store_text(&s, id == 1 ? "n1" : "n2");
+        if (id == 2) {
+            (void)store_token(&s, 2, 60);
+            (void)store_join(&s, 2, 2, "n2", false);
+        }
+        (void)store_apply(&s, STORE_COMMAND(NODE_UP, node_up, &up));
+    }
+    assert_int_equal(redirect_read(store_view(&s), 1, &post), 0);
+    assert_true(post.count == 0 && post.placement.count == 2); /* of an earlier build */
+
+    Store__NodePut put = STORE__NODE_PUT__INIT;
+    put.node_id = 2;
+    put.node = store_node_data(&s, "");
+    put.node->client_address = store_text(&s, "192.0.2.2");
+    put.node->xmpp_port = 5222;
+    put.node->xmpps_port = 70000;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(NODE_PUT, node_put, &put)).outcome,
+                     STORE__RESULT__OUTCOME__MALFORMED);
+    put.node->xmpps_port = 5223;
+    assert_int_equal(store_apply(&s, STORE_COMMAND(NODE_PUT, node_put, &put)).outcome,
+                     STORE__RESULT__OUTCOME__DONE);
+    assert_int_equal(redirect_read(store_view(&s), 1, &post), 0);
+    assert_int_equal(post.count, 1);
+    assert_string_equal(post.nodes[0].name, "n2");
+    assert_string_equal(post.nodes[0].address, "192.0.2.2");
+    assert_true(post.nodes[0].port == 5222 && post.nodes[0].tls_port == 5223);
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_refuge_is_the_node_that_will_live),
+        cmocka_unit_test(who_serves_is_told),
+        cmocka_unit_test(who_is_away_sends_clients_on),
+        cmocka_unit_test(the_home_comes_first_while_it_serves),
+        cmocka_unit_test(addresses_are_written_for_clients),
+        cmocka_unit_test(the_tables_are_read),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

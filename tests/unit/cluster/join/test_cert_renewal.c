@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Credentials over the years: nodes that live long, clocks that were wrong, files that are
+ * damaged. */
+#include "cluster/join/cert_renewal.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/pki/cluster_ca.h"
+#include "tests/support/clusterworld.h"
+#include "tests/support/turnedwall.h"
+
+static void load(const struct clusterworld *w, size_t at, struct nodecert *ret_cert)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    assert_int_equal(nodecert_load(w->nodes[at].dir.path, ret_cert, &why), 1);
+}
+
+/* Whether the certificate on the node's disk needs no other today. */
+static bool has_good_certificate(const struct clusterworld *w, size_t at)
+{
+    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
+    int64_t from_s = 0, due_s = 0;
+    load(w, at, &cert);
+    assert_int_equal(cluster_ca_renewal(strbuf_span(&cert.certificate), &from_s, &due_s), 0);
+    return now_s >= from_s && now_s < due_s;
+}
+
+/* Nodes 0 and 1 can make new connections, in both directions. */
+static void assert_linked(struct clusterworld *w, const char *name)
+{
+    clusterworld_stop(w, 1);
+    clusterworld_start(w, 1);
+    clusterworld_set(w, 1, name, "1");
+    assert_int_equal(w->rc, 0);
+    CLUSTERWORLD_UNTIL(w, clusterworld_has(w, 0, name, "1"));
+}
+
+static void open_two(struct clusterworld *w)
+{
+    clusterworld_open(w);
+    clusterworld_start(w, 0);
+    clusterworld_start(w, 1);
+    clusterworld_found(w);
+    clusterworld_add(w, 1);
+    CLUSTERWORLD_UNTIL(w, clusterworld_voters(w, 0) == 2 && clusterworld_voters(w, 1) == 2);
+}
+
+/* Back, because the clock of all was wrong meanwhile. */
+static void certificates_are_renewed_in_time(void **state)
+{
+    static const int days[] = {250, -250};
+    (void)state;
+    struct clusterworld w;
+    open_two(&w);
+    for (size_t i = 0; i < COUNT_OF(days); i++) {
+        assert_true(has_good_certificate(&w, 0) && has_good_certificate(&w, 1));
+        turnedwall_add_days(days[i]);
+        assert_false(has_good_certificate(&w, 0) || has_good_certificate(&w, 1));
+        CLUSTERWORLD_UNTIL(&w, has_good_certificate(&w, 0) && has_good_certificate(&w, 1));
+        assert_linked(&w, i ? "back" : "later");
+    }
+    clusterworld_close(&w);
+}
+
+/* Key and certificate of different years: what a power cut in a renewal leaves. */
+static void a_damaged_pair_is_replaced(void **state)
+{
+    (void)state;
+    struct clusterworld w;
+    open_two(&w);
+    clusterworld_stop(&w, 1);
+    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
+    load(&w, 1, &cert);
+    strbuf_wipe(&cert.key);
+    cluster_ca_request(&request, &cert.key);
+    assert_int_equal(nodecert_save(w.nodes[1].dir.path, &cert, &why), 0);
+    clusterworld_start(&w, 1);
+    clusterworld_set(&w, 1, "healed", "1");
+    assert_int_equal(w.rc, 0);
+    clusterworld_close(&w);
+}
+
+/* ---- Another CA ------------------------------------------------------------------------- */
+
+static void replace_authority(struct clusterworld *w, struct strbuf *ret_certificate)
+{
+    CLEANUP(strbuf_wipe) struct strbuf key = {0};
+    uint8_t former[CLUSTER_CA_FINGERPRINT_SIZE], fresh[CLUSTER_CA_FINGERPRINT_SIZE];
+    Store__Command command = STORE__COMMAND__INIT;
+    Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
+    cluster_ca_make(SPAN("0123456789abcdef"), (int64_t)(monoclock_wall_us() / 1000000),
+                    ret_certificate, &key);
+    assert_int_equal(cluster_ca_fingerprint(strbuf_span(ret_certificate), fresh), 0);
+    assert_true(clusterworld_authority(w, former));
+    put.certificate = ret_certificate->data;
+    put.key = key.data;
+    put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fresh), .data = fresh};
+    put.replaces = (ProtobufCBinaryData){.len = sizeof(former), .data = former};
+    command.body_case = STORE__COMMAND__BODY_AUTHORITY_PUT;
+    command.authority_put = &put;
+    clusterworld_commit(w, 0, &command);
+    assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+enum trust { FORMER_CA, FORMER_THEN_FRESH, FRESH_THEN_FORMER, FRESH_CA };
+
+/* Whom the node trusts; the first has signed it. */
+static enum trust trust_of(const struct clusterworld *w, size_t at, const struct strbuf *fresh)
+{
+    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    load(w, at, &cert);
+    const char *found = strstr(cert.authority.data, fresh->data);
+    if (!found)
+        return FORMER_CA;
+    if (found > cert.authority.data)
+        return FORMER_THEN_FRESH;
+    return cert.authority.size > fresh->size ? FRESH_THEN_FORMER : FRESH_CA;
+}
+
+static void until_trust(struct clusterworld *w, size_t count, const struct strbuf *fresh,
+                        enum trust trust)
+{
+    for (size_t i = 0; i < count; i++)
+        CLUSTERWORLD_UNTIL(w, trust_of(w, i, fresh) == trust);
+}
+
+/* With a node that is away when it happens. */
+static void another_authority_cuts_nobody_off(void **state)
+{
+    (void)state;
+    struct clusterworld w;
+    CLEANUP(strbuf_done) struct strbuf fresh = {0};
+    open_two(&w);
+    clusterworld_start(&w, 2);
+    clusterworld_add(&w, 2);
+    CLUSTERWORLD_UNTIL(&w, clusterworld_voters(&w, 0) == 3 && clusterworld_voters(&w, 2) == 3);
+    clusterworld_stop(&w, 2);
+    replace_authority(&w, &fresh);
+    until_trust(&w, 2, &fresh, FORMER_THEN_FRESH);
+
+    clusterworld_start(&w, 2);
+    until_trust(&w, 3, &fresh, FRESH_THEN_FORMER);
+    assert_linked(&w, "after");
+    turnedwall_add_days(1);
+    until_trust(&w, 3, &fresh, FRESH_CA);
+    assert_linked(&w, "later");
+    clusterworld_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(certificates_are_renewed_in_time),
+        cmocka_unit_test(a_damaged_pair_is_replaced),
+        cmocka_unit_test(another_authority_cuts_nobody_off),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* filedesk, over three real nodes: a second copy, the file everywhere, one file an id. */
+#include "tests/support/unit.h"
+
+#include <unistd.h>
+
+#include "cluster/transfer/fileservice.h"
+#include "tests/support/clusterworld.h"
+
+#define ID "ab23456789abcdef0123456789abcdef"
+
+enum { FILE_SIZE = 2 * FILEPULL_PIECE_SIZE + 3 };
+
+static int answered_rc;
+static bool is_answered;
+
+static void note_answer(struct fileservice_ask *ask, void *owner)
+{
+    (void)owner;
+    answered_rc = ask->rc;
+    is_answered = true;
+}
+
+static int ask(struct clusterworld *w, size_t at, enum fileservice_wish wish,
+               const struct filestore_label *label)
+{
+    struct fileservice_ask wanted = {
+        .home = w->home, .wish = wish, .label = *label, .answered = note_answer};
+    memcpy(wanted.id, ID, FILESTORE_ID_SIZE);
+    is_answered = false;
+    fileservice_ask(cluster_files(w->nodes[at].cluster), &wanted);
+    CLUSTERWORLD_UNTIL(w, is_answered);
+    return answered_rc;
+}
+
+static void put(const struct clusterworld *w, size_t at, const struct filestore_label *label)
+{
+    struct filestore_draft draft = {0};
+    char *bytes = mem_zeroed(FILE_SIZE, 1);
+    bytes[FILE_SIZE - 1] = (char)label->origin;
+    assert_int_equal(filestore_create(w->nodes[at].dir.path, SPAN(ID), label, &draft), 0);
+    assert_int_equal(filestore_write(&draft, 0, span_of(bytes, FILE_SIZE)), 0);
+    assert_int_equal(filestore_finish(&draft), 0);
+    free(bytes);
+}
+
+/* The origin of the node's copy as its last byte says it; -1: it has none. */
+static int has(const struct clusterworld *w, size_t at)
+{
+    struct filestore_label label;
+    char last = 0;
+    int fd = -1;
+    if (filestore_open(w->nodes[at].dir.path, SPAN(ID), &label, &fd) < 0)
+        return -1;
+    assert_int_equal(filestore_read(fd, FILE_SIZE - 1, &last, 1), 1);
+    (void)close(fd);
+    return last;
+}
+
+static void open_three(struct clusterworld *w)
+{
+    clusterworld_open(w);
+    clusterworld_start(w, 0);
+    clusterworld_found(w);
+    for (size_t i = 1; i < 3; i++) {
+        clusterworld_start(w, i);
+        clusterworld_add(w, i);
+    }
+    for (size_t i = 0; i < 3; i++)
+        CLUSTERWORLD_UNTIL(w, clusterworld_voters(w, i) == 3);
+}
+
+static void files_are_found_and_kept_apart(void **state)
+{
+    const struct filestore_label first = {FILE_SIZE, 1000, 1, "text/plain"};
+    const struct filestore_label second = {FILE_SIZE, 1000, 2, "text/plain"};
+    struct clusterworld w;
+    (void)state;
+    open_three(&w);
+    assert_int_equal(ask(&w, 1, FILESERVICE_FETCH, &first), ERR_NOT_FOUND);
+
+    put(&w, 0, &first);
+    CLUSTERWORLD_UNTIL(&w, ask(&w, 0, FILESERVICE_SHARE, &first) == 0);
+    assert_int_equal((has(&w, 1) == 1) + (has(&w, 2) == 1), 1);
+    const size_t without = has(&w, 1) == 1 ? 2 : 1, with = 3 - without;
+    put(&w, without, &second);
+    assert_int_equal(ask(&w, without, FILESERVICE_SHARE, &second), ERR_EXISTS);
+    filestore_remove(w.nodes[without].dir.path, SPAN(ID));
+
+    clusterworld_stop(&w, 0);
+    CLUSTERWORLD_UNTIL(&w, ask(&w, without, FILESERVICE_FETCH, &first) == 0);
+    assert_int_equal(has(&w, without), 1);
+    assert_int_equal(has(&w, with), 1);
+    clusterworld_close(&w);
+}
+
+static void every_id_has_its_order(void **state)
+{
+    uint64_t nodes[] = {1, 2, 3, 4}, again[] = {4, 2, 1, 3};
+    unsigned first[5] = {0};
+    (void)state;
+    fileservice_order(SPAN(ID), nodes, 4);
+    fileservice_order(SPAN(ID), again, 4);
+    assert_memory_equal(nodes, again, sizeof(nodes));
+    for (unsigned i = 0; i < 4000; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "%08x", i * 2654435761U);
+        fileservice_order(span_text(id), nodes, 4);
+        first[nodes[0]]++;
+    }
+    for (size_t i = 1; i < 5; i++)
+        assert_in_range(first[i], 800, 1200);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_id_has_its_order),
+        cmocka_unit_test(files_are_found_and_kept_apart),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* fileshelf: files whole or not at all, one an id, and gone when their time is over. */
+#include "tests/support/unit.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/util/err.h"
+#include "cluster/transfer/filestore.h"
+#include "tests/support/tempdir.h"
+
+#define ID    "ab23456789abcdef0123456789abcdef"
+#define OTHER "cd23456789abcdef0123456789abcdef"
+
+static const struct filestore_label label = {5, 1000, 7, "text/plain"};
+
+static int put(const struct tempdir *dir, struct span id, const struct filestore_label *what)
+{
+    struct filestore_draft draft = {0};
+    int rc = filestore_create(dir->path, id, what, &draft);
+    if (rc == 0)
+        rc = filestore_write(&draft, 2, SPAN("llo"));
+    if (rc == 0)
+        rc = filestore_write(&draft, 0, SPAN("he"));
+    return rc < 0 ? rc : filestore_finish(&draft);
+}
+
+static void a_file_is_what_it_was(void **state)
+{
+    struct tempdir dir;
+    struct filestore_label read = {0};
+    char bytes[8] = "";
+    int fd = -1;
+    (void)state;
+    tempdir_make(&dir);
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), ERR_NOT_FOUND);
+    assert_int_equal(put(&dir, SPAN(ID), &label), 0);
+    assert_int_equal(put(&dir, SPAN(ID), &label), ERR_EXISTS);
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), 0);
+    assert_memory_equal(&read, &label, sizeof(label));
+    assert_int_equal(filestore_read(fd, 1, bytes, sizeof(bytes)), 4);
+    assert_string_equal(bytes, "ello");
+    (void)close(fd);
+    filestore_remove(dir.path, SPAN(ID));
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), ERR_NOT_FOUND);
+    tempdir_remove(&dir);
+}
+
+static void a_draft_keeps_others_out_and_leaves_nothing(void **state)
+{
+    struct tempdir dir;
+    struct filestore_draft draft = {0}, other = {0};
+    struct filestore_label read;
+    int fd = -1;
+    (void)state;
+    tempdir_make(&dir);
+    assert_int_equal(filestore_create(dir.path, SPAN(ID), &label, &draft), 0);
+    assert_int_equal(filestore_create(dir.path, SPAN(ID), &label, &other), ERR_EXISTS);
+    filestore_drop(&other);
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), ERR_NOT_FOUND);
+    filestore_drop(&draft);
+    assert_int_equal(put(&dir, SPAN(ID), &label), 0);
+    tempdir_remove(&dir);
+}
+
+static void only_ids_lead_to_files(void **state)
+{
+    static const char *const wrong[] = {"", "../../../../../../../etc/passwd",
+                                        "AB23456789ABCDEF0123456789ABCDEF", ID "0"};
+    struct filestore_draft draft = {0};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(wrong); i++)
+        assert_int_equal(filestore_create("/tmp", span_text(wrong[i]), &label, &draft),
+                         ERR_INVALID);
+}
+
+static void damage_is_seen(void **state)
+{
+    struct tempdir dir;
+    struct filestore_label read;
+    char path[200];
+    int fd = -1;
+    (void)state;
+    tempdir_make(&dir);
+    assert_int_equal(put(&dir, SPAN(ID), &label), 0);
+    (void)snprintf(path, sizeof(path), "%s/uploads/ab/" ID, dir.path);
+    assert_int_equal(truncate(path, FILESTORE_LABEL_SIZE + 4), 0);
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), ERR_CORRUPT);
+    assert_int_equal(truncate(path, 3), 0);
+    assert_int_equal(filestore_open(dir.path, SPAN(ID), &read, &fd), ERR_CORRUPT);
+    tempdir_remove(&dir);
+}
+
+static void old_files_go(void **state)
+{
+    struct tempdir dir;
+    struct filestore_draft draft = {0};
+    struct filestore_label young = label;
+    (void)state;
+    young.created_us = 2000;
+    tempdir_make(&dir);
+    assert_int_equal(put(&dir, SPAN(ID), &label), 0);
+    assert_int_equal(put(&dir, SPAN(OTHER), &young), 0);
+    assert_int_equal(filestore_sweep(dir.path, 0, 0), 0);
+    assert_int_equal(filestore_sweep(dir.path, 1000, 0), 0);
+    assert_int_equal(filestore_sweep(dir.path, 1001, 0), 1);
+    assert_int_equal(put(&dir, SPAN(OTHER), &label), ERR_EXISTS);
+    assert_int_equal(filestore_create(dir.path, SPAN(ID), &label, &draft), 0);
+    (void)close(draft.fd); /* as after a crash */
+    assert_int_equal(filestore_sweep(dir.path, 0, UINT64_MAX), 0);
+    assert_int_equal(put(&dir, SPAN(ID), &label), 0);
+    tempdir_remove(&dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_file_is_what_it_was),
+        cmocka_unit_test(a_draft_keeps_others_out_and_leaves_nothing),
+        cmocka_unit_test(only_ids_lead_to_files),
+        cmocka_unit_test(damage_is_seen),
+        cmocka_unit_test(old_files_go),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

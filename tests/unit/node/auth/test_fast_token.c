@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* fast_token.h over a real store: tokens are given, shown, and what is not theirs refused. */
+#include <openssl/hmac.h>
+
+#include "base/util/base64.h"
+#include "node/auth/fast_token.h"
+#include "tests/support/imworld.h"
+
+#define ALICE "alice@" IMWORLD_DOMAIN
+
+static struct imworld world;
+static struct fast_token *desk;
+static struct fast_token_grant grant;
+static unsigned answer_count;
+static bool has_grant, is_old;
+static enum sasl_exchange_action next_action;
+
+static int desk_setup(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    desk = fast_token_new(world.replica, world.loops[0]);
+    return 0;
+}
+
+static int desk_teardown(void **state)
+{
+    (void)state;
+    imworld_remove(&world);
+    fast_token_free(desk);
+    return 0;
+}
+
+/* ---- One of each ------------------------------------------------------------------------ */
+
+static void desk_issued(const struct fast_token_grant *given, void *arg)
+{
+    (void)arg;
+    has_grant = given != NULL;
+    if (given)
+        grant = *given;
+    answer_count++;
+}
+
+static bool issue(const char *agent, enum hashed_token_kind kind, uint64_t credentials)
+{
+    const unsigned before = answer_count;
+    (void)fast_token_issue(desk, SPAN(ALICE), span_text(agent), kind, credentials, desk_issued,
+                           NULL);
+    assert_int_equal(answer_count, before);
+    IMWORLD_UNTIL(&world, answer_count > before);
+    return has_grant;
+}
+
+static void desk_checked(enum sasl_exchange_action next, bool is_token_old, void *arg)
+{
+    (void)arg;
+    next_action = next;
+    is_old = is_token_old;
+    answer_count++;
+}
+
+struct shown {
+    const char *mechanism, *token, *agent;
+    uint64_t count;
+    bool is_invalidated, is_cancelled;
+};
+
+/* Signs in as alice; returns the condition. */
+static enum sasl_condition show(struct shown t)
+{
+    const struct sasl_exchange_offer offer = {.domain = SPAN(IMWORLD_DOMAIN), .is_tls = true};
+    const struct fast_token_use use = {.user = SPAN(ALICE),
+                                       .agent = span_text(t.agent),
+                                       .count = t.count,
+                                       .is_invalidated = t.is_invalidated};
+    struct strbuf message = {0}, text = {0};
+    struct sasl_exchange x;
+    uint8_t proof[HASHED_TOKEN_KEY_SIZE];
+    const unsigned before = answer_count;
+
+    HMAC(EVP_sha256(), t.token, (int)strlen(t.token), (const unsigned char *)"Initiator", 9,
+         proof, NULL);
+    strbuf_add(&message, SPAN("alice\0"));
+    strbuf_add(&message, span_of(proof, sizeof(proof)));
+    base64_encode(&text, strbuf_span(&message));
+    sasl_exchange_init(&x, &offer);
+    assert_int_equal(sasl_exchange_begin_token(&x, span_text(t.mechanism), strbuf_span(&text)),
+                     SASL_EXCHANGE_NEED_TOKEN);
+    struct token_call *call = fast_token_check(desk, &x, &use, desk_checked, NULL);
+    assert_int_equal(answer_count, before); /* never from inside the call */
+    if (t.is_cancelled)
+        fast_token_cancel(call);
+    else
+        IMWORLD_UNTIL(&world, answer_count > before);
+    const enum sasl_condition condition = x.condition;
+    assert_true(t.is_cancelled ||
+                (next_action == SASL_EXCHANGE_SUCCESS) == (condition == SASL_CONDITION_NONE));
+    sasl_exchange_done(&x);
+    strbuf_done(&message);
+    strbuf_done(&text);
+    return condition;
+}
+
+static enum sasl_condition show_simply(const char *token)
+{
+    return show((struct shown){.mechanism = "HT-SHA-256-NONE", .token = token, .agent = "u1"});
+}
+
+static void put_setting(const char *value)
+{
+    Store__SettingSet set = STORE__SETTING_SET__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    set.name = (char *)"auth.token_days";
+    set.value = (char *)value;
+    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
+    command.setting_set = &set;
+    imworld_commit(&world, &command);
+}
+
+/* ---- Tests ------------------------------------------------------------------------------ */
+
+static void a_token_signs_in(void **state)
+{
+    (void)state;
+    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t now_us = monoclock_wall_us(), days_us = UINT64_C(30 * 86400) * 1000000;
+    assert_true(credentials > 0);
+    assert_int_equal(fast_token_credentials(desk, SPAN("nobody@" IMWORLD_DOMAIN)), 0);
+    assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials + 1)); /* of others by now */
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    assert_true(grant.expires_us >= now_us + days_us);
+    const struct fast_token_grant first = grant;
+    assert_int_equal(show_simply(first.text), SASL_CONDITION_NONE);
+    assert_int_equal(show_simply(first.text), SASL_CONDITION_NONE);
+    assert_false(is_old);
+
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    assert_int_equal(show_simply(first.text), SASL_CONDITION_NONE); /* the new one got lost */
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+    assert_int_equal(show_simply(first.text), SASL_CONDITION_NOT_AUTHORIZED);
+}
+
+static const struct refused_case {
+    const char *name;
+    struct shown shown; /* token NULL: the right one */
+} refused[] = {
+    {"another client", {"HT-SHA-256-NONE", NULL, "u2", 0, false, false}},
+    {"no client", {"HT-SHA-256-NONE", NULL, "", 0, false, false}},
+    {"another token",
+     {"HT-SHA-256-NONE",
+      "0123456789012345678901234567890123456789012345678901234567890123456789ab", "u1", 0,
+      false, false}},
+    {"a short token", {"HT-SHA-256-NONE", "0123456789", "u1", 0, false, false}},
+};
+
+static void refused_case_holds(void **state)
+{
+    const struct refused_case *t = *state;
+    (void)desk_setup(NULL);
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(desk, SPAN(ALICE))));
+    struct shown shown = t->shown;
+    shown.token = shown.token ? shown.token : grant.text;
+    assert_int_equal(show(shown), SASL_CONDITION_NOT_AUTHORIZED);
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+    (void)desk_teardown(NULL);
+}
+
+static void a_token_is_for_its_mechanism(void **state)
+{
+    (void)state;
+    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    assert_true(issue("u1", HASHED_TOKEN_EXPORTER, credentials));
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
+}
+
+static void counts_and_the_last_use(void **state)
+{
+    (void)state;
+    struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .count = 5};
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(desk, SPAN(ALICE))));
+    t.token = grant.text;
+    assert_int_equal(show(t), SASL_CONDITION_NONE);
+    assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED); /* a copy of it */
+    t.count = 6;
+    t.is_invalidated = true;
+    assert_int_equal(show(t), SASL_CONDITION_NONE);
+    t.count = 7;
+    assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED);
+}
+
+static void the_setting_closes_the_desk(void **state)
+{
+    (void)state;
+    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    put_setting("0");
+    assert_false(fast_token_is_open(desk));
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
+    put_setting("1");
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+}
+
+/* Whatever the setting, there is time left in which a client that comes is given another. */
+static void a_token_is_old_before_it_ends(void **state)
+{
+    static const struct {
+        uint64_t life_hours, age_hours;
+        bool want;
+    } rows[] = {
+        {24, 11, false}, {24, 13, true},   {72, 35, false},
+        {72, 37, true},  {720, 71, false}, {720, 73, true},
+    };
+    const uint64_t hour_us = UINT64_C(3600) * 1000000, created_us = 500000 * hour_us;
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
+        if (fast_token_is_old(created_us, created_us + rows[i].life_hours * hour_us,
+                              created_us + rows[i].age_hours * hour_us) != rows[i].want)
+            fail_msg("row %zu", i);
+}
+
+static void nobody_waits_any_more(void **state)
+{
+    (void)state;
+    struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .is_cancelled = true};
+    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    const unsigned before = answer_count;
+    t.token = "none";
+    (void)show(t); /* would ask the log */
+    t.token = grant.text;
+    (void)show(t); /* a first use: a command */
+    fast_token_cancel(fast_token_issue(desk, SPAN(ALICE), SPAN("u3"), HASHED_TOKEN_UNBOUND,
+                                       credentials, desk_issued, NULL));
+    assert_int_equal(answer_count, before);
+    assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
+    assert_int_equal(answer_count, before + 1);
+}
+
+static void the_store_takes_nothing(void **state)
+{
+    (void)state;
+    struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .token = grant.text};
+    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+    replica_close(world.replica);
+    assert_int_equal(show(t), SASL_CONDITION_NONE);
+    t.count = 1;
+    assert_int_equal(show(t), SASL_CONDITION_TEMPORARY_AUTH_FAILURE);
+    t.count = 0;
+    t.token = "another"; /* it may be one that this node has not heard of */
+    assert_int_equal(show(t), SASL_CONDITION_TEMPORARY_AUTH_FAILURE);
+    assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
+}
+
+int main(void)
+{
+    const struct CMUnitTest fixed[] = {
+        cmocka_unit_test_setup_teardown(a_token_signs_in, desk_setup, desk_teardown),
+        cmocka_unit_test_setup_teardown(a_token_is_for_its_mechanism, desk_setup,
+                                        desk_teardown),
+        cmocka_unit_test_setup_teardown(counts_and_the_last_use, desk_setup, desk_teardown),
+        cmocka_unit_test_setup_teardown(the_setting_closes_the_desk, desk_setup, desk_teardown),
+        cmocka_unit_test(a_token_is_old_before_it_ends),
+        cmocka_unit_test_setup_teardown(nobody_waits_any_more, desk_setup, desk_teardown),
+        cmocka_unit_test_setup_teardown(the_store_takes_nothing, desk_setup, desk_teardown),
+    };
+    struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(refused)];
+    memcpy(tests, fixed, sizeof(fixed));
+    for (size_t i = 0; i < COUNT_OF(refused); i++)
+        tests[COUNT_OF(fixed) + i] = (struct CMUnitTest){.name = refused[i].name,
+                                                         .test_func = refused_case_holds,
+                                                         .initial_state = (void *)&refused[i]};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

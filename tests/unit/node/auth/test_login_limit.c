@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <string.h>
+
+#include "node/auth/login_limit.h"
+
+enum { CROWD = 400, A = 1, B = 2 };
+
+/* How many may go in a time, when it is looked at every 5 ms and the worker is
+ * like that. */
+static size_t let_in(struct login_limit *p, uint64_t *now_ms, uint64_t for_ms, uint64_t turn_us,
+                     size_t job_count)
+{
+    size_t count = 0;
+    for (const uint64_t end_ms = *now_ms + for_ms; *now_ms < end_ms; *now_ms += 5) {
+        login_limit_measure(p, turn_us, job_count, *now_ms);
+        while (login_limit_next(p, *now_ms))
+            count++;
+    }
+    return count;
+}
+
+static void without_a_crowd_nobody_waits(void **state)
+{
+    struct login_limit p;
+    struct login_limit_place place = {0};
+    (void)state;
+    login_limit_init(&p, 1000);
+    for (uint64_t now_ms = 1000; now_ms < 3000; now_ms += 4)
+        assert_true(login_limit_join(&p, &place, LOGIN_LIMIT_HANDSHAKE, A, now_ms));
+    assert_int_equal(login_limit_wait_ms(&p, A), 0);
+}
+
+static void every_address_has_its_turn(void **state)
+{
+    static struct login_limit_place many[CROWD], few[3];
+    struct login_limit p;
+    uint64_t now_ms = 1000;
+    (void)state;
+    login_limit_init(&p, now_ms);
+    for (size_t i = 0; i < CROWD; i++)
+        (void)login_limit_join(&p, &many[i], LOGIN_LIMIT_HANDSHAKE, A, now_ms);
+    assert_true(login_limit_wait_ms(&p, A) > 10 * login_limit_wait_ms(&p, B));
+    for (size_t i = 0; i < 3; i++)
+        assert_false(login_limit_join(&p, &few[i], LOGIN_LIMIT_HANDSHAKE, B, now_ms));
+    (void)let_in(&p, &now_ms, 20, 0, 0);
+    assert_false(few[0].is_waiting || few[1].is_waiting || few[2].is_waiting);
+    assert_true(many[CROWD - 1].is_waiting);
+    for (size_t i = 1; i < CROWD; i++) /* and they keep their order */
+        assert_true(many[i].is_waiting || !many[i - 1].is_waiting);
+}
+
+static void who_has_come_far_goes_first(void **state)
+{
+    static struct login_limit_place new[CROWD];
+    struct login_limit_place far = {0}, gone = {0};
+    struct login_limit p;
+    (void)state;
+    login_limit_init(&p, 1000);
+    for (size_t i = 0; i < CROWD; i++)
+        (void)login_limit_join(&p, &new[i], LOGIN_LIMIT_HANDSHAKE, A, 1000);
+    assert_false(login_limit_join(&p, &gone, LOGIN_LIMIT_PASSWORD, A, 1000));
+    assert_false(login_limit_join(&p, &far, LOGIN_LIMIT_PASSWORD, A, 1000));
+    login_limit_leave(&p, &gone);
+    login_limit_leave(&p, &gone);
+    assert_ptr_equal(login_limit_next(&p, 1003), &far);
+    assert_ptr_equal(login_limit_next(&p, 1006),
+                     &new[LOGIN_LIMIT_RATE * LOGIN_LIMIT_BURST_MS / 1000]);
+}
+
+static void the_rate_follows_the_loop(void **state)
+{
+    static const struct {
+        const char *name;
+        uint64_t turn_us;
+        size_t job_count;
+        bool has_crowd;
+        int want; /* sign of the change */
+    } rows[] = {
+        {"it keeps up, and more want in", 1, LOGIN_LIMIT_JOBS, true, 1},
+        {"it keeps up, and nobody waits", 1, 0, false, 0},
+        {"it has no time to spare", 4500, 0, true, -1},
+        {"its turns are long", LOGIN_LIMIT_TURN_US + 1, 0, true, -1},
+        {"passwords wait", 1, LOGIN_LIMIT_JOBS + 1, true, -1},
+        {"its turns are long, for another reason", LOGIN_LIMIT_TURN_US + 1, 0, false, 0},
+    };
+    static struct login_limit_place places[10000];
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct login_limit p;
+        uint64_t now_ms = 1000;
+        memset(places, 0, sizeof(places));
+        login_limit_init(&p, now_ms);
+        for (size_t k = 0; rows[i].has_crowd && k < 10000; k++)
+            (void)login_limit_join(&p, &places[k], LOGIN_LIMIT_HANDSHAKE, k, now_ms);
+        const size_t count = let_in(&p, &now_ms, 1000, rows[i].turn_us, rows[i].job_count);
+        const int change = (p.rate > LOGIN_LIMIT_RATE) - (p.rate < LOGIN_LIMIT_RATE);
+        if (change != rows[i].want || (count > 0) != rows[i].has_crowd)
+            fail_msg("%s: %u let in, now %u", rows[i].name, (unsigned)count, (unsigned)p.rate);
+        (void)let_in(&p, &now_ms, 60000, rows[i].turn_us, rows[i].job_count);
+        assert_in_range(p.rate, LOGIN_LIMIT_RATE_MIN, LOGIN_LIMIT_RATE_MAX);
+    }
+}
+
+static void who_would_wait_for_long_is_known(void **state)
+{
+    static struct login_limit_place places[10000];
+    struct login_limit p;
+    (void)state;
+    login_limit_init(&p, 1000);
+    for (size_t i = 0; i < 10000; i++) {
+        assert_int_equal(login_limit_is_full(&p),
+                         login_limit_wait_ms(&p, A) > LOGIN_LIMIT_WAIT_MS);
+        (void)login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 1000);
+    }
+    assert_true(login_limit_is_full(&p));
+    assert_true(login_limit_wait_ms(&p, B) < 10);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(without_a_crowd_nobody_waits),
+        cmocka_unit_test(every_address_has_its_turn),
+        cmocka_unit_test(who_has_come_far_goes_first),
+        cmocka_unit_test(the_rate_follows_the_loop),
+        cmocka_unit_test(who_would_wait_for_long_is_known),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

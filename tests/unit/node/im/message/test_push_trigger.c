@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* unreached: which messages count, each once, also by who takes over. */
+#include "node/im/message/push_trigger.h"
+
+#include "base/sys/metric.h"
+#include "node/im/core/im_worker.h"
+#include "tests/support/imworld.h"
+
+enum { SOON_MS = 300 };
+#define BOB "bob@" IMWORLD_DOMAIN
+
+static struct imworld world;
+static struct imclient alice, bob;
+
+static int setup(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    world.settings.unreached_ms = SOON_MS;
+    for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
+        im_worker_load_settings(world.im->workers[i]);
+    imclient_bind(&alice, &world, "alice", "x");
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    imworld_remove(&world);
+    imclient_free(&alice);
+    imclient_free(&bob);
+    return 0;
+}
+
+static unsigned unreached_count(void)
+{
+    return (unsigned)metric_value(metric_counter("messages_unreached_total", ""));
+}
+
+/* All that was sent before has been looked at when the last one has. */
+static void await_count(unsigned wanted)
+{
+    IMWORLD_UNTIL(&world, unreached_count() >= wanted);
+    const uint64_t end_ms = monoclock_ms() + 2ULL * SOON_MS;
+    IMWORLD_UNTIL(&world, monoclock_ms() > end_ms);
+    assert_int_equal(unreached_count(), wanted);
+}
+
+static void who_is_away_is_not_reached(void **state)
+{
+    (void)state;
+    const unsigned before = unreached_count();
+    imclient_say(&alice, BOB, "one");
+    imclient_say(&alice, BOB "/gone", "two");
+    imclient_hint(&alice, BOB, "typing");
+    imclient_send(&alice, (struct packet){.kind = PACKET_CHAT,
+                                          .class = PACKET_QUEUE,
+                                          .to = SPAN(BOB),
+                                          .body = SPAN("not for the archive")});
+    await_count(before + 2);
+}
+
+/* One of three is acknowledged in time. */
+static void an_acknowledgement_withdraws_it(void **state)
+{
+    (void)state;
+    const unsigned before = unreached_count();
+    imclient_bind(&bob, &world, "bob", "y");
+    session_enable_acks(bob.session, true);
+    imclient_show(&bob, PRESENCE_AVAILABLE, 0, NULL);
+    imclient_await(&bob, "P " BOB "/y available 0");
+    imclient_say(&alice, BOB, "one");
+    imclient_say(&alice, BOB, "two");
+    imclient_say(&alice, BOB, "three");
+    imclient_await(&bob, "M alice@" IMWORLD_DOMAIN "/x one");
+    assert_int_equal(session_acked(bob.session, (uint32_t)bob.seqs[bob.read - 1]), 0);
+    await_count(before + 2);
+}
+
+static void who_starts_takes_over(void **state)
+{
+    (void)state;
+    const unsigned before = unreached_count();
+    imclient_say(&alice, BOB, "last words");
+    IMWORLD_UNTIL(&world, session_info_safe(alice.session) >= 1 || alice.safe >= 1);
+    imworld_close(&world);
+    imworld_open(&world);
+    await_count(before + 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(who_is_away_is_not_reached, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_acknowledgement_withdraws_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(who_starts_takes_over, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

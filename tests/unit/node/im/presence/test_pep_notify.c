@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who hears of what is published, with real XMPP clients over a real store. */
+#include "tests/support/unit.h"
+
+#include "node/im/core/live_session.h"
+#include "node/im/core/recent_changes.h"
+#include "node/im/presence/pep_notify.h"
+#include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/ext/caps.h"
+#include "tests/support/xmppworld.h"
+
+#define PUBSUB    "http://jabber.org/protocol/pubsub"
+#define ALICE     "alice@" IMWORLD_DOMAIN
+#define BOB       "bob@" IMWORLD_DOMAIN
+#define CAROL     "carol@" IMWORLD_DOMAIN
+#define TEXT_SIZE 4096
+
+static struct imworld world;
+static struct xmppclient alice, phone, bob, carol;
+
+static int eventing_setup(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    imworld_befriend(&world, ALICE, BOB);
+    return 0;
+}
+
+static int eventing_teardown(void **state)
+{
+    (void)state;
+    xmppclient_done(&alice);
+    xmppclient_done(&phone);
+    xmppclient_done(&bob);
+    xmppclient_done(&carol);
+    imworld_remove(&world);
+    return 0;
+}
+
+/* ---- Clients that say what they wish ---------------------------------------------------- */
+
+static const struct disco_identity identities[] = {{"client", "pc", "test"}};
+
+/* wish: one node, or NULL. The real hash of such a client. */
+static void ver_of(const char *wish, struct strbuf *out)
+{
+    char feature[256];
+    const char *features[] = {"urn:xmpp:ping", feature};
+    (void)snprintf(feature, sizeof(feature), "%s+notify", wish ? wish : "");
+    const struct disco_entity entity = {identities, 1, features, wish ? 2 : 1};
+    struct arena arena = {0};
+    assert_true(caps_ver(disco_info(&arena, &entity, SPAN_NONE), SPAN("sha-1"), &arena, out));
+    arena_done(&arena);
+}
+
+static void show(struct xmppclient *c, const char *ver)
+{
+    char text[TEXT_SIZE];
+    (void)snprintf(text, sizeof(text),
+                   "<presence><c xmlns='http://jabber.org/protocol/caps' hash='sha-1' "
+                   "node='urn:test' ver='%s'/></presence>",
+                   ver);
+    xmppclient_send(c, text);
+}
+
+static void describe(struct xmppclient *c, const char *ver, const char *wish)
+{
+    char text[TEXT_SIZE];
+    (void)snprintf(text, sizeof(text),
+                   "<iq type='result' id='caps/sha-1/%s' to='" IMWORLD_DOMAIN
+                   "'><query xmlns='http://jabber.org/protocol/disco#info'><identity "
+                   "category='client' type='pc' name='test'/><feature var='urn:xmpp:ping'/>"
+                   "<feature var='%s+notify'/></query></iq>",
+                   ver, wish);
+    xmppclient_send(c, text);
+}
+
+/* Signs in as a client that wishes one node; asked or not, the server knows it after. */
+static void enter(struct xmppclient *c, const char *user, const char *resource,
+                  const char *wish)
+{
+    struct strbuf ver = {0};
+    ver_of(wish, &ver);
+    xmppclient_open(c, &world, user);
+    xmppclient_bind(c, resource);
+    show(c, ver.data);
+    xmppclient_settle(c);
+    if (strstr(c->wire.data, "id='caps/"))
+        describe(c, ver.data, wish);
+    xmppclient_settle(c);
+    strbuf_done(&ver);
+}
+
+static void ask(struct xmppclient *c, const char *type, const char *to, const char *ns,
+                const char *payload)
+{
+    char text[TEXT_SIZE + 256]; /* a payload with what is around it */
+    (void)snprintf(text, sizeof(text),
+                   "<iq type='%s' id='q'%s%s%s><pubsub xmlns='" PUBSUB "%s'>%s</pubsub></iq>",
+                   type, to ? " to='" : "", to ? to : "", to ? "'" : "", ns, payload);
+    xmppclient_send(c, text);
+    xmppclient_wants(c, "id='q'");
+}
+
+/* model: an access model, or NULL. */
+static void publish(struct xmppclient *c, const char *node, const char *id, const char *text,
+                    const char *model)
+{
+    char payload[TEXT_SIZE], options[TEXT_SIZE / 2] = "";
+    if (model)
+        (void)snprintf(options, sizeof(options),
+                       "<publish-options><x xmlns='jabber:x:data' type='submit'><field "
+                       "var='pubsub#access_model'><value>%s</value></field></x>"
+                       "</publish-options>",
+                       model);
+    (void)snprintf(payload, sizeof(payload),
+                   "<publish node='%s'><item id='%s'><t xmlns='urn:t'>%s</t></item></publish>"
+                   "%s",
+                   node, id, text, options);
+    ask(c, "set", NULL, "", payload);
+}
+
+/* What was proposed until now is in the log, and both workers have dealt with it. */
+static void settle_all(void)
+{
+    struct xmppclient *all[] = {&alice, &phone, &bob, &carol};
+    imworld_set(&world, "fence", "");
+    for (int round = 0; round < 3; round++)
+        for (size_t i = 0; i < COUNT_OF(all); i++)
+            if (all[i]->line)
+                xmppclient_settle(all[i]);
+}
+
+static unsigned times(const struct xmppclient *c, const char *text)
+{
+    unsigned count = 0;
+    for (const char *at = c->wire.data; at && (at = strstr(at, text)); at++)
+        count++;
+    return count;
+}
+
+/* ---- Tests ------------------------------------------------------------------------------ */
+
+static void contact_and_own_devices_hear_what_they_wish(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "tune");
+    enter(&phone, "alice", "phone", "other");
+    enter(&bob, "bob", "x", "tune");
+    enter(&carol, "carol", "x", "tune");
+    publish(&alice, "tune", "1", "la", NULL);
+    xmppclient_wants(&bob, "<message from='" ALICE "' to='" BOB
+                           "/x' type='headline'><event xmlns='" PUBSUB
+                           "#event'><items node='tune'><item "
+                           "id='1'><t xmlns='urn:t'>la</t></item></items></event></message>");
+    settle_all();
+    assert_int_equal(times(&alice, ">la<"), 1);
+    assert_int_equal(times(&phone, ">la<"), 0); /* it wishes another node */
+    assert_int_equal(times(&carol, ">la<"), 0); /* she does not know alice */
+    ask(&alice, "set", NULL, "", "<retract node='tune'><item id='1'/></retract>");
+    xmppclient_wants(&bob, "<items node='tune'><retract id='1'/></items>");
+    ask(&alice, "set", NULL, "#owner", "<delete node='tune'/>");
+    xmppclient_wants(&bob, "<delete node='tune'/>");
+}
+
+static void last_item_comes_with_the_first_presence(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    publish(&alice, "tune", "1", "first", NULL);
+    publish(&alice, "tune", "2", "last", NULL);
+    publish(&alice, "secret", "1", "hidden", "whitelist");
+    enter(&bob, "bob", "x", "tune");
+    settle_all();
+    assert_int_equal(times(&bob, ">last<"), 1);
+    assert_int_equal(times(&bob, ">first<"), 0);
+    assert_int_equal(times(&bob, "<delay xmlns="), 1);
+    struct strbuf ver = {0};
+    ver_of("tune", &ver);
+    show(&bob, ver.data); /* no news */
+    settle_all();
+    assert_int_equal(times(&bob, ">last<"), 1);
+    xmppclient_send(&bob, "<presence type='unavailable'/>");
+    show(&bob, ver.data); /* he comes anew */
+    settle_all();
+    assert_int_equal(times(&bob, ">last<"), 2);
+    strbuf_done(&ver);
+}
+
+static void subscriber_hears_of_an_open_node(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&carol, "carol", "x", "tune"); /* she does not know alice */
+    publish(&alice, "tune", "1", "la", "open");
+    ask(&carol, "set", ALICE, "", "<subscribe node='tune' jid='carol@" IMWORLD_DOMAIN "'/>");
+    publish(&alice, "tune", "2", "lo", NULL);
+    xmppclient_wants(&carol, ">lo<");
+    settle_all();
+    assert_int_equal(times(&carol, ">la<"), 0);
+    ask(&carol, "set", ALICE, "", "<unsubscribe node='tune' jid='carol@" IMWORLD_DOMAIN "'/>");
+    publish(&alice, "tune", "3", "lu", NULL);
+    settle_all();
+    assert_int_equal(times(&carol, ">lu<"), 0);
+}
+
+/* XEP-0402, #compat-pep: rooms that a new client makes, for one that knows all as one item. */
+static void old_clients_hear_of_rooms(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&phone, "alice", "phone", "storage:bookmarks");
+    ask(&alice, "set", NULL, "",
+        "<publish node='urn:xmpp:bookmarks:1'><item id='r@c.example'><conference "
+        "xmlns='urn:xmpp:bookmarks:1' name='R'/></item></publish>");
+    xmppclient_wants(&phone, "<items node='storage:bookmarks'><item id='current'><storage "
+                             "xmlns='storage:bookmarks'><conference jid='r@c.example'");
+    enter(&carol, "alice", "late", "storage:bookmarks");
+    xmppclient_wants(&carol, "<conference jid='r@c.example'");
+    ask(&alice, "set", NULL, "",
+        "<retract node='urn:xmpp:bookmarks:1'><item id='r@c.example'/></retract>");
+    xmppclient_wants(&phone, "<item id='current'><storage xmlns='storage:bookmarks'/></item>");
+    assert_int_equal(times(&alice, "storage:bookmarks"), 0);
+}
+
+static void server_asks_once(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "tune");
+    assert_int_equal(times(&alice, "id='caps/"), 1);
+    settle_all();
+    enter(&bob, "bob", "x", "tune");
+    assert_int_equal(times(&bob, "id='caps/"), 0);
+    publish(&alice, "tune", "1", "la", NULL);
+    xmppclient_wants(&bob, ">la<");
+}
+
+/* XEP-0115, 7.2: one client lies about what a hash stands for; the others are not harmed. */
+static void liar_speaks_for_itself(void **state)
+{
+    (void)state;
+    struct strbuf ver = {0};
+    ver_of("tune", &ver);
+    xmppclient_open(&carol, &world, "carol");
+    xmppclient_bind(&carol, "x");
+    show(&carol, ver.data);
+    xmppclient_wants(&carol, "id='caps/sha-1/");
+    describe(&carol, ver.data, "nothing");
+    settle_all();
+    enter(&bob, "bob", "x", "tune");
+    assert_int_equal(times(&bob, "id='caps/"), 1);
+    enter(&alice, "alice", "desk", "tune");
+    publish(&alice, "tune", "1", "la", NULL);
+    xmppclient_wants(&bob, ">la<");
+    strbuf_done(&ver);
+}
+
+static void events_wait_for_the_answer(void **state)
+{
+    (void)state;
+    struct strbuf ver = {0};
+    ver_of("tune", &ver);
+    enter(&alice, "alice", "desk", "x");
+    xmppclient_open(&bob, &world, "bob");
+    xmppclient_bind(&bob, "x");
+    show(&bob, ver.data);
+    xmppclient_wants(&bob, "id='caps/sha-1/");
+    publish(&alice, "tune", "1", "la", NULL);
+    publish(&alice, "other", "1", "lo", NULL);
+    settle_all();
+    assert_int_equal(times(&bob, ">la<"), 0);
+    describe(&bob, ver.data, "tune");
+    settle_all();
+    assert_int_equal(times(&bob, ">la<"), 1);
+    assert_int_equal(times(&bob, ">lo<"), 0);
+    strbuf_done(&ver);
+}
+
+static void inactive_client_gets_the_newest(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&bob, "bob", "x", "tune");
+    xmppclient_send(&bob, "<inactive xmlns='urn:xmpp:csi:0'/>");
+    publish(&alice, "tune", "now", "one", NULL);
+    publish(&alice, "tune", "now", "two", NULL);
+    publish(&alice, "tune", "now", "three", NULL);
+    for (int i = 0; i < 100; i++)
+        imworld_turn(&world);
+    assert_int_equal(times(&bob, "#event"), 0);
+    xmppclient_send(&bob, "<active xmlns='urn:xmpp:csi:0'/>");
+    xmppclient_wants(&bob, ">three<");
+    settle_all();
+    assert_int_equal(times(&bob, "#event"), 1);
+}
+
+static void who_is_blocked_hears_nothing(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&bob, "bob", "x", "tune");
+    xmppclient_send(&alice, "<iq type='set' id='b'><block xmlns='urn:xmpp:blocking'><item "
+                            "jid='" BOB "'/></block></iq>");
+    xmppclient_wants(&alice, "id='b'");
+    publish(&alice, "tune", "1", "la", "open");
+    settle_all();
+    assert_int_equal(times(&bob, ">la<"), 0);
+    ask(&bob, "get", ALICE, "", "<items node='tune'/>");
+    xmppclient_wants(&bob, "service-unavailable");
+}
+
+static void new_friend_is_told_the_last_item(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&carol, "carol", "x", "tune");
+    publish(&alice, "tune", "1", "la", NULL);
+    settle_all();
+    assert_int_equal(times(&carol, ">la<"), 0);
+    imworld_befriend(&world, CAROL, ALICE);
+    xmppclient_wants(&carol, ">la<");
+    settle_all();
+    assert_int_equal(times(&carol, ">la<"), 1);
+}
+
+static void previous_id(const struct xmppclient *c, char id[64])
+{
+    const char *at = strstr(c->wire.data, "<enabled ");
+    assert_non_null(at);
+    at = strstr(at, " id='");
+    assert_non_null(at);
+    (void)snprintf(id, 64, "%.*s", (int)strcspn(at + 5, "'"), at + 5);
+}
+
+/* The connection is lost and the session goes on: what was missed comes, nothing again. */
+static void resumed_client_hears_nothing_twice(void **state)
+{
+    (void)state;
+    char id[64], text[256];
+    struct xmppclient again = {0};
+    enter(&alice, "alice", "desk", "x");
+    publish(&alice, "tune", "1", "before", NULL);
+    xmppclient_open(&bob, &world, "bob");
+    xmppclient_bind(&bob, "x");
+    xmppclient_send(&bob, "<enable xmlns='urn:xmpp:sm:3' resume='true'/>");
+    xmppclient_wants(&bob, "<enabled ");
+    struct strbuf ver = {0};
+    ver_of("tune", &ver);
+    show(&bob, ver.data);
+    xmppclient_wants(&bob, "id='caps/");
+    describe(&bob, ver.data, "tune");
+    xmppclient_wants(&bob, ">before<");
+    xmppclient_settle(&bob);
+    previous_id(&bob, id);
+    const unsigned h =
+        times(&bob, "<iq ") + times(&bob, "<presence ") + times(&bob, "<message ");
+    xmppclient_leave(&bob, false);
+    publish(&alice, "tune", "2", "meanwhile", NULL);
+    xmppclient_open(&again, &world, "bob");
+    (void)snprintf(text, sizeof(text), "%s", id);
+    stream_channel_resume(again.line, span_text(text), h);
+    IMWORLD_UNTIL(&world, again.answer_count > 0);
+    assert_int_equal(again.answer, STREAM_CHANNEL_RESUMED);
+    xmppclient_wants(&again, ">meanwhile<");
+    show(&again, ver.data);
+    xmppclient_settle(&again);
+    assert_int_equal(times(&again, ">before<"), 0);
+    assert_int_equal(times(&again, ">meanwhile<"), 1);
+    strbuf_done(&ver);
+    xmppclient_done(&again);
+}
+
+/* XEP-0398: the hash of the avatar is in every presence, and changes with it. */
+static void presence_names_the_avatar(void **state)
+{
+    (void)state;
+    static const char hash[] = "589c22335a381f122d129225f5c0ba3056ed5811";
+    char payload[TEXT_SIZE], wanted[256];
+    enter(&alice, "alice", "desk", "x");
+    enter(&bob, "bob", "x", "y");
+    assert_int_equal(times(&bob, "vcard-temp:x:update"), 0);
+    (void)snprintf(
+        payload, sizeof(payload),
+        "<publish node='urn:xmpp:avatar:metadata'><item id='%s'><metadata "
+        "xmlns='urn:xmpp:avatar:metadata'><info id='%s' bytes='3'/></metadata></item>"
+        "</publish>",
+        hash, hash);
+    ask(&alice, "set", NULL, "", payload);
+    (void)snprintf(wanted, sizeof(wanted),
+                   "<x xmlns='vcard-temp:x:update'><photo>%s</photo></x>", hash);
+    xmppclient_wants(&bob, wanted);
+    xmppclient_send(&alice, "<presence><show>away</show></presence>");
+    xmppclient_wants(&bob, "<show>away</show>");
+    xmppclient_wants(&bob, wanted);
+    settle_all();
+    assert_int_equal(times(&bob, wanted), 2);
+}
+
+/* ---- What a node remembers for who goes on there ---------------------------------------- */
+
+static void newest_events_are_remembered(void **state)
+{
+    (void)state;
+    struct live_session l = {0};
+    assert_false(live_session_has_event(&l, 1, UINT64_MAX));
+    for (uint64_t number = LIVE_SESSION_EVENTS_MAX + 1; number > 0;
+         number--) /* the newest first */
+        live_session_add_event(&l, number, 100 + number);
+    assert_false(
+        live_session_has_event(&l, 1, UINT64_MAX)); /* there was room for all but the oldest */
+    assert_true(live_session_has_event(&l, 2, 102));
+    assert_false(live_session_has_event(&l, 2, 101)); /* the client does not have that stanza */
+    live_session_add_event(&l, 2, 200);               /* it was sent again */
+    assert_false(live_session_has_event(&l, 2, 102));
+    live_session_add_event(&l, 50, 300);
+    assert_true(live_session_has_event(&l, 50, 300));
+    assert_false(live_session_has_event(&l, 2, UINT64_MAX));
+    live_session_done(&l);
+}
+
+static void count_row(const Store__FeedRow *row, void *arg)
+{
+    uint64_t *last = arg;
+    assert_true(row->item_number > *last);
+    *last = row->item_number;
+}
+
+static void latest_changes_are_remembered(void **state)
+{
+    (void)state;
+    struct recent_changes r = {0};
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    uint64_t last = 0;
+    assert_true(recent_changes_each_item(&r, 0, count_row, &last));
+    for (uint64_t index = 1; index <= RECENT_CHANGES_ITEMS_MAX; index++) {
+        row.item_number = index;
+        recent_changes_published(&r, index, &row);
+    }
+    assert_true(recent_changes_each_item(&r, 0, count_row, &last));
+    assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX);
+    row.item_number++;
+    recent_changes_published(&r, row.item_number, &row);
+    last = 0;
+    assert_false(
+        recent_changes_each_item(&r, 0, count_row, &last)); /* the first is forgotten */
+    assert_int_equal(last, 0);
+    last = RECENT_CHANGES_ITEMS_MAX;
+    assert_true(recent_changes_each_item(&r, RECENT_CHANGES_ITEMS_MAX, count_row, &last));
+    assert_int_equal(last, RECENT_CHANGES_ITEMS_MAX + 1);
+    recent_changes_done(&r);
+}
+
+#define EVENTING_TEST(f) cmocka_unit_test_setup_teardown(f, eventing_setup, eventing_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        EVENTING_TEST(contact_and_own_devices_hear_what_they_wish),
+        EVENTING_TEST(last_item_comes_with_the_first_presence),
+        EVENTING_TEST(subscriber_hears_of_an_open_node),
+        EVENTING_TEST(old_clients_hear_of_rooms),
+        EVENTING_TEST(server_asks_once),
+        EVENTING_TEST(liar_speaks_for_itself),
+        EVENTING_TEST(events_wait_for_the_answer),
+        EVENTING_TEST(inactive_client_gets_the_newest),
+        EVENTING_TEST(who_is_blocked_hears_nothing),
+        EVENTING_TEST(new_friend_is_told_the_last_item),
+        EVENTING_TEST(resumed_client_hears_nothing_twice),
+        EVENTING_TEST(presence_names_the_avatar),
+        cmocka_unit_test(newest_events_are_remembered),
+        cmocka_unit_test(latest_changes_are_remembered),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* gates, on three nodes: who is outside is reached from all of them, at one or several. */
+#include "node/im/remote/remote_domain.h"
+
+#include "replication/read/read_archive.h"
+#include "tests/support/outsider.h"
+
+static uint64_t archived(struct test *t, const char *user)
+{
+    const struct read_archive_query all = {0};
+    uint64_t count = 0;
+    assert_int_equal(read_archive_count(replica_view(t->c.nodes[N1].replica), span_text(user),
+                                        &all, 10, &count),
+                     0);
+    return count;
+}
+
+static void one_that_is_away_or_unknown(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imclient_request(&t->a, CONTACT, "unknown");
+    imclient_await(&t->a, "E unknown remote-server-not-found");
+    outsider_allow(&t->c.nodes[N1]);
+    imclient_request(&t->a, CONTACT, "away");
+    imclient_await(&t->a, "E away remote-server-timeout");
+    imclient_say(&t->a, GATE, "not kept");
+    imclient_await(&t->a, "E not kept remote-server-timeout");
+    assert_int_equal(archived(t, ALICE), 0);
+}
+
+static void talks_from_another_node(void **state)
+{
+    struct test *t = *state;
+    struct outsider o;
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    imclient_say(&t->a, CONTACT, "there?");
+    outsider_await(&o, "M " ALICE "/x there?");
+    outsider_say(&o, PACKET_PASS, ALICE "/x", "live");
+    imclient_await(&t->a, "M " CONTACT " live");
+    outsider_say(&o, PACKET_KEEP, ALICE, "kept");
+    imclient_await(&t->a, "M " CONTACT " kept");
+    assert_int_equal(archived(t, ALICE), 2);
+    outsider_say(&o, PACKET_KEEP, "nobody@" IMWORLD_DOMAIN, "lost");
+    outsider_await(&o, "M " CONTACT " lost service-unavailable");
+    imclient_show(&t->a, PRESENCE_AVAILABLE, 0, CONTACT);
+    outsider_await(&o, "P " ALICE "/x " CONTACT " available");
+    session_close(t->a.session);
+    outsider_await(&o, "P " ALICE "/x " CONTACT " unavailable");
+    outsider_close(&o);
+}
+
+/* What is kept takes the way through the log, what is not a shorter one, and each waits for the
+ * other (M2). */
+static void keeps_the_order_of_what_it_is_sent(void **state)
+{
+    enum { LINES = 40 };
+    struct test *t = *state;
+    struct outsider o;
+    char text[16], line[64];
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    for (int i = 0; i < LINES; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        if (i % 2)
+            imclient_hint(&t->a, CONTACT, text);
+        else
+            imclient_say(&t->a, CONTACT, text);
+    }
+    for (int i = 0; i < LINES; i++) {
+        (void)snprintf(line, sizeof(line), "M " ALICE "/x %d", i);
+        outsider_await(&o, line);
+    }
+    outsider_close(&o);
+}
+
+static void carbons_show_what_was_sent_outside(void **state)
+{
+    struct test *t = *state;
+    struct outsider o;
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->a2, N3, "alice", "y");
+    session_set_carbons(t->a2.session, true);
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    imclient_say(&t->a, CONTACT, "there?");
+    outsider_await(&o, "M " ALICE "/x there?");
+    imclient_await(&t->a2, "M " ALICE "/x there? [sent]");
+    outsider_close(&o);
+}
+
+static void a_second_connection_takes_over(void **state)
+{
+    struct test *t = *state;
+    struct outsider first, second, third;
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_open(&first, &t->c.nodes[N2]);
+    outsider_open(&second, &t->c.nodes[N3]);
+    outsider_open(&third, &t->c.nodes[N2]);
+    assert_true(first.is_replaced && !second.is_replaced);
+    outsider_close(&first);
+    outsider_reach(&t->a);
+    imclient_say(&t->a, CONTACT, "one of you");
+    outsider_await(&third, "M " ALICE "/x one of you");
+    assert_false(outsider_knows(&second, "one of you"));
+    outsider_close(&third);
+    imclient_say(&t->a, CONTACT, "the other");
+    outsider_await(&second, "M " ALICE "/x the other");
+    outsider_close(&second);
+}
+
+/* Nobody knows yet that the serving one is dead: what is sent meanwhile is not lost. */
+static void what_was_under_way_waits_for_the_next(void **state)
+{
+    struct test *t = *state;
+    struct outsider dead, next;
+    outsider_allow(&t->c.nodes[N1]);
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_open(&dead, &t->c.nodes[N2]);
+    outsider_open(&next, &t->c.nodes[N3]);
+    outsider_reach(&t->a);
+    imclient_say(&t->a, CONTACT, "before");
+    outsider_await(&dead, "M " ALICE "/x before");
+    t->c.is_dead[N2] = true;
+    imcluster_ring(&t->c);
+    imclient_say(&t->a, CONTACT, "1");
+    imclient_say(&t->a, CONTACT, "2");
+    IMWORLD_UNTIL(&t->c.nodes[N1], archived(t, ALICE) == 3);
+    assert_false(outsider_knows(&next, "M "));
+    imcluster_kill(&t->c, N2);
+    outsider_await(&next, "M " ALICE "/x 1");
+    outsider_await(&next, "M " ALICE "/x 2");
+    imcluster_heal(&t->c, N2);
+    outsider_close(&dead);
+    outsider_close(&next);
+}
+
+/* What the administrator says of messages holds for those from outside, too. */
+static void messages_from_outside_obey_the_settings(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    struct outsider o;
+    w->settings.has_archive = w->settings.has_offline = false;
+    outsider_allow(w); /* a setting changes, so all are read again */
+    outsider_open(&o, w);
+    IMWORLD_UNTIL(w, !im_worker_settings(im_worker_of(w->im, SPAN(GATE)))->has_archive);
+    outsider_say(&o, PACKET_KEEP, BOB, "anybody?");
+    outsider_await(&o, "M " CONTACT " anybody? service-unavailable");
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    outsider_say(&o, PACKET_KEEP, ALICE, "off the record");
+    imclient_await(&t->a, "M " CONTACT " off the record");
+    imclient_say(&t->a, CONTACT, "neither is this");
+    outsider_await(&o, "M " ALICE "/x neither is this");
+    assert_int_equal(archived(t, ALICE), 0);
+    outsider_close(&o);
+}
+
+/* A component may write to as many domains as it likes. */
+static void nothing_is_remembered_of_domains_that_nobody_serves(void **state)
+{
+    struct test *t = *state;
+    struct im *im = t->c.nodes[N1].im;
+    const struct span nowhere = SPAN("nowhere.test");
+    struct outsider o;
+    outsider_allow(&t->c.nodes[N1]);
+    outsider_open(&o, &t->c.nodes[N1]);
+    outsider_say(&o, PACKET_PASS, "x@nowhere.test", "hello");
+    outsider_await(&o, "M " CONTACT " hello remote-server-not-found");
+    assert_null(hashmap_find(&im_worker_of(im, nowhere)->gates, nowhere));
+    outsider_close(&o);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(one_that_is_away_or_unknown),
+        CASE(talks_from_another_node),
+        CASE(keeps_the_order_of_what_it_is_sent),
+        CASE(carbons_show_what_was_sent_outside),
+        CASE(a_second_connection_takes_over),
+        CASE(what_was_under_way_waits_for_the_next),
+        CASE(messages_from_outside_obey_the_settings),
+        CASE(nothing_is_remembered_of_domains_that_nobody_serves),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* passage: between two nodes people read in the order in which was written, also when one of
+ * the two ways is slow. */
+#include "node/im/stream/order_barrier.h"
+
+#include "base/util/cleanup.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/im_lifecycle.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/sync/im_peer.h"
+#include "node/im/sync/live_send.h"
+#include "tests/support/outsider.h"
+#include "tests/support/turnedclock.h"
+
+/* Alice and a second client of hers; Bob at another node, Carol beside Alice. */
+static void gather(struct test *t)
+{
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->a2, N3, "alice", "z");
+    session_set_carbons(t->a2.session, true);
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imcluster_sign_in(&t->c, &t->carol, N1, "carol", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+}
+
+static void write_on_a_slow_way(struct test *t)
+{
+    gather(t);
+    t->c.is_slow = true;
+    imclient_hint(&t->a, BOB, "live");
+    imclient_say(&t->a, BOB, "kept");
+}
+
+/* What Carol says to the client comes through the log, after all that was to come before. */
+static void let_the_log_go_on(struct test *t, struct imclient *c)
+{
+    char line[] = "M " CAROL "/y log 0";
+    for (int i = 0; i < 3; i++) {
+        line[sizeof(line) - 2] = (char)('0' + i);
+        imclient_say(&t->carol, c->user, strstr(line, "log"));
+        imclient_await(c, line);
+    }
+}
+
+static void a_message_waits_for_the_live_one_before_it(void **state)
+{
+    struct test *t = *state;
+    write_on_a_slow_way(t);
+    let_the_log_go_on(t, &t->b);
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x kept"), 0);
+    imcluster_hurry(&t->c);
+    imclient_await(&t->b, "M " ALICE "/x live");
+    imclient_await(&t->b, "M " ALICE "/x kept");
+    IMWORLD_UNTIL(t->a.w, (uint32_t)t->a.safe == 3); /* presence, too */
+}
+
+static void messages_to_others_do_not_wait(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    t->c.is_slow = true;
+    imclient_hint(&t->a, BOB, "live");
+    imclient_say(&t->a, CAROL, "kept");
+    imclient_await(&t->carol, "M " ALICE "/x kept");
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x live"), 0);
+    imcluster_hurry(&t->c);
+    imclient_await(&t->b, "M " ALICE "/x live");
+}
+
+static void nobody_waits_for_long(void **state)
+{
+    struct test *t = *state;
+    write_on_a_slow_way(t);
+    let_the_log_go_on(t, &t->b);
+    turnedclock_add(ORDER_BARRIER_MS);
+    imclient_await(&t->b, "M " ALICE "/x kept");
+    imclient_hint(&t->a, BOB, "live 2");
+    turnedclock_add(ORDER_BARRIER_MS);
+    imclient_say(&t->a, BOB, "long after it");
+    imclient_await(&t->b, "M " ALICE "/x long after it");
+    imcluster_hurry(&t->c);
+}
+
+static void who_has_signed_off_has_said_it_all(void **state)
+{
+    struct test *t = *state;
+    write_on_a_slow_way(t);
+    session_close(t->a.session);
+    let_the_log_go_on(t, &t->b);
+    imcluster_hurry(&t->c);
+    imclient_await(&t->b, "M " ALICE "/x live");
+    imclient_await(&t->b, "M " ALICE "/x kept");
+}
+
+/* Carbons take the same two ways. */
+static void ones_other_clients_are_shown_the_same(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    t->c.is_slow = true;
+    imclient_send(&t->a, (struct packet){.kind = PACKET_CHAT,
+                                         .class = PACKET_PASS,
+                                         .is_carbon_sent = true,
+                                         .to = SPAN(CAROL),
+                                         .body = SPAN("live")});
+    imclient_say(&t->a, CAROL, "kept");
+    let_the_log_go_on(t, &t->a2);
+    assert_int_equal(imclient_times(&t->a2, "M " ALICE "/x kept [sent]"), 0);
+    imcluster_hurry(&t->c);
+    imclient_await(&t->a2, "M " ALICE "/x live [sent]");
+    imclient_await(&t->a2, "M " ALICE "/x kept [sent]");
+}
+
+static void it_holds_for_those_outside(void **state)
+{
+    struct test *t = *state;
+    struct outsider o;
+    gather(t);
+    outsider_allow(&t->c.nodes[N1]);
+    outsider_open(&o, &t->c.nodes[N2]);
+    outsider_reach(&t->a);
+    t->c.is_slow = true;
+    outsider_say(&o, PACKET_PASS, ALICE, "live");
+    outsider_say(&o, PACKET_KEEP, ALICE, "kept");
+    imclient_hint(&t->a, CONTACT, "live");
+    imclient_say(&t->a, CONTACT, "kept");
+    let_the_log_go_on(t, &t->a);
+    assert_int_equal(imclient_times(&t->a, "M " CONTACT " kept"), 0);
+    assert_false(outsider_knows(&o, "kept"));
+    imcluster_hurry(&t->c);
+    imclient_await(&t->a, "M " CONTACT " live");
+    imclient_await(&t->a, "M " CONTACT " kept");
+    outsider_await(&o, "M " ALICE "/x live");
+    outsider_await(&o, "M " ALICE "/x kept");
+    outsider_close(&o);
+}
+
+/* The worker has time for all that it can do now. */
+static void turn_alone(struct imworld *w)
+{
+    for (int i = 0; i < 50 * IMWORLD_WORKERS; i++)
+        (void)uv_run(loop_uv(w->loops[i % IMWORLD_WORKERS]), UV_RUN_NOWAIT);
+}
+
+static bool has_question(const struct session *s)
+{
+    for (const struct pending_op *work = s->works; work; work = work->next)
+        if (work->passage.out)
+            return true;
+    return false;
+}
+
+/* One node hangs. Those at others wait for it once, however much is written. */
+static void a_slow_node_holds_nobody_up_for_long(void **state)
+{
+    struct test *t = *state;
+    write_on_a_slow_way(t);
+    turn_alone(t->a.w);
+    turnedclock_add(LIVE_SEND_SLOW_MS + 1);
+    const uint64_t from_ms = monoclock_ms();
+    for (int i = 0; i < 5; i++) {
+        imclient_hint(&t->a, BOB, "live");
+        imclient_say(&t->a, BOB, "kept");
+    }
+    imclient_say(&t->a, CAROL, "to another");
+    imclient_await(&t->carol, "M " ALICE "/x to another");
+    assert_true(monoclock_ms() < from_ms + 3ULL * ORDER_BARRIER_MS); /* not once for each */
+    imcluster_hurry(&t->c);
+}
+
+/* Once the live stanza is there, the messages after it do not wait for what strangers say. */
+static void only_the_first_message_waits(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    t->c.is_slow = true;
+    imclient_hint(&t->a, BOB, "live");
+    imclient_say(&t->a, BOB, "1");
+    imclient_say(&t->a, BOB, "2");
+    turn_alone(t->a.w);
+    imclient_hint(&t->carol, BOB, "live"); /* by the same way */
+    turn_alone(t->a.w);
+    imcluster_carry_one(&t->c);
+    imclient_await(&t->b, "M " ALICE "/x 1");
+    assert_false(has_question(t->a.session));
+    imclient_await(&t->b, "M " ALICE "/x 2");
+    assert_int_equal(imclient_times(&t->b, "M " CAROL "/y live"), 0);
+    imcluster_hurry(&t->c);
+}
+
+/* What has no carbons does not wait for the sender's other clients. */
+static void requests_are_not_shown_to_other_clients(void **state)
+{
+    struct test *t = *state;
+    gather(t);
+    t->c.is_slow = true;
+    imclient_hint(&t->carol, ALICE "/z", "live"); /* on its way to the node of that client */
+    turn_alone(t->a.w);
+    imclient_request(&t->a, CAROL "/y", "live");
+    imclient_say(&t->a, CAROL, "kept");
+    turn_alone(t->a.w);
+    assert_false(has_question(t->a.session));
+    imclient_await(&t->carol, "M " ALICE "/x kept");
+    imcluster_hurry(&t->c);
+}
+
+/* Bob's node is behind: a live stanza waits there for the log. Before the worker looks at the
+ * feed, news of a session comes that may not overtake it. */
+static void news_do_not_lead_past_a_live_stanza(void **state)
+{
+    struct test *t = *state;
+    CLEANUP(strbuf_done) struct strbuf said = {0}, news = {0};
+    struct imworld *w = &t->c.nodes[N2];
+    gather(t);
+    turn_alone(t->a.w);
+    const uint64_t next = replica_applied(w->replica) + 20; /* others have things to say, too */
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT,
+                                                   .class = PACKET_PASS,
+                                                   .from = SPAN(ALICE "/x"),
+                                                   .to = SPAN(BOB "/y"),
+                                                   .body = SPAN("live")});
+    live_session_pack_packet(&t->b.session->live, p, PACKET_WRAP_NONE, next, &said);
+    packet_unref(p);
+    im_peer_said(w->im, 1, strbuf_span(&said));
+    turn_alone(w);
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x live"), 0);
+    while (replica_applied(w->replica) < next) {
+        imclient_say(&t->a, CAROL, "m");
+        imclient_await_stored(&t->a);
+    }
+    imclient_say(&t->a, BOB, "kept");
+    imclient_await_stored(&t->a);
+    live_session_pack(&t->a2.session->live, NULL,
+                      (struct live_session_after){.index = replica_applied(w->replica)}, &news);
+    im_peer_said(w->im, 3, strbuf_span(&news));
+    imclient_await(&t->b, "M " ALICE "/x live");
+    imclient_await(&t->b, "M " ALICE "/x kept");
+}
+
+/* While it waits its node stops, and nobody leads. */
+static void its_worker_ends(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    write_on_a_slow_way(t);
+    turn_alone(w);
+    for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
+        im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
+    degraded_mode_begin(&im_worker_of(w->im, SPAN(ALICE))->outage); /* so says an answer */
+    imcluster_hurry(&t->c);
+    IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(a_message_waits_for_the_live_one_before_it),
+        CASE(messages_to_others_do_not_wait),
+        CASE(nobody_waits_for_long),
+        CASE(who_has_signed_off_has_said_it_all),
+        CASE(ones_other_clients_are_shown_the_same),
+        CASE(it_holds_for_those_outside),
+        CASE(a_slow_node_holds_nobody_up_for_long),
+        CASE(only_the_first_message_waits),
+        CASE(requests_are_not_shown_to_other_clients),
+        CASE(news_do_not_lead_past_a_live_stanza),
+        CASE(its_worker_ends),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

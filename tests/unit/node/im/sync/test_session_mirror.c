@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One presence service on several nodes: people on different nodes see each other and talk. */
+#include "node/im/core/live_session.h"
+#include "node/im/session/session.h"
+#include "tests/support/imcluster.h"
+#include "tests/support/turnedclock.h"
+
+/* ---- One service ------------------------------------------------------------------------ */
+
+static void friends_on_two_nodes_see_each_other(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imclient_await(&t->b, "P " ALICE "/x available 0");
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 5, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 5");
+    imclient_show(&t->b, PRESENCE_UNAVAILABLE, 0, NULL);
+    imclient_await(&t->a, "P " BOB "/y unavailable");
+    session_close(t->a.session);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 0, NULL);
+    imclient_await(&t->b, "P " BOB "/y available 0");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
+}
+
+static void stored_and_live_stanzas_arrive(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->a2, N3, "alice", "z");
+    session_set_carbons(t->a2.session, true);
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imclient_say(&t->a, BOB, "kept");
+    imclient_await(&t->b, "M " ALICE "/x kept");
+    imclient_await(&t->a2, "M " ALICE "/x kept [sent]");
+    imclient_hint(&t->a, BOB, "hint");
+    imclient_await(&t->b, "M " ALICE "/x hint");
+    imclient_request(&t->a, BOB "/y", "ask");
+    imclient_await(&t->b, "M " ALICE "/x ask");
+    imclient_request(&t->a, BOB "/nobody", "ask");
+    imclient_await(&t->a, "E ask service-unavailable");
+    session_close(t->b.session);
+    imclient_request(&t->a, BOB "/y", "late");
+    imclient_await(&t->a, "E late service-unavailable");
+}
+
+static void directed_presence_is_undone_everywhere(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "carol", "y");
+    imclient_show(&t->a, PRESENCE_AVAILABLE, 3, CAROL);
+    imclient_await(&t->b, "P " ALICE "/x available 3");
+    session_close(t->a.session);
+    imclient_await(&t->b, "P " ALICE "/x unavailable");
+}
+
+static void a_resource_is_taken_over_from_another_node(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imcluster_sign_in(&t->c, &t->b2, N3, "bob", "y");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
+    assert_int_equal(t->b.end, SESSION_END_REPLACED);
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+    imclient_say(&t->a, BOB "/y", "m");
+    imclient_await(&t->b2, "M " ALICE "/x m");
+}
+
+/* The node where the client comes back had not heard of its former session: the one that dies
+ * had told others only. */
+static void take_over_unheard_of(struct test *t)
+{
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    t->c.is_deaf[N3][N1] = t->c.is_deaf[N3][N2] = true;
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imcluster_kill(&t->c, N2);
+    imclient_bind(&t->b2, &t->c.nodes[N3], "bob", "y");
+    t->c.is_deaf[N3][N1] = false;
+    session_set_carbons(t->b2.session, true); /* it is told of twice before it says anything */
+    imclient_say(&t->b2, ALICE, "m");
+    imclient_await(&t->a, "M " BOB "/y m");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+static void who_was_known_to_others_only_is_taken_over(void **state)
+{
+    struct test *t = *state;
+    take_over_unheard_of(t);
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 5, NULL);
+    imclient_await(&t->a, "P " BOB "/y available 5");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+static void who_takes_over_and_says_nothing_is_gone_in_the_end(void **state)
+{
+    struct test *t = *state;
+    take_over_unheard_of(t);
+    turnedclock_add(LIVE_SESSION_HEIR_MS);
+    imclient_await(&t->a, "P " BOB "/y unavailable");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
+}
+
+/* A bind is answered late, and nobody waits for it any more. Meanwhile its client has signed in
+ * at another node, which no node led: the log does not know that session yet. */
+static void who_has_given_up_takes_over_nothing(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_hear_of(w, BOB, "y", 0);
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    const uint64_t before = replica_applied(w->replica);
+    imclient_start_bind(&t->b, w, "bob", "y");
+    session_request_cancel(t->b.request);
+    IMWORLD_UNTIL(w, replica_applied(w->replica) >= before + 2); /* its claim, its end */
+    imclient_say(&t->a, ALICE, "later");
+    imclient_await(&t->a, "M " ALICE "/x later");
+    assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
+}
+
+/* The log has put his sign-in in the place of the session at the dead node. */
+static void who_has_given_up_is_gone_with_what_he_replaced(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b2, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    imcluster_kill(&t->c, N2);
+    imclient_start_bind(&t->b, w, "bob", "y");
+    session_request_cancel(t->b.request);
+    imclient_await(&t->a, "P " BOB "/y unavailable");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(friends_on_two_nodes_see_each_other, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(stored_and_live_stanzas_arrive, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(directed_presence_is_undone_everywhere, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_resource_is_taken_over_from_another_node,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_was_known_to_others_only_is_taken_over,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_takes_over_and_says_nothing_is_gone_in_the_end,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_has_given_up_takes_over_nothing, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(who_has_given_up_is_gone_with_what_he_replaced,
+                                        imcluster_setup, imcluster_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A client that asks for more work than its share waits its turn, and loses nothing. */
+#include "node/im/core/im_worker.h"
+#include "node/xmpp/session/xmpp_cpu_limit.h"
+#include "tests/support/turnedclock.h"
+#include "tests/support/xmppworld.h"
+
+#define BOB "bob@" IMWORLD_DOMAIN
+#define SM  "xmlns='urn:xmpp:sm:3'"
+
+enum { QUESTIONS = 400, WORK_MS = 1 }; /* a second; they take more */
+
+static struct imworld world;
+static struct xmppclient alice, bob;
+
+static int share_setup(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    xmppclient_sign_in(&bob, &world, "bob", "y");
+    xmppclient_sign_in(&alice, &world, "alice", "x");
+    im_worker_of(world.im, SPAN("alice@" IMWORLD_DOMAIN))->settings.work_ms = WORK_MS;
+    return 0;
+}
+
+static int share_teardown(void **state)
+{
+    (void)state;
+    xmppclient_done(&alice);
+    xmppclient_done(&bob);
+    imworld_remove(&world);
+    return 0;
+}
+
+/* Then a message, all at once. */
+static void ask_much(void)
+{
+    char text[128];
+    for (int i = 0; i < QUESTIONS; i++) {
+        (void)snprintf(text, sizeof(text),
+                       "<iq type='get' id='q%d.'><ping xmlns='urn:xmpp:ping'/></iq>", i);
+        xmppclient_send(&alice, text);
+    }
+    xmppclient_send(&alice, "<message to='" BOB "'><body>after all</body></message>");
+}
+
+static void who_is_ahead_waits(void **state)
+{
+    char id[16];
+    (void)state;
+    ask_much();
+    IMWORLD_UNTIL(&world, alice.is_paused);
+    xmppclient_lacks(&bob, "after all");
+    turnedclock_add(60000);
+    for (int i = 0; i < QUESTIONS; i++) {
+        (void)snprintf(id, sizeof(id), "'q%d.'", i);
+        while (!strstr(alice.wire.data + alice.read, id)) {
+            turnedclock_add(100);
+            imworld_turn(&world);
+        }
+        xmppclient_wants(&alice, id); /* one behind the other */
+    }
+    xmppclient_wants(&bob, "after all");
+    IMWORLD_UNTIL(&world, !alice.is_paused);
+}
+
+static void who_leaves_has_said_it(void **state)
+{
+    (void)state;
+    ask_much();
+    xmppclient_leave(&alice, false);
+    assert_true(alice.is_paused); /* not all had had its turn */
+    xmppclient_wants(&bob, "after all");
+}
+
+/* What was not counted its client says again. */
+static void who_counts_and_is_cut_off_has_not(void **state)
+{
+    char id[40];
+    (void)state;
+    xmppclient_send(&alice, "<enable " SM " resume='true'/>");
+    xmppclient_wants(&alice, "id='");
+    (void)snprintf(id, sizeof(id), "%.32s", alice.wire.data + alice.read);
+    ask_much();
+    xmppclient_leave(&alice, false);
+    strbuf_done(&alice.wire);
+    xmppclient_open(&alice, &world, "alice");
+    stream_channel_resume(alice.line, span_text(id), 0);
+    IMWORLD_UNTIL(&world, alice.answer_count == 1);
+    assert_int_equal(alice.answer, STREAM_CHANNEL_RESUMED);
+    assert_true(alice.h <= QUESTIONS); /* none, where enabling took all of the share */
+    xmppclient_send(&alice, "<message to='" BOB "'><body>again</body></message>");
+    xmppclient_wants(&bob, "again");
+    assert_null(strstr(bob.wire.data, "after all"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(who_is_ahead_waits, share_setup, share_teardown),
+        cmocka_unit_test_setup_teardown(who_leaves_has_said_it, share_setup, share_teardown),
+        cmocka_unit_test_setup_teardown(who_counts_and_is_cut_off_has_not, share_setup,
+                                        share_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

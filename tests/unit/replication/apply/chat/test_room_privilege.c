@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who may what in a room: the tables of XEP-0045, row by row. */
+#include "tests/support/unit.h"
+
+#include <string.h>
+
+#include "replication/apply/chat/room_privilege.h"
+
+enum {
+    PLAIN = 0,
+    MODERATED = 1,
+    MEMBERS = 2,
+    FREE = 4, /* subject and invitations */
+};
+
+static Store__RoomConfig config_of(unsigned what)
+{
+    Store__RoomConfig c = STORE__ROOM_CONFIG__INIT;
+    c.is_moderated = (what & MODERATED) != 0;
+    c.is_members_only = (what & MEMBERS) != 0;
+    c.is_subject_free = c.is_invite_free = (what & FREE) != 0;
+    return c;
+}
+
+/* Letters: none, outcast, member, admin, owner. */
+static Store__RoomAffiliation affiliation_of(char letter)
+{
+    const char *const letters = "nOmao";
+    return (Store__RoomAffiliation)(strchr(letters, letter) - letters);
+}
+
+/* Letters: outside, visitor, participant, moderator. */
+static Store__RoomRole role_of(char letter)
+{
+    const char *const letters = "-vpM";
+    return (Store__RoomRole)(strchr(letters, letter) - letters);
+}
+
+/* "nv": no affiliation, a visitor. */
+static struct room_privilege right_of(const char *letters)
+{
+    return (struct room_privilege){affiliation_of(letters[0]), role_of(letters[1])};
+}
+
+static const struct entry_case {
+    const char *name;
+    unsigned config;
+    const char *roles; /* of none, outcast, member, admin, owner */
+} entries[] = {
+    {"open", PLAIN, "p-pMM"},
+    {"moderated", MODERATED, "v-pMM"},
+    {"for members", MEMBERS, "--pMM"},
+    {"both", MEMBERS | MODERATED, "--pMM"},
+};
+
+static void roles_at_the_door(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(entries); i++) {
+        const Store__RoomConfig config = config_of(entries[i].config);
+        for (int affiliation = 0; affiliation < 5; affiliation++)
+            if (room_privilege_role((Store__RoomAffiliation)affiliation, &config) !=
+                role_of(entries[i].roles[affiliation]))
+                fail_msg("%s: affiliation %d", entries[i].name, affiliation);
+    }
+}
+
+static const struct after_case {
+    const char *name, *former;
+    char affiliation;
+    unsigned config;
+    char role;
+} afters[] = {
+    {"a member gets a voice", "nv", 'm', MODERATED, 'p'},
+    {"who moderates goes on as a member", "nM", 'm', PLAIN, 'M'},
+    {"an admin moderates", "mp", 'a', PLAIN, 'M'},
+    {"no admin any more", "aM", 'm', PLAIN, 'p'},
+    {"no owner any more, but an admin", "oM", 'a', PLAIN, 'M'},
+    {"no member any more", "mp", 'n', PLAIN, 'p'},
+    {"without a voice before and after", "mv", 'n', PLAIN, 'v'},
+    {"no member where one needs to be", "mp", 'n', MEMBERS, '-'},
+    {"banned", "nM", 'O', PLAIN, '-'},
+};
+
+static void roles_follow_affiliations(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(afters); i++) {
+        const struct after_case *c = &afters[i];
+        const Store__RoomConfig config = config_of(c->config);
+        if (room_privilege_role_after(right_of(c->former), affiliation_of(c->affiliation),
+                                      &config) != role_of(c->role))
+            fail_msg("%s", c->name);
+    }
+}
+
+static const struct affiliate_case {
+    const char *by;
+    const char *may; /* changes, each a pair: from, to */
+    const char *may_not;
+} affiliates[] = {
+    {"oM", "no on oa ao nO On mn oO", ""},
+    {"o-", "no", ""}, /* not inside */
+    {"aM", "nm mn nO On mO", "na an mo oO aO om"},
+    {"mM", "", "nm mn nO On"},
+    {"nM", "", "nm nO"},
+};
+
+static void check_affiliate(const char *by, const char *pairs, bool may)
+{
+    for (const char *p = pairs; *p; p += p[2] ? 3 : 2)
+        if (room_privilege_may_affiliate(right_of(by), affiliation_of(p[0]),
+                                         affiliation_of(p[1])) != may)
+            fail_msg("%s: %.2s", by, p);
+}
+
+static void admins_decide_about_members(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(affiliates); i++) {
+        check_affiliate(affiliates[i].by, affiliates[i].may, true);
+        check_affiliate(affiliates[i].by, affiliates[i].may_not, false);
+    }
+}
+
+static const struct role_case {
+    const char *name, *by, *of;
+    char role;
+    bool may;
+} roles[] = {
+    {"a moderator kicks", "nM", "np", '-', true},
+    {"not a member", "nM", "mp", '-', false},
+    {"a participant does not", "mp", "nv", '-', false},
+    {"an owner outside does not", "o-", "nv", '-', false},
+    {"an admin kicks an admin", "aM", "aM", '-', true},
+    {"not an owner", "aM", "oM", '-', false},
+    {"voice granted", "nM", "mv", 'p', true},
+    {"voice revoked", "mM", "np", 'v', true},
+    {"not of a member by who is none", "nM", "mp", 'v', false},
+    {"nor an admin's, by anybody", "oM", "aM", 'v', false},
+    {"an admin makes a moderator", "aM", "np", 'M', true},
+    {"a moderator does not", "mM", "np", 'M', false},
+    {"an admin unmakes one", "aM", "mM", 'p', true},
+    {"a moderator does not, either", "mM", "nM", 'p', false},
+    {"an admin stays one", "oM", "aM", 'p', false},
+};
+
+static void moderators_decide_about_voices(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(roles); i++)
+        if (room_privilege_may_set_role(right_of(roles[i].by), right_of(roles[i].of),
+                                        role_of(roles[i].role)) != roles[i].may)
+            fail_msg("%s", roles[i].name);
+}
+
+static const struct talk_case {
+    const char *by;
+    unsigned config;
+    bool may_invite, may_set_subject;
+} talks[] = {
+    {"nv", PLAIN, true, false},  {"np", PLAIN, true, false},
+    {"np", FREE, true, true},    {"nv", FREE, true, false},
+    {"nM", PLAIN, true, true},   {"mp", MEMBERS, false, false},
+    {"aM", MEMBERS, true, true}, {"mp", MEMBERS | FREE, true, true},
+    {"o-", PLAIN, false, false},
+};
+
+static void who_invites_and_sets_the_subject(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(talks); i++) {
+        const Store__RoomConfig config = config_of(talks[i].config);
+        if (room_privilege_may_invite(right_of(talks[i].by), &config) != talks[i].may_invite ||
+            room_privilege_may_set_subject(right_of(talks[i].by), &config) !=
+                talks[i].may_set_subject)
+            fail_msg("%s, %u", talks[i].by, talks[i].config);
+    }
+}
+
+static void who_whispers(void **state)
+{
+    (void)state;
+    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    assert_true(room_privilege_may_whisper(right_of("nv"), right_of("np"), &config));
+    config.private_role = ROOM_PRIVILEGE_PARTICIPANT;
+    assert_false(room_privilege_may_whisper(right_of("nv"), right_of("np"), &config));
+    assert_true(room_privilege_may_whisper(right_of("nv"), right_of("nM"), &config));
+    assert_true(room_privilege_may_whisper(right_of("np"), right_of("nv"), &config));
+    config.is_private_off = true;
+    assert_false(room_privilege_may_whisper(right_of("oM"), right_of("oM"), &config));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(roles_at_the_door),
+        cmocka_unit_test(roles_follow_affiliations),
+        cmocka_unit_test(admins_decide_about_members),
+        cmocka_unit_test(moderators_decide_about_voices),
+        cmocka_unit_test(who_invites_and_sets_the_subject),
+        cmocka_unit_test(who_whispers),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What is noted about users is found by its words, and goes with them; announcements last until
+ * they are taken back. */
+#include "tests/support/unit.h"
+
+#include "replication/apply/user/apply_account.h"
+#include "replication/read/read_account.h"
+#include "tests/support/store.h"
+
+enum {
+    DONE = STORE__RESULT__OUTCOME__DONE,
+    NOT_FOUND = STORE__RESULT__OUTCOME__NOT_FOUND,
+    MALFORMED = STORE__RESULT__OUTCOME__MALFORMED,
+};
+
+static bool add_user(struct span user, void *arg)
+{
+    strbuf_printf(arg, " %.*s", (int)span_index(user, '@'), user.ptr);
+    return true;
+}
+
+/* Whom a beginning of a word leads to: " alice bob". */
+static const char *led_to(struct store *s, const char *beginning, size_t max)
+{
+    struct strbuf out = {0};
+    strbuf_add_text(&out, "");
+    assert_true(read_account_word(store_view(s), span_text(beginning), max, add_user, &out) >=
+                0);
+    const char *text = arena_copy(&s->arena, strbuf_span(&out)).ptr;
+    strbuf_done(&out);
+    return text;
+}
+
+static int note(struct store *s, const char *user, const char *role, char *word, char *other)
+{
+    char *words[] = {word, other};
+    Store__UserOffice office = STORE__USER_OFFICE__INIT;
+    Store__Person person = STORE__PERSON__INIT;
+    Store__UserNote c = STORE__USER_NOTE__INIT;
+
+    c.user = store_text(s, user);
+    office.role = store_text(s, role ? role : "");
+    c.office = role ? &office : NULL;
+    person.words = words;
+    person.n_words = other ? 2 : 1;
+    c.person = word ? &person : NULL;
+    return (int)store_apply(s, STORE_COMMAND(USER_NOTE, user_note, &c)).outcome;
+}
+
+static void words_lead_to_users(void **state)
+{
+    (void)state;
+    struct store s;
+    char anna[] = "anna", berg[] = "berg", annika[] = "annika", none[] = "";
+    store_populate(&s);
+    assert_int_equal(note(&s, STORE_ALICE, NULL, anna, berg), DONE);
+    assert_int_equal(note(&s, STORE_BOB, NULL, annika, NULL), DONE);
+    assert_int_equal(note(&s, "nobody@demo.example", NULL, anna, NULL), NOT_FOUND);
+    assert_int_equal(note(&s, STORE_BOB, NULL, none, NULL), MALFORMED);
+    assert_string_equal(led_to(&s, "ann", 10), " alice bob");
+    assert_string_equal(led_to(&s, "ann", 1), " alice");
+    assert_string_equal(led_to(&s, "anna", 10), " alice");
+    assert_string_equal(led_to(&s, "bergen", 10), "");
+
+    assert_int_equal(note(&s, STORE_ALICE, NULL, berg, NULL), DONE); /* in the place of both */
+    assert_string_equal(led_to(&s, "anna", 10), "");
+    assert_string_equal(led_to(&s, "b", 10), " alice");
+    Store__UserRemove gone = STORE__USER_REMOVE__INIT;
+    gone.user = store_text(&s, STORE_ALICE);
+    assert_int_equal(store_apply(&s, STORE_COMMAND(USER_REMOVE, user_remove, &gone)).outcome,
+                     DONE);
+    assert_string_equal(led_to(&s, "b", 10), "");
+    store_close(&s);
+}
+
+static void an_office_stays_beside_the_person(void **state)
+{
+    (void)state;
+    struct store s;
+    char word[] = "anna";
+    Store__UserRow *row = NULL;
+    store_populate(&s);
+    assert_int_equal(note(&s, STORE_ALICE, "operator", NULL, NULL), DONE);
+    assert_int_equal(note(&s, STORE_ALICE, NULL, word, NULL), DONE);
+    assert_int_equal(note(&s, STORE_ALICE, "a word that is too long for any role", NULL, NULL),
+                     MALFORMED);
+    assert_int_equal(read_user(store_view(&s), span_text(STORE_ALICE), &row), 1);
+    assert_string_equal(row->role, "operator");
+    assert_string_equal(row->person->words[0], "anna");
+    store__user_row__free_unpacked(row, NULL);
+    store_close(&s);
+}
+
+static const struct announce_case {
+    const char *name;
+    Store__Announce__Kind kind;
+    const char *text;
+    bool is_quiet;
+    int outcome;
+    const char *feed, *kept; /* after it; kept: that of its kind */
+} announce_cases[] = {
+    {"to who is there", STORE__ANNOUNCE__KIND__NOW, "hear", false, DONE, "announced:", NULL},
+    {"nothing", STORE__ANNOUNCE__KIND__NOW, "", false, MALFORMED, "", NULL},
+    {"of the day", STORE__ANNOUNCE__KIND__DAY, "cake", false, DONE, "announced:", "cake"},
+    {"corrected", STORE__ANNOUNCE__KIND__DAY, "pie", true, DONE, "", "pie"},
+    {"for newcomers", STORE__ANNOUNCE__KIND__WELCOME, "hello", false, DONE, "", "hello"},
+    {"of the day no more", STORE__ANNOUNCE__KIND__DAY, "", false, DONE, "", NULL},
+};
+
+static void announcements(void **state)
+{
+    (void)state;
+    struct store s;
+    store_populate(&s);
+    for (size_t i = 0; i < COUNT_OF(announce_cases); i++) {
+        const struct announce_case *c = &announce_cases[i];
+        Store__Announce command = STORE__ANNOUNCE__INIT;
+        Store__AnnouncementRow *row = NULL;
+        command.kind = c->kind;
+        command.text = store_text(&s, c->text);
+        command.is_quiet = c->is_quiet;
+        const int outcome =
+            (int)store_apply(&s, STORE_COMMAND(ANNOUNCE, announce, &command)).outcome;
+        const int there = read_account_announcement(store_view(&s), c->kind, &row);
+        if (outcome != c->outcome || strcmp(store_feed(&s, s.index - 1), c->feed) != 0 ||
+            there != (c->kept ? 1 : 0) || (row && strcmp(row->announce->text, c->kept) != 0))
+            fail_msg("%s", c->name);
+        if (row)
+            store__announcement_row__free_unpacked(row, NULL);
+    }
+    store_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(words_lead_to_users),
+        cmocka_unit_test(an_office_stays_beside_the_person),
+        cmocka_unit_test(announcements),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What of a cluster's state is that of the next one, too. */
+#include "tests/support/unit.h"
+
+#include "base/util/cleanup.h"
+#include "replication/raft/membership.h"
+#include "replication/read/read_node.h"
+#include "replication/snapshot/backup_restore.h"
+#include "replication/state/statedb_disk.h"
+#include "replication/state/statedb_flush.h"
+#include "tests/support/store.h"
+
+enum { NEW_NODE = 9 };
+
+struct world {
+    struct store former;
+    struct statedb *db; /* the new one */
+    Store__Checkpoint about;
+    struct strbuf why;
+};
+
+static struct strbuf founding(struct store *s, const char *domain, uint64_t stamp_us)
+{
+    struct strbuf entry = {0};
+    Store__ClusterInit c = STORE__CLUSTER_INIT__INIT;
+    c.cluster_id = store_bytes("fedcba9876543210");
+    c.domain = store_text(s, domain);
+    c.node_id = NEW_NODE;
+    c.node_name = store_text(s, "fresh");
+    c.node = store_node_data(s, "");
+    assert_int_equal(command_format(&entry, &(struct command_header){.stamp_us = stamp_us},
+                                    STORE_COMMAND(CLUSTER_INIT, cluster_init, &c)),
+                     0);
+    return entry;
+}
+
+/* A cluster of two nodes with people who are there, and all that a cluster has beside them. */
+static void live(struct store *s)
+{
+    store_populate(s);
+    (void)store_token(s, 't', 3600);
+    (void)store_join(s, 't', 2, "n2", STORE__NODE_ROLE__NODE_FULL);
+    (void)store_authority(s, "0123456789abcdef0123456789abcdef", "");
+    (void)store_token_put(s, STORE_ALICE, 'p', 30);
+    (void)store_subscribe(s, STORE_ALICE, STORE_BOB, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
+    (void)store_bind(s, 'a', STORE_ALICE, "phone", true);
+    (void)store_bind(s, 'b', STORE_BOB, "desk", false);
+    (void)store_message(
+        s, (struct store_message){
+               .from = STORE_ALICE "/phone", .to = STORE_BOB, .session = 'a', .n = 1});
+}
+
+static int refound(struct world *w, const char *domain, uint64_t stamp_us)
+{
+    struct store *s = &w->former;
+    struct statedb_disk *base = NULL, *next = NULL;
+    char path[96];
+    const struct statedb_applied *applied = statedb_get_applied(s->db);
+    store__checkpoint__init(&w->about);
+    w->about.index = applied->index;
+    w->about.term = applied->term;
+    w->about.stamp_us = s->stamp_us;
+    assert_int_equal(statedb_flush_all(s->db), 0);
+    statedb_close(s->db);
+    s->db = NULL;
+    (void)snprintf(path, sizeof(path), "%s/statedb", s->path);
+    assert_int_equal(statedb_disk_open(path, false, &base, &w->why), 0);
+    struct strbuf entry = founding(s, domain, stamp_us);
+    const int rc =
+        backup_restore_run(s->path, strbuf_span(&entry), base, &w->about, &next, &w->why);
+    strbuf_done(&entry);
+    if (rc < 0)
+        return rc;
+    assert_true(next->applied.index == w->about.index);
+    assert_true(next->applied.hash == w->about.hash);
+    (void)snprintf(path, sizeof(path), "%s", next->path);
+    statedb_disk_close(next);
+    assert_int_equal(statedb_open(path, false, &w->db, &w->why), 0);
+    return 0;
+}
+
+static void world_close(struct world *w)
+{
+    statedb_close(w->db);
+    free(w->about.configuration.data);
+    strbuf_done(&w->why);
+    store_close(&w->former);
+}
+
+static size_t rows_of(const struct statedb_view *view, enum keyspace_cf cf)
+{
+    struct statedb_scan *scan = NULL;
+    struct span key, value;
+    size_t count = 0;
+    assert_int_equal(statedb_scan_open(view, cf, SPAN(""), SPAN_NONE, false, &scan), 0);
+    while (statedb_scan_next(scan, &key, &value))
+        count++;
+    assert_int_equal(statedb_scan_close(scan), 0);
+    return count;
+}
+
+static bool count_node(const Store__NodeRow *row, void *arg)
+{
+    assert_int_equal(row->node_id, NEW_NODE);
+    assert_string_equal(row->name, "fresh");
+    (*(size_t *)arg)++;
+    return true;
+}
+
+static void people_stay_and_the_cluster_goes(void **state)
+{
+    (void)state;
+    struct world w = {.db = NULL};
+    live(&w.former);
+    const uint64_t before = w.former.index;
+    assert_int_equal(refound(&w, "demo.example", w.former.stamp_us + 5), 0);
+    const struct statedb_view *view = statedb_view(w.db);
+    Store__ClusterRow *cluster = NULL;
+    size_t node_count = 0;
+    assert_int_equal(read_cluster(view, &cluster), 1);
+    assert_memory_equal(cluster->cluster_id.data, "fedcba9876543210", 16);
+    assert_true(cluster->created_us == w.former.stamp_us + 5);
+    store__cluster_row__free_unpacked(cluster, NULL);
+    assert_int_equal(read_node_table(view, count_node, &node_count), 0);
+    assert_int_equal(node_count, 1);
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
+    assert_int_equal(read_node_authority(view, &authority), 0);
+
+    static const struct {
+        enum keyspace_cf family;
+        size_t rows;
+    } left[] = {{KEYSPACE_USERS, 3},     {KEYSPACE_ROSTER, 2},   {KEYSPACE_MESSAGES, 1},
+                {KEYSPACE_INBOX, 1},     {KEYSPACE_ARCHIVE, 2},  {KEYSPACE_TOKENS, 0},
+                {KEYSPACE_PROPOSERS, 0}, {KEYSPACE_PROPOSALS, 0}};
+    for (size_t i = 0; i < COUNT_OF(left); i++)
+        if (rows_of(view, left[i].family) != left[i].rows)
+            fail_msg("%zu rows of %s", rows_of(view, left[i].family),
+                     keyspace_name(left[i].family));
+    assert_true(w.about.index > BACKUP_RESTORE_ERA && w.about.index < BACKUP_RESTORE_ERA + 10);
+    assert_true(before < BACKUP_RESTORE_ERA);
+    world_close(&w);
+}
+
+/* Whoever resumes is told how far the server got, as after any end of a session. */
+static void sessions_have_ended(void **state)
+{
+    (void)state;
+    struct world w = {.db = NULL};
+    live(&w.former);
+    assert_int_equal(refound(&w, "demo.example", w.former.stamp_us), 0);
+    Store__SessionRow *row = NULL;
+    assert_int_equal(read_session(statedb_view(w.db), SPAN("aaaaaaaaaaaaaaaa"), &row), 1);
+    assert_true(row->ended_us > 0);
+    assert_int_equal(row->durable_n, 1);
+    store__session_row__free_unpacked(row, NULL);
+    world_close(&w);
+}
+
+static void this_node_alone_votes(void **state)
+{
+    (void)state;
+    struct world w = {.db = NULL};
+    struct membership members;
+    live(&w.former);
+    assert_int_equal(refound(&w, "demo.example", 1), 0);
+    assert_int_equal(
+        membership_parse(span_of(w.about.configuration.data, w.about.configuration.len),
+                         &members),
+        0);
+    assert_int_equal(members.count, 1);
+    assert_int_equal(members.members[0].id, NEW_NODE);
+    assert_int_equal(members.members[0].role, MEMBERSHIP_VOTER);
+    assert_true(w.about.configuration_index == w.about.index);
+    assert_true(w.about.stamp_us == w.former.stamp_us); /* a late clock turns nothing back */
+    world_close(&w);
+}
+
+static void another_domain_is_refused(void **state)
+{
+    (void)state;
+    struct world w = {.db = NULL};
+    live(&w.former);
+    assert_int_equal(refound(&w, "other.example", 1), ERR_PROTOCOL);
+    assert_non_null(strstr(w.why.data, "does not belong to other.example"));
+    char path[96];
+    (void)snprintf(path, sizeof(path), "%s/statedb", w.former.path);
+    assert_int_not_equal(access(path, F_OK), 0);
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(people_stay_and_the_cluster_goes),
+        cmocka_unit_test(sessions_have_ended),
+        cmocka_unit_test(this_node_alone_votes),
+        cmocka_unit_test(another_domain_is_refused),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include <unistd.h>
+
+#include "base/sys/faults.h"
+#include "base/util/err.h"
+#include "replication/log/crc32c.h"
+#include "replication/snapshot/checkpoint_receive.h"
+#include "replication/state/statedb_disk.h"
+#include "tests/support/checkpointworld.h"
+
+static struct checkpoint_receive *open_arrival(const struct checkpointworld *w)
+{
+    struct checkpoint_receive *in = NULL;
+    assert_int_equal(checkpoint_receive_open(w->dir.path, strbuf_span(&w->manifest), 1, &in),
+                     0);
+    return in;
+}
+
+/* Gives pieces of at most size_max bytes until so many bytes are there, or all. */
+static void carry(const struct checkpointworld *w, struct checkpoint_receive *in,
+                  size_t size_max, uint64_t until)
+{
+    struct strbuf bytes = {0};
+    uint32_t file = 0, crc = 0;
+    uint64_t offset = 0;
+    while (checkpoint_receive_received(in) < until &&
+           checkpoint_receive_next(in, &file, &offset)) {
+        assert_int_equal(checkpoint_read(w->copy, w->checkpoint, file, offset, &bytes, &crc),
+                         0);
+        const struct span piece = span_first(strbuf_span(&bytes), size_max);
+        assert_int_equal(checkpoint_receive_take(in, piece, crc32c_add(0, piece)), 0);
+    }
+    strbuf_done(&bytes);
+}
+
+static void assert_finishes(struct checkpoint_receive *in, uint64_t index)
+{
+    struct statedb_disk *base = NULL;
+    struct strbuf why = {0};
+    uint32_t file = 0;
+    uint64_t offset = 0;
+    assert_false(checkpoint_receive_next(in, &file, &offset));
+    assert_int_equal(checkpoint_receive_finish(in, &base, &why), 0);
+    assert_int_equal(base->applied.index, index);
+    statedb_disk_close(base);
+    strbuf_done(&why);
+}
+
+static void goes_on_where_it_stopped(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    checkpointworld_open(&w, 5, "x", false);
+    const uint64_t size = checkpoint_size(w.checkpoint);
+    for (uint64_t until = 1; until < size; until += size / 7) {
+        struct checkpoint_receive *in = open_arrival(&w);
+        const uint64_t had = checkpoint_receive_received(in);
+        assert_true(had + 1000 > until - size / 7 || until == 1);
+        carry(&w, in, 1000, until);
+        checkpoint_receive_close(in); /* as a crash does, but for what was not written yet */
+    }
+    struct checkpoint_receive *in = open_arrival(&w);
+    carry(&w, in, 1000, UINT64_MAX);
+    assert_int_equal(checkpoint_receive_received(in), size);
+    assert_finishes(in, 5);
+    checkpoint_receive_close(in);
+    checkpointworld_close(&w);
+}
+
+static void asks_again_for_what_was_damaged(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    struct strbuf bytes = {0};
+    uint32_t file = 0, crc = 0;
+    uint64_t offset = 0;
+    checkpointworld_open(&w, 5, "x", false);
+    struct checkpoint_receive *in = open_arrival(&w);
+    assert_true(checkpoint_receive_next(in, &file, &offset));
+    assert_int_equal(checkpoint_read(w.copy, w.checkpoint, file, offset, &bytes, &crc), 0);
+    assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc + 1), ERR_CORRUPT);
+    bytes.data[0] ^= 1; /* where it lay: the checksum is right, the file is not */
+    crc = crc32c_add(0, strbuf_span(&bytes));
+    assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc), ERR_CORRUPT);
+    assert_int_equal(checkpoint_receive_received(in), 0);
+    assert_int_equal(checkpoint_receive_take(in, SPAN(""), 0), ERR_PROTOCOL);
+    carry(&w, in, CHECKPOINT_CHUNK_MAX, UINT64_MAX);
+    assert_finishes(in, 5);
+    checkpoint_receive_close(in);
+    strbuf_done(&bytes);
+    checkpointworld_close(&w);
+}
+
+static void begins_anew_with_another_checkpoint(void **state)
+{
+    (void)state;
+    struct checkpointworld w, other;
+    checkpointworld_open(&w, 5, "x", false);
+    checkpointworld_open(&other, 9, "other", false);
+    struct checkpoint_receive *in = open_arrival(&w);
+    carry(&w, in, 1000, 5000);
+    checkpoint_receive_close(in);
+    in = NULL;
+    assert_int_equal(checkpoint_receive_open(w.dir.path, strbuf_span(&other.manifest), 1, &in),
+                     0);
+    assert_int_equal(checkpoint_receive_received(in), 0);
+    carry(&other, in, CHECKPOINT_CHUNK_MAX, UINT64_MAX);
+    assert_finishes(in, 9);
+    checkpoint_receive_close(in);
+    checkpointworld_close(&other);
+    checkpointworld_close(&w);
+}
+
+static void refuses_a_state_that_is_not_what_it_says(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    struct statedb_disk *base = NULL;
+    struct strbuf why = {0};
+    char place[96];
+    checkpointworld_open(&w, 5, "x", true);
+    struct checkpoint_receive *in = open_arrival(&w);
+    carry(&w, in, CHECKPOINT_CHUNK_MAX, UINT64_MAX);
+    assert_int_equal(checkpoint_receive_finish(in, &base, &why), ERR_CORRUPT);
+    assert_null(base);
+    (void)snprintf(place, sizeof(place), "%s/statedb-5", w.dir.path);
+    assert_int_not_equal(access(place, F_OK), 0);
+    checkpoint_receive_close(in);
+    strbuf_done(&why);
+    checkpointworld_close(&w);
+}
+
+static void leaves_alone_what_is_in_use(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    struct statedb_disk *base = NULL, *second = NULL;
+    struct strbuf why = {0};
+    checkpointworld_open(&w, 5, "x", false);
+    for (int i = 0; i < 2; i++) {
+        struct checkpoint_receive *in = open_arrival(&w);
+        carry(&w, in, CHECKPOINT_CHUNK_MAX, UINT64_MAX);
+        assert_int_equal(checkpoint_receive_finish(in, i ? &second : &base, &why),
+                         i ? ERR_EXISTS : 0);
+        checkpoint_receive_close(in);
+    }
+    statedb_disk_close(base);
+    strbuf_done(&why);
+    checkpointworld_close(&w);
+}
+
+static void says_why_the_disk_will_not_do(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    struct checkpoint_receive *in = NULL;
+    struct strbuf bytes = {0};
+    uint32_t crc = 0;
+    checkpointworld_open(&w, 5, "x", false);
+    assert_int_equal(
+        checkpoint_receive_open(w.dir.path, strbuf_span(&w.manifest), UINT64_MAX / 2, &in),
+        ERR_NO_SPACE);
+    assert_int_equal(checkpoint_receive_open(w.dir.path, SPAN("\1"), 1, &in), ERR_PROTOCOL);
+    in = open_arrival(&w);
+    assert_int_equal(checkpoint_read(w.copy, w.checkpoint, 0, 0, &bytes, &crc), 0);
+    assert_int_equal(faults_arm("arrival.write", 1, 1), 0);
+    assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc), ERR_STORAGE);
+    assert_int_equal(faults_arm("arrival.sync", 1, 1), 0);
+    assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc), ERR_STORAGE);
+    faults_reset();
+    checkpoint_receive_close(in);
+    strbuf_done(&bytes);
+    checkpointworld_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(goes_on_where_it_stopped),
+        cmocka_unit_test(asks_again_for_what_was_damaged),
+        cmocka_unit_test(begins_anew_with_another_checkpoint),
+        cmocka_unit_test(refuses_a_state_that_is_not_what_it_says),
+        cmocka_unit_test(leaves_alone_what_is_in_use),
+        cmocka_unit_test(says_why_the_disk_will_not_do),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
