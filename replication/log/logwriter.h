@@ -25,7 +25,7 @@ int logwriter_open(struct raftdb *raftdb, struct loop *home, logwriter_written_f
                    struct logwriter **ret_writer);
 
 /* What to write: entries from index on, after dropping the log from truncate_from on (0:
- * nothing). Filled by logwriter_add(), then handed over by logwriter_append(). */
+ * nothing). Filled by logwriter_request_add(), then handed over by logwriter_append(). */
 struct logwriter_request;
 struct logwriter_request *logwriter_request_new(uint64_t generation, uint64_t truncate_from,
                                                 uint64_t index);

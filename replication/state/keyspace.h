@@ -34,7 +34,7 @@
  *   mentions      named\0 what:u8 user\0                 empty: who has rows about `named`
  *                                                        (enum keyspace_mention)
  *                 \0 'A'..'Z' …                          configuration objects: see
- *                                                        object/read_object.h
+ *                                                        read_object.h
  *   sessions      session:16                             SessionRow
  *   sessions_of   user\0 session:16                      empty
  *   ended         ended_us:u64 session:16                empty

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Early copies: message delivery without a leader, when nothing can be stored. The recipient
  * gets an early copy, but the message is not acknowledged to the sender. It is stored once
- * there is a leader again, and a client that had the copy gets no duplicate (DESIGN: early
- * copies).
+ * there is a leader again, and a client that had the copy gets no duplicate.
  *
  * A copy is identified by the sender's session and stanza number n. The sender learns which
  * sessions were sent it under which sequence number, and the stored message records that. An

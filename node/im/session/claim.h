@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Session claim: a bind or resume request, and the SessionClaim command that decides it. The
- * session is not served until the claim is applied on this node (DESIGN 4). A claim is a
+ * session is not served until the claim is applied on this node. A claim is a
  * compare-and-set on the session's epoch, so an abandoned claim that commits after a newer one
  * has no effect.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Session takeover: resumes a session that another node served. The mirror supplies its
- * presence, and the store its progress in both directions (DESIGN: resuming).
+ * presence, and the store its progress in both directions.
  *
  * The client first gets the messages that it never received, each exactly once. Then come the
  * changes that it may have missed: roster, block list, presence and, once its interests are

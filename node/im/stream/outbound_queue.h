@@ -3,7 +3,7 @@
  *
  * Pure: no store, no clock, no rendering; an item carries what the session renders it from.
  * Items wait in the backlog, are numbered, are written, and stay until the client confirms
- * them. Rules (DESIGN 4, rules.md: M11, M13):
+ * them. Rules (rules.md: M11, M13):
  * - A message to a resumable client is written after its send mark is in the log. Its number is
  *   reserved meanwhile, and nothing later is written first.
  * - At most OUTBOUND_QUEUE_MESSAGES_MAX messages and OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX other

@@ -16,7 +16,7 @@ void apply_users_put(struct apply *a, const Store__UserPut *c);
 void apply_users_import(struct apply *a, const Store__UserImport *c);
 void apply_users_remove(struct apply *a, const Store__UserRemove *c);
 
-/* The account's part in a change of a directory entry (object/apply_object.h): whether it is
+/* The account's part in a change of a directory entry (apply_object.h): whether it is
  * well-formed, and the change itself, which creates the account if need be. */
 bool apply_users_is_account(char *user, const Store__ObjectAccount *account);
 void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account);
