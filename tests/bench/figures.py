@@ -94,7 +94,7 @@ def targets(scale):
                own("signin", "daily", "cpu_us", 0.001), 0.55),
         Target("signin_failures", f"storm of {scale.storm_users} sign-ins: failures", "",
                storm_failures, 0),
-        Target("signin_p99", f"sign-in p99, {scale.inflight} under way, against ejabberd", "x",
+        Target("signin_p99", f"sign-in p99, {scale.inflight} in flight, against ejabberd", "x",
                times_peer("signin", "daily", "p99_ms"), 1),
         Target("chat_relay_cpu", "chat relay, CPU a message", "us",
                own("chat_closed", "relay", "cpu_us"), 14),

@@ -44,7 +44,7 @@ def times_etcd(load, field):
 
 def against_etcd(load, least):
     row = str(load.inflight)
-    return (Target(f"rate_{row}", f"puts a second, {row} under way, against etcd", "x",
+    return (Target(f"rate_{row}", f"puts a second, {row} in flight, against etcd", "x",
                    times_etcd(load, "rate"), least, True),
             Target(f"p99_{row}", "their p99, against etcd", "x",
                    times_etcd(load, "p99_ms"), 1))
@@ -67,7 +67,7 @@ TARGETS = (
 
 def table(figures):
     titles = [title for title, _ in COLUMNS]
-    lines = ["| under way | store | " + " | ".join(titles) + " | failed |",
+    lines = ["| in flight | store | " + " | ".join(titles) + " | failed |",
              "|---" * (len(titles) + 3) + "|"]
     for row in (str(load.inflight) for load in LOADS):
         for store in STORES:

@@ -18,7 +18,7 @@
 
 #include "base/util/strbuf.h"
 
-enum { JUDGE_ANY = SIZE_MAX }; /* a write that takes the place of any value */
+#define JUDGE_ANY SIZE_MAX /* a write that replaces any value */
 
 /* What was done with one value. */
 struct judge_value {

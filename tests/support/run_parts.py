@@ -436,7 +436,7 @@ def explain(result):
         lines = result.log.read_text(errors="replace").splitlines()
         first = next((i for i, line in enumerate(lines) if line.startswith("FAILED: ")), None)
         shown = lines[first:first + TAIL_LINES] if first is not None else lines[-TAIL_LINES:]
-        shown = [line for line in lines if "-warnings-as-errors]" in line][:TAIL_LINES] or shown
+        shown = [line for line in lines if "-warnings-as-errors]" in line or "[clang-diagnostic-" in line][:TAIL_LINES] or shown
         print("\n".join("    " + line[:200] for line in shown))
         print(f"    log:   {result.log.relative_to(ROOT)}")
     if result.again:

@@ -20,7 +20,7 @@ struct scenario {
 };
 
 static const struct scenario scenarios[] = {
-    {"signin", load_signin_run, "sign-ins, --inflight under way at once"},
+    {"signin", load_signin_run, "sign-ins, --inflight in flight at once"},
     {"idle", load_idle_run, "silent sessions: memory"},
     {"chat", load_chat_run, "pairs write to each other"},
     {"fanout", load_fanout_run, "one user with many resources is written to"},

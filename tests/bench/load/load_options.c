@@ -52,7 +52,7 @@ static const struct option_row rows[] = {
     CHOICE("csi", has_csi, "off", "XEP-0352: says <active/>", "off", "on"),
     CHOICE("carbons", has_carbons, "off", "XEP-0280", "off", "on"),
     CHOICE("hint", hint, "none", "XEP-0334 child in messages", "none", "no-store", "store"),
-    NUMBER("inflight", inflight, "64", 1, 100000, "sign-ins under way at once"),
+    NUMBER("inflight", inflight, "64", 1, 100000, "sign-ins in flight at once"),
     TEXT("watch", watch, NULL, "PID[,PID...]: the server's processes"),
     NUMBER("bytes", bytes, "200", 48, 1000000, "size of a message's body"),
     SECONDS("seconds", seconds_ms, "10", "measured window"),

@@ -130,11 +130,11 @@ static void fault_happens(struct sim_clock_event *event, void *arg)
         fault_transfer(s, node);
         break;
     case 7:
-        if (may(s, SERVICE_FAULT_HANGS)) {
+        if (may(s, SERVICE_FAULT_HANGS))
             fault_hang(s, node);
-            break;
-        }
-        /* fall through */
+        else
+            fault_heal(s, false);
+        break;
     case 8:
         fault_heal(s, false);
         break;
