@@ -123,6 +123,9 @@ static inline void guest_received(struct span bytes, void *arg)
         assert_true(bytestream_is_closing(g->stream));
         break;
     case 'P':
+    case 'p': /* also tells the client */
+        if (bytes.ptr[0] == 'p')
+            bytestream_write(g->stream, SPAN("paused"));
         bytestream_pause(g->stream);
         wheel_set(loop_wheel(s->loop), &g->resume, loop_now_ms(s->loop) + 30);
         break;

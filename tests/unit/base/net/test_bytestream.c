@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
-#include <poll.h>
 #include <sys/wait.h>
 
 #include "tests/support/guestserver.h"
@@ -144,10 +143,8 @@ static void paused_reads_later_and_in_order(void **state)
     server_start(&s, false, 1);
     const int fd = server_connect(&s);
     assert_int_equal(loop_start(s.loop), 0);
-    client_send(fd, "P", 1);
-    client_wants(fd, "", 0);
-    struct pollfd p = {.fd = fd, .events = POLLIN};
-    assert_int_equal(poll(&p, 1, 5), 0);
+    client_send(fd, "p", 1);
+    client_wants(fd, "paused", 6); /* or both commands could arrive in one read */
     client_send(fd, "e after", 7);
     client_wants(fd, "e after", 7);
     (void)close(fd);
