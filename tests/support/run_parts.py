@@ -264,7 +264,8 @@ def lint(is_whole, prefix=()):
 
 def start_background():
     """Lint and the fuzzers' build use the processor time that waiting tests leave."""
-    prefix = ("nice", "-n", "19")
+    # With autogrouping (sched(7)), a session's share follows the group's nice value.
+    prefix = ("sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', "sh")
     if not build("dev", script_programs("dev")):
         started["lint"] = background.submit(lint, is_all, prefix)
     started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
