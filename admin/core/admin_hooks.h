@@ -49,6 +49,7 @@ enum admin_hooks_verb {
     ADMIN_HOOKS_END,    /* end and count each; the client may log in again */
     ADMIN_HOOKS_REVOKE, /* end each with not-authorized, and count it */
     ADMIN_HOOKS_COUNT,  /* count the matching users */
+    ADMIN_HOOKS_RELOAD, /* reload the cluster settings */
 };
 
 struct admin_hooks_ask {

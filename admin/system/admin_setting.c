@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
@@ -121,6 +122,32 @@ void admin_setting_apply_log(const struct admin_api *api)
                                                          (enum log_level)api->node->log.level));
 }
 
+struct setting_reload {
+    struct admin_hooks_ask ask; /* must stay first */
+    struct rpc_call *call;
+};
+
+/* ask->rc is ignored: the setting is stored, and the change feed also reaches every worker. */
+static void setting_reloaded(struct admin_hooks_ask *ask, void *owner)
+{
+    (void)owner;
+    struct rpc_call *call = ((struct setting_reload *)(void *)ask)->call;
+    setting_answer(call, call->user);
+}
+
+/* Answers once this node's workers use the new value. */
+static void setting_reload_workers(struct rpc_call *call)
+{
+    const struct admin_api *api = admin_api_of(call);
+    struct setting_reload *reload = arena_zeroed(&call->arena, sizeof(*reload));
+    reload->call = call;
+    reload->ask.home = api->loop;
+    reload->ask.verb = ADMIN_HOOKS_RELOAD;
+    reload->ask.answered = setting_reloaded;
+    if (!api->hooks->ask || api->hooks->ask(&reload->ask, api->hooks->arg) < 0)
+        setting_answer(call, call->user);
+}
+
 static void setting_set(struct rpc_call *call, const Store__Result *result)
 {
     const struct settings_key *key = call->user;
@@ -131,7 +158,7 @@ static void setting_set(struct rpc_call *call, const Store__Result *result)
     }
     if (strcmp(key->name, "log.level") == 0)
         admin_setting_apply_log(admin_api_of(call));
-    setting_answer(call, key);
+    setting_reload_workers(call);
 }
 
 static bool setting_is_network(struct span word)

@@ -88,6 +88,11 @@ static void session_query_count(struct admin_hooks_ask *ask, const struct user *
 
 static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *w)
 {
+    if (ask->verb == ADMIN_HOOKS_RELOAD) {
+        if (w->is_open)
+            im_worker_load_settings(w);
+        return;
+    }
     void *value = NULL;
     for (size_t position = 0; w->is_open && hashmap_next(&w->users, &position, NULL, &value);) {
         const struct user *u = value;
