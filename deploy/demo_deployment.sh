@@ -135,6 +135,11 @@ step_directory() {
     finish "erin frank, synced from $(ldap_uri)"
 }
 
+# A new cluster generates its token keys in the background.
+has_token_keys() { # NODE
+    ctl_on "$1" oauth keys | grep 'this cluster'
+}
+
 step_telephony() {
     begin telephony
     if [ ! -f "$state/t1/member" ]; then
@@ -145,6 +150,8 @@ step_telephony() {
     configure_login t1
     put t1 template phone-users --home-cluster --im-enabled=false --service-profile central-imp
     sync_users t1 phone-users
+    wait_until has_token_keys n1
+    wait_until has_token_keys t1
     put n1 telephony t1 --address "$(address_of t1)" --ca-certificate "$pki/ca.pem" \
         --axl-user axl --axl-password-stdin
     run_on n1 telephony sync t1

@@ -149,7 +149,8 @@ keysync_take_keys(const struct statedb_view *view, const struct xml_node *result
         strbuf_printf(reason, "unsupported: its keys are not usable: %s",
                       why.size ? why.data : err_name(count));
     else if (count == 0)
-        strbuf_add_text(reason, "it has no token keys: oauth.enabled is false there");
+        strbuf_add_text(reason, "it has no token keys: oauth.enabled is false there, or its "
+                                "first keys are still being generated");
     if (count >= 0)
         cluster->key_count = (uint32_t)count;
     return count > 0 ? TELEPHONY_REMOTE_OK : TELEPHONY_REMOTE_UNSUPPORTED;
