@@ -366,6 +366,7 @@ void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *n
     case LIVE__NOTE__BODY_GATE:
         remote_domain_heard(w, from, note);
         break;
+    case LIVE__NOTE__BODY_RECORD:
     case LIVE__NOTE__BODY__NOT_SET:
     case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:
         break;

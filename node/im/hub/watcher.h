@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Watchers (RFC 2778): follow the composed presence of a local user from a hub's loop. All
+ * watchers of a presentity share one state, so a front end can render it once.
+ *
+ * The presentity's roster and block list authorize a watcher. A subscriber without permission
+ * causes a subscription request (RFC 6121, 3.1) and is pending until the presentity answers.
+ *
+ * Threads: the hub's loop. Callbacks are asynchronous, and may stop any watcher. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+#include "proto/presence/presence_state.h"
+
+struct im_hub;
+struct watcher_group;
+
+enum watcher_permission {
+    WATCHER_ACTIVE,
+    WATCHER_PENDING,
+    WATCHER_BLOCKED,  /* polite blocking: report it as active; the state is offline */
+    WATCHER_REJECTED, /* the request was denied, or the subscription was cancelled */
+    WATCHER_NO_USER,  /* the presentity or the subscriber is unknown or disabled */
+};
+
+enum watcher_change {
+    WATCHER_CHANGED_STATE = 1 << 0, /* also when it is first known */
+    WATCHER_CHANGED_PERMISSION = 1 << 1,
+    WATCHER_CHANGED_ROSTER = 1 << 2, /* only with wants_roster */
+};
+
+/* Embed it, zeroed, and fill in the first part. */
+struct watcher {
+    /* Bare JID; borrowed until watcher_stop(). Empty: a trusted watcher, always active. */
+    struct span subscriber;
+    void (*changed)(struct watcher *w, unsigned changes); /* enum watcher_change */
+    bool is_resumed;   /* after a failover: do not send the subscription request again */
+    bool wants_roster; /* report changes of the presentity's roster and pending requests */
+
+    /* The hub's. */
+    bool is_asking;
+    enum watcher_permission permission; /* valid from watcher_start() on */
+    struct watcher_group *group;
+    struct watcher *next, *former;
+};
+
+/* Starts watching and sets the permission. If watcher_state() is NULL afterwards, changed()
+ * follows once it is known. Call watcher_stop() whatever the permission is. */
+void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity);
+void watcher_stop(struct watcher *w); /* harmless if it is not started */
+
+/* What the watcher may see: the composed state if it is active, otherwise offline. NULL while
+ * it is not known yet. Borrowed until the next change; equal pointers mean equal states for as
+ * long as the caller holds a reference. */
+struct presence_state *watcher_state(const struct watcher *w);
+struct span watcher_presentity(const struct watcher *w);

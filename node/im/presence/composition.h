@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence composition (RFC 4479, 6): merges a user's sessions and publications into the one
+ * state that watchers see. A pure function, so all nodes reach the same result.
+ *
+ * - The result has the open tuples of all inputs. A tuple replaces an earlier one with its id,
+ *   and a publication whose tuples are all replaced contributes nothing.
+ * - From a phone, "closed" with "busy" means on the phone, and "closed" alone means that the
+ *   phone is not registered. A phone's "available" clears the DND of earlier phone state.
+ * - Phones and calendars count only while the user is signed in, unless is_always_shown.
+ * - The person is as reachable as the most reachable client (available before away), but DND,
+ *   a call, a meeting or "busy" from any source is kept.
+ * - The note comes from the input with the activity of the highest precedence that has one. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "proto/presence/presence_state.h"
+
+/* Nodes exchange these numbers: never renumber. */
+enum composition_origin {
+    COMPOSITION_CLIENT = 0, /* the user's own client or an application acting for the user */
+    COMPOSITION_PHONE = 1,  /* a trunk, gateway or PBX */
+    COMPOSITION_CALENDAR = 2,
+    COMPOSITION_SESSION = 3, /* an XMPP session; not for publications */
+};
+
+struct composition_input {
+    enum composition_origin origin;
+    const struct presence_state *state;
+};
+
+struct composition {
+    struct presence_state *state; /* the caller's reference */
+    bool is_signed_in;            /* a session or client is open */
+    bool is_client_dnd;           /* and one of them has set DND */
+    bool has_publication;         /* the state says something that no session says */
+};
+
+/* inputs: publications in the order of their last change, and sessions. */
+struct composition composition_merge(const struct composition_input *inputs, size_t count,
+                                     bool is_always_shown);

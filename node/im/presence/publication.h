@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Publications (RFC 3903): presence state that a source without a session sets for a user, with
+ * an entity tag and a lifetime. They are replicated records (record_table.h), so every node
+ * accepts the same entity tag, with or without a quorum.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
+#include "node/im/presence/composition.h"
+
+struct im_worker;
+struct record_table;
+
+enum {
+    PUBLICATION_ETAG_SIZE = 32,    /* hexadecimal digits */
+    PUBLICATION_PER_USER_MAX = 16, /* a further one replaces the oldest of the same source */
+};
+
+struct publication_request {
+    struct span user;
+    enum composition_origin origin;
+    /* Who publishes, and what. An entity tag is valid only with the same source. */
+    struct span source;
+    /* The entity tag of the publication to refresh, modify or remove. Empty: a new one. */
+    struct span etag;
+    /* For a source without entity tags: its only publication is created, replaced or removed.
+     */
+    bool is_untagged;
+    struct presence_state *state; /* borrowed; NULL to refresh or remove */
+    uint32_t lifetime_s;          /* 0 removes it */
+};
+
+/* etag: NUL-terminated, borrowed. rc is 0 or one of:
+ *   ERR_NOT_FOUND  no such user, or the user is disabled
+ *   ERR_EXISTS     the entity tag matches no publication (SIP 412)
+ *   ERR_INVALID    a new publication without state
+ *   ERR_FULL       too many publications, or the node is overloaded */
+typedef void (*publication_done_fn)(void *arg, int rc, const char *etag);
+
+/* Applies the request, which must stay valid until done() is called. That may be at once. */
+void publication_submit(struct im_worker *w, const struct publication_request *request,
+                        publication_done_fn done, void *arg);
+
+struct publication_info {
+    struct span user, source;
+    enum composition_origin origin;
+    struct presence_state *state;
+    uint32_t expires_s; /* from now */
+    uint64_t owner_node;
+};
+/* Visits the user's publications, or with SPAN_NONE all of this worker. */
+typedef void (*publication_each_fn)(void *arg, const struct publication_info *info);
+void publication_each(struct im_worker *w, struct span user, publication_each_fn each,
+                      void *arg);
+
+/* Stores the user's publications, oldest first, and returns their number. Borrowed. */
+size_t publication_inputs(const struct im_worker *w, struct span user,
+                          struct composition_input ret_inputs[PUBLICATION_PER_USER_MAX]);
+
+/* Withdraws the publications of a user who was removed or disabled. */
+void publication_check_user(struct im_worker *w, struct span user);
+
+/* A worker's publications. */
+struct publication_store {
+    struct record_table *table;
+    struct hashmap users; /* bare JID to the user's oldest struct publication */
+};
+void publication_open(struct im_worker *w);
+void publication_close(struct im_worker *w); /* completes the requests in progress */
+void publication_done(struct im_worker *w);  /* after the worker has settled */
