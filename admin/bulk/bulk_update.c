@@ -84,7 +84,7 @@ static bool update_check_mask(const Presenced__Admin__V1__UpdateUsersRequest *as
     for (size_t i = 0; i < ask->n_fields; i++) {
         const struct object_field *field =
             object_kind_field(&kinds_directory_user, span_text(ask->fields[i]));
-        if (field && (field->flags & (OBJECT_PASSWORD | OBJECT_UNIQUE) ||
+        if (field && (field->flags & (OBJECT_PASSWORD | OBJECT_SECRET | OBJECT_UNIQUE) ||
                       strcmp(field->name, "name") == 0))
             return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT,
                                      "presencectl enduser update",

@@ -62,7 +62,7 @@ static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
     for (const struct cli_flag *flag = cli_object_options(&kinds_directory_user, false, arena);
          flag->name; flag++) {
         const struct object_field *field = flag->data;
-        if (!(field->flags & (OBJECT_PASSWORD | OBJECT_UNIQUE)) &&
+        if (!(field->flags & (OBJECT_PASSWORD | OBJECT_SECRET | OBJECT_UNIQUE)) &&
             strcmp(field->name, "name") != 0)
             flags[count++] = *flag;
     }

@@ -6,6 +6,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
+#include "admin/phone/phone_credential.h"
 #include "admin/users/admin_users.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
@@ -167,7 +168,8 @@ bool directory_change_stage(struct object_edit *edit)
     if (!edit->former &&
         (!change_apply_template(edit, user) || !change_assign_address(edit, user, folded_id)))
         return false;
-    if (!change_has_free_id(edit, user) || !change_is_allowed(edit, user))
+    if (!change_has_free_id(edit, user) || !change_is_allowed(edit, user) ||
+        !phone_credential_stage(edit))
         return false;
     user->ldap_missing = user->ldap_missing && user->disabled;
     if (user->im_enabled && !user->home_cluster)

@@ -20,6 +20,7 @@ static const struct axl_tag axl_user_tags[] = {
     {TAG("mailid", "mail")},
     {TAG("department", "department")},
     {TAG("manager", "manager")},
+    {TAG("digestCredentials", "sip_password"), .is_get_only = true},
     {TAG("status", "disabled"), .write = axl_convert_write_status},
     {TAG("homeCluster", "home_cluster")},
     {TAG("imAndPresenceEnable", "im_enabled"), .add_default = "false"},
@@ -126,7 +127,7 @@ static const struct axl_tag axl_service_profile_tags[] = {
 const struct axl_entity axl_entity_table[] = {
     {"User", "user", "userid", "newUserid", &kinds_directory_user, axl_user_tags,
      "emMaxLoginTime pin userLocale associatedDevices primaryExtension associatedPc "
-     "associatedGroups enableCti digestCredentials phoneProfiles defaultProfile "
+     "associatedGroups enableCti phoneProfiles defaultProfile "
      "presenceGroupName subscribeCallingSearchSpaceName enableMobility enableMobileVoiceAccess "
      "maxDeskPickupWaitTime remoteDestinationLimit passwordCredentials pinCredentials "
      "enableEmcc "

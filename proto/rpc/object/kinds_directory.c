@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/object/kinds_directory.h"
 
+#include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 static const struct object_field domain_fields[] = {
@@ -35,7 +36,7 @@ static const struct object_field user_fields[] = {
     {"title", "Job title.", .max = 256},
     {"department", "Department.", .max = 256},
     {"manager", "The manager's user ID.", .max = 512},
-    {"telephone_number", "Office number.", .max = 128},
+    {"telephone_number", "Office number.", .flags = OBJECT_INDEXED, .max = 128},
     {"mobile_number", "Mobile number.", .max = 128},
     {"home_number", "Home number.", .max = 128},
     {"pager_number", "Pager number.", .max = 128},
@@ -48,6 +49,15 @@ static const struct object_field user_fields[] = {
     {"presence_server", "The user's home node; none: unassigned; empty: automatic.", .max = 63},
     {"disabled", "Whether every login is refused; the data stays.", .flags = OBJECT_COLUMN},
     {"password", "The local password.", .flags = OBJECT_PASSWORD},
+    {"sip_password", "The password for SIP digest authentication.",
+     .flags = OBJECT_SECRET | OBJECT_INPUT_ONLY},
+    {"has_sip_password", "Whether the user has a SIP password; false removes it.", .flags = 0},
+    {"sip_digests", "The hashed SIP password.",
+     .flags = OBJECT_SECRET | OBJECT_READ_ONLY | OBJECT_FILE, .max = 8192},
+    {"publish_phone_presence",
+     "On a telephony cluster: whether the state of the user's lines is published.", .flags = 0},
+    {"presence_gateway", "The only gateway that supplies the user's phone state; empty: any.",
+     .refers = KINDS_PHONE_GATEWAY},
     {"feature_group_template",
      "Takes home_cluster, im_enabled and service_profile from this template.",
      .flags = OBJECT_CREATE_ONLY | OBJECT_INPUT_ONLY, .refers = KINDS_DIRECTORY_TEMPLATE,

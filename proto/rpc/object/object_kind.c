@@ -4,6 +4,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 static const struct object_kind_table *const kind_tables[] = {
@@ -11,6 +12,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_telephony_table, /* 20 to 39 */
     &kinds_oauth_table,     /* 40 to 59 */
     &kinds_ldap_table,      /* 60 to 79 */
+    &kinds_phone_table,     /* 100 to 119 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Hosts as the phone presence objects name them: an IP address, a network, or a host name whose
+ * addresses phone_resolver has stored. Threads: any. */
+#pragma once
+
+#include "admin/object/object_store.h"
+#include "base/net/cidr.h"
+#include "base/util/strbuf.h"
+#include "proto/rpc/object/kinds_phone.h"
+
+enum { PHONE_HOST_PORT = 5060, PHONE_HOST_TLS_PORT = 5062 };
+
+/* Whether the text is neither an IP address nor a network. */
+bool phone_host_is_name(const char *host);
+
+/* The addresses of a host name, or the text itself. Empty while a name is not resolved. */
+struct phone_host_addresses {
+    char **texts;
+    size_t count;
+};
+struct phone_host_addresses phone_host_addresses(const struct statedb_view *view,
+                                                 const char *host, struct arena *arena);
+
+/* The same as networks, appended to an array of struct cidr. */
+void phone_host_networks(const struct statedb_view *view, const char *host,
+                         struct strbuf *networks);
+
+/* Splits HOST, HOST:PORT or [IPV6]:PORT. Without a port it gives the transport's default.
+ * Returns the host in the arena, or NULL for a bad port. */
+char *phone_host_split(const char *destination, const char *transport, struct arena *arena,
+                       uint16_t *ret_port);
+
+uint16_t phone_host_default_port(const char *transport);

@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The admin module of phone presence: gateways, ACLs, TLS peers, trunks and lines. */
+#pragma once
+
+#include "admin/admin_module.h"
+
+extern const struct admin_module phone_module;

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Kinds of configuration objects for phone presence. */
+#pragma once
+
+#include "presenced/admin/v1/phone.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+enum {
+    KINDS_PHONE_GATEWAY = 100,
+    KINDS_PHONE_ACL = 101,
+    KINDS_PHONE_SUBJECT = 102,
+    KINDS_PHONE_CONTEXT = 103,
+    KINDS_PHONE_TRUNK = 104,
+    KINDS_PHONE_LINE = 105,
+    KINDS_PHONE_RESOLVED_HOST = 106,
+    KINDS_PHONE_LINE_STATE = 107,
+};
+
+#define KINDS_PHONE_DEFAULT_CONTEXT "Default_Cisco_UP_SIP_Proxy_Peer_Auth_TLS_Context"
+
+extern const struct object_kind kinds_phone_gateway;
+extern const struct object_kind kinds_phone_acl;
+extern const struct object_kind kinds_phone_subject;
+extern const struct object_kind kinds_phone_context;
+extern const struct object_kind kinds_phone_trunk;
+extern const struct object_kind kinds_phone_line;
+extern const struct object_kind kinds_phone_resolved_host;
+extern const struct object_kind kinds_phone_line_state;
+
+extern const struct object_kind_table kinds_phone_table;
