@@ -32,7 +32,7 @@ endfunction()
 
 add_floor(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
-          PkgConfig::JANSSON PkgConfig::CJOSE)
+          PkgConfig::JANSSON PkgConfig::CJOSE PkgConfig::SOFIA)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_floor(cluster replication PkgConfig::CURL)
 add_floor(admin cluster PkgConfig::YAML PkgConfig::LDAP)

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the SIP modules of a node work with, and how a module declares its requests.
+ *
+ * A module is a row in node/sip/sip_modules.c. Modules are opened in that order when the node
+ * starts to serve, and closed in the reverse order. Allow, Allow-Events and the answers 405 and
+ * 489 follow from their routes.
+ *
+ * Threads: the SIP thread, for everything in node/sip unless stated. */
+#pragma once
+
+#include "base/event/loop.h"
+#include "proto/sip/sipmsg.h"
+
+struct admin_server;
+struct cluster;
+struct cluster_settings;
+struct credentials;
+struct im;
+struct im_hub;
+struct node_config;
+struct replica;
+struct sip_incoming;
+
+/* All borrowed for the life of a module. */
+struct sip_context {
+    struct loop *loop;
+    const struct node_config *node;
+    struct replica *replica;
+    struct cluster *cluster; /* NULL: a node without links */
+    struct admin_server *admin;
+    struct credentials *credentials;
+    struct im *im;
+    struct im_hub *hub;
+    const struct cluster_settings *settings; /* kept current */
+    const char *domain;                      /* the cluster's default domain */
+
+    struct sip_transport *transport;
+    struct sip_dispatch *dispatch;
+    struct sip_client *client;
+    struct sip_subscribers *subscribers;
+    struct sip_registrar *registrar; /* NULL on a telephony node */
+};
+
+/* Who may send a request. */
+enum sip_context_admit {
+    SIP_ADMIT_USER = 1,  /* an end user, by digest or TLS certificate */
+    SIP_ADMIT_TRUNK = 2, /* a trusted peer, by ACL or TLS subject */
+    SIP_ADMIT_ANYONE = 4,
+};
+
+struct sip_context_route {
+    enum sipmsg_method method;
+    const char *event;  /* the event package; NULL: any or none */
+    const char *accept; /* media types of a body, "a/b, c/d"; others get 415. NULL: any */
+    unsigned admit;     /* enum sip_context_admit, or-ed */
+    /* Must call sip_incoming_reply() exactly once, now or later. */
+    void (*handle)(struct sip_incoming *request, void *state);
+};
+
+struct sip_module {
+    const struct sip_context_route *routes; /* ends with a NULL handle; may be NULL */
+    bool is_central_only, is_telephony_only;
+    /* Returns the state that the other functions get. NULL: the state is the context. */
+    void *(*open)(struct sip_context *context);
+    /* About once a second, after the settings were read again. May be NULL. */
+    void (*tick)(void *state);
+    /* Cancels what the module has started, and frees the state. Requests that it has not
+     * replied to get 503 afterwards. May be NULL. */
+    void (*close)(void *state);
+};
