@@ -8,7 +8,7 @@
 #include "base/util/strbuf.h"
 #include "proto/rpc/object/kinds_phone.h"
 
-enum { PHONE_HOST_PORT = 5060, PHONE_HOST_TLS_PORT = 5062 };
+enum { PHONE_HOST_PORT = 5060, PHONE_HOST_TLS_PORT = 5061 };
 
 /* Whether the text is neither an IP address nor a network. */
 bool phone_host_is_name(const char *host);

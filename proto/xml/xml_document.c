@@ -3,6 +3,7 @@
 
 #include <expat.h>
 
+#include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -10,11 +11,17 @@
 
 enum { DOCUMENT_SEPARATOR = '\n' }; /* expat refuses a namespace that contains it */
 
+struct xml_document_parser {
+    XML_Parser expat;
+    unsigned long salt;
+};
+
+/* The state of one document. */
 struct document_parser {
     XML_Parser expat;
     struct arena *arena;
     struct xml_node *root, *open[XML_DOCUMENT_DEPTH_MAX];
-    size_t depth, node_count;
+    size_t depth, depth_max, node_count;
     struct strbuf text;  /* since the last tag */
     struct span last_ns; /* shared by consecutive names */
     int rc;
@@ -55,7 +62,7 @@ static void document_on_start(void *arg, const char *expanded, const char **attr
 {
     struct document_parser *p = arg;
     struct span name, ns;
-    if (p->rc == 0 && p->depth == XML_DOCUMENT_DEPTH_MAX)
+    if (p->rc == 0 && p->depth == p->depth_max)
         document_fail(p, ERR_TOO_BIG, "elements are nested too deeply");
     if (p->rc < 0)
         return;
@@ -107,17 +114,46 @@ static void document_on_doctype(void *arg, const char *name, const char *system_
     document_fail(arg, ERR_PROTOCOL, "a document type declaration is not allowed");
 }
 
+struct xml_document_parser *xml_document_parser_new(void)
+{
+    struct xml_document_parser *parser = mem_zeroed(1, sizeof(*parser));
+    parser->expat = XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR);
+    if (!parser->expat)
+        abort();
+    entropy_fill(&parser->salt, sizeof(parser->salt));
+    return parser;
+}
+
+void xml_document_parser_free(struct xml_document_parser *parser)
+{
+    if (parser)
+        XML_ParserFree(parser->expat);
+    free(parser);
+}
+
 int xml_document_parse(struct span bytes, struct arena *arena, struct xml_node **ret_root,
                        const char **ret_error)
+{
+    return xml_document_parse_with(NULL, bytes, XML_DOCUMENT_DEPTH_MAX, arena, ret_root,
+                                   ret_error);
+}
+
+int xml_document_parse_with(struct xml_document_parser *parser, struct span bytes,
+                            size_t depth_max, struct arena *arena, struct xml_node **ret_root,
+                            const char **ret_error)
 {
     if (bytes.size > XML_DOCUMENT_SIZE_MAX) {
         *ret_error = "the document is too large";
         return ERR_TOO_BIG;
     }
-    struct document_parser p = {.expat = XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR),
-                                .arena = arena};
+    struct document_parser p = {
+        .expat = parser ? parser->expat : XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR),
+        .arena = arena,
+        .depth_max = depth_max};
     if (!p.expat)
         abort();
+    if (parser)
+        (void)XML_SetHashSalt(p.expat, parser->salt);
     XML_SetUserData(p.expat, &p);
     XML_SetElementHandler(p.expat, document_on_start, document_on_end);
     XML_SetCharacterDataHandler(p.expat, document_on_text);
@@ -133,7 +169,10 @@ int xml_document_parse(struct span bytes, struct arena *arena, struct xml_node *
         p.rc = ERR_PROTOCOL;
         p.error = arena_text(arena, strbuf_span(&error));
     }
-    XML_ParserFree(p.expat);
+    if (parser)
+        (void)XML_ParserReset(p.expat, NULL);
+    else
+        XML_ParserFree(p.expat);
     strbuf_wipe(&p.text);
     *ret_root = p.rc == 0 ? p.root : NULL;
     *ret_error = p.error;

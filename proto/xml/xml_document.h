@@ -19,3 +19,14 @@ enum {
  * allocated in the arena; names, attribute values and text are NUL-terminated. */
 int xml_document_parse(struct span bytes, struct arena *arena, struct xml_node **ret_root,
                        const char **ret_error);
+
+/* A parser that is kept between documents, which saves its allocations and the system call for
+ * its hash salt. Single-threaded. */
+struct xml_document_parser;
+struct xml_document_parser *xml_document_parser_new(void);
+void xml_document_parser_free(struct xml_document_parser *parser); /* NULL is fine */
+
+/* xml_document_parse() with such a parser, or NULL for a new one, and a lower depth limit. */
+int xml_document_parse_with(struct xml_document_parser *parser, struct span bytes,
+                            size_t depth_max, struct arena *arena, struct xml_node **ret_root,
+                            const char **ret_error);

@@ -12,7 +12,7 @@ static const struct object_field gateway_fields[] = {
      .flags = OBJECT_REQUIRED | OBJECT_COLUMN | OBJECT_UNIQUE, .format = OBJECT_FORMAT_HOST},
     {"other_addresses", "Another node of the system: a host, or a network such as 10.1.0.0/24.",
      .count_max = 32, .option = "other-address"},
-    {"port", "Its SIP port; 0: 5060, or 5062 with TLS.", .max = 65535},
+    {"port", "Its SIP port; 0: 5060, or 5061 with TLS.", .max = 65535},
     {"transport", "The transport to it; with tls, it is admitted only over TLS.",
      .flags = OBJECT_COLUMN, .choices = "udp|tcp|tls", .fallback = "tcp"},
     {"telephony_cluster", "Its telephony cluster; by default the one with the same address.",
@@ -87,7 +87,7 @@ const struct object_kind kinds_phone_context = {
 static const struct object_field trunk_fields[] = {
     {"destinations", "A central node, HOST or HOST:PORT, in order of preference.",
      .flags = OBJECT_REQUIRED | OBJECT_COLUMN, .option = "destination"},
-    {"transport", "The transport; the default port is 5060, or 5062 with tls.",
+    {"transport", "The transport; the default port is 5060, or 5061 with tls.",
      .flags = OBJECT_COLUMN, .choices = "udp|tcp|tls", .fallback = "tcp"},
     {"ca_certificate", "The CA of the central nodes, in PEM; by default the system's CAs.",
      .flags = OBJECT_FILE, .max = 65536},
