@@ -16,6 +16,8 @@ static const char *const creators[] = {"all", "admins", NULL};
 
 static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
 
+static const char *const digests[] = {"md5", "sha-256", "both", NULL};
+
 static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, resume_window_ms, "xmpp.resume_window", "5m",
                       "30s", "1h",
@@ -175,6 +177,33 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
                   "uds.require_authentication", "false",
                   "Whether the UDS user search needs a login."),
+    SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m", "1s",
+                      "1h",
+                      "Shortest SIP registration, publication or subscription; a request for "
+                      "less gets 423."),
+    SETTINGS_DURATION(struct cluster_settings, sip_expires_max_ms, "sip.expires_max", "1h", "1s",
+                      "1d",
+                      "Longest SIP registration, publication or subscription; a request for "
+                      "more is shortened."),
+    SETTINGS_DURATION(struct cluster_settings, sip_notify_interval_ms, "sip.notify_interval",
+                      "0s", "0s", "1m",
+                      "Minimum time between two state notifications of a SIP subscription; RFC "
+                      "3856 recommends 5s."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_digest, "sip.digest", "md5", digests,
+                    "Algorithms of SIP digest authentication; some clients fail when they are "
+                    "offered both."),
+    SETTINGS_U32(struct cluster_settings, sip_subscriptions_max, "sip.subscriptions_max",
+                 "1000000", "1", "100000000", "SIP subscriptions in the cluster."),
+    SETTINGS_U32(struct cluster_settings, sip_user_subscriptions_max,
+                 "sip.subscriptions_per_user_max", "2000", "1", "1000000",
+                 "SIP subscriptions of one user on one node; each member of a list counts."),
+    SETTINGS_U32(struct cluster_settings, sip_user_registrations_max,
+                 "sip.registrations_per_user_max", "10", "1", "32",
+                 "Registered SIP contacts of one user; a further one replaces the one that "
+                 "expires first."),
+    SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
+                  "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
+                  "empty: each node's own address."),
 };
 
 const struct settings_table cluster_settings_table = {

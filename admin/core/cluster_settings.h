@@ -46,6 +46,13 @@ enum cluster_settings_search {
     CLUSTER_SETTINGS_SEARCH_NOBODY,
 };
 
+/* The algorithms that a SIP digest challenge offers. */
+enum cluster_settings_digest {
+    CLUSTER_SETTINGS_DIGEST_MD5,
+    CLUSTER_SETTINGS_DIGEST_SHA256,
+    CLUSTER_SETTINGS_DIGEST_BOTH,
+};
+
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
 struct cluster_settings {
     uint64_t resume_window_ms;           /* xmpp.resume_window */
@@ -108,6 +115,12 @@ struct cluster_settings {
     bool uds_requires_authentication;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+    uint64_t sip_expires_min_ms, sip_expires_max_ms;
+    uint64_t sip_notify_interval_ms;
+    uint32_t sip_digest; /* enum cluster_settings_digest */
+    uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
+    uint32_t sip_user_registrations_max;
+    char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 
 extern const struct settings_table cluster_settings_table;

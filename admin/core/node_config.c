@@ -21,6 +21,7 @@ static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
 /* Where one listens whose address is not set: config_complete(). */
 #define LISTENER_FIRST "the first entry of addresses"
+#define LISTENER_XMPP  "that of the xmpp listener"
 #define LISTENER_HERE  "127.0.0.1"
 
 #define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
@@ -70,6 +71,8 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
     LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
                   LISTENER_FIRST),
+    LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
+    LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
     SETTINGS_CHOICE(struct node_config, log.level, "log.level", "info", levels,
                     "Minimum log level."),
     SETTINGS_CHOICE(struct node_config, log.format, "log.format", "auto", formats,
@@ -144,6 +147,10 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         config->listeners.services.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.profiles.")))
         config->listeners.profiles.is_optional = false;
+    if (span_has_prefix(span_text(key), SPAN("listeners.sip.")))
+        config->listeners.sip.is_optional = false;
+    if (span_has_prefix(span_text(key), SPAN("listeners.sips.")))
+        config->listeners.sips.is_optional = false;
     return NULL;
 }
 
@@ -178,6 +185,10 @@ static void config_complete(struct node_config *config)
     for (size_t i = 0; i < sizeof(public) / sizeof(public[0]); i++)
         if (public[i] -> address[0] == '\0')
             memcpy(public[i] -> address, config -> addresses[0], NODE_CONFIG_ADDRESS_SIZE);
+    struct node_config_listener *sip[] = {&config->listeners.sip, &config->listeners.sips};
+    for (size_t i = 0; i < sizeof(sip) / sizeof(sip[0]); i++)
+        if (sip[i]->address[0] == '\0')
+            memcpy(sip[i]->address, config->listeners.xmpp.address, NODE_CONFIG_ADDRESS_SIZE);
     /* Administration stays on this machine unless node.yaml says otherwise, and so do
      * components: they speak without TLS. */
     struct node_config_listener *own[] = {&config->listeners.admin,
@@ -202,6 +213,7 @@ int node_config_parse(const char *file, struct span text, struct node_config **r
     (void)snprintf(config->file, sizeof(config->file), "%s", file);
     /* A file that does not mention these ports must keep working where they are taken. */
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
+    config->listeners.sip.is_optional = config->listeners.sips.is_optional = true;
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
     const struct node_yaml schema = {

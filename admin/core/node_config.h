@@ -71,6 +71,8 @@ struct node_config {
         struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
         struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
         struct node_config_listener profiles_http; /* the same without TLS: 6970; off */
+        struct node_config_listener sip;           /* UDP and TCP, 5060; address as xmpp */
+        struct node_config_listener sips;          /* TLS, 5061; address as xmpp */
     } listeners;
     struct {
         uint32_t level;  /* enum log_level */

@@ -21,6 +21,7 @@ struct dial {
     size_t address_count, address_index;
     struct sockaddr_storage candidates[DIAL_CANDIDATES_MAX]; /* of the address looked at */
     size_t candidate_count, candidate_index;
+    struct sockaddr_storage source; /* AF_UNSPEC: the kernel chooses */
     uint16_t port;
     uint64_t deadline_ms;
     dial_done_fn done; /* NULL: cancelled, or called */
@@ -160,6 +161,10 @@ static void dial_connect(struct dial *d, const struct sockaddr_storage *to)
     (void)setsockopt(d->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     const socklen_t size =
         to->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    if (d->source.ss_family == to->ss_family) {
+        (void)setsockopt(d->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on));
+        (void)bind(d->fd, (const struct sockaddr *)&d->source, size);
+    }
     if (connect(d->fd, (const struct sockaddr *)to, size) != 0 && errno != EINPROGRESS) {
         dial_failed(d, -errno);
         return;
@@ -263,6 +268,13 @@ int dial_start(struct loop *loop, const char *const *addresses, size_t count, ui
     dial_go_on(d);
     *ret_dial = d;
     return 0;
+}
+
+void dial_set_source(struct dial *d, const char *address)
+{
+    if (uv_ip4_addr(address, 0, (struct sockaddr_in *)&d->source) != 0 &&
+        uv_ip6_addr(address, 0, (struct sockaddr_in6 *)&d->source) != 0)
+        d->source.ss_family = AF_UNSPEC;
 }
 
 void dial_cancel(struct dial *d)

@@ -31,5 +31,9 @@ typedef void (*dial_done_fn)(int result, void *arg);
 int dial_start(struct loop *loop, const char *const *addresses, size_t count, uint16_t port,
                uint32_t deadline_ms, dial_done_fn done, void *arg, struct dial **ret_dial);
 
+/* Connects from this local IP address where the family matches. Call it right after
+ * dial_start(). */
+void dial_set_source(struct dial *d, const char *address);
+
 /* Cancels the attempt; done is not called. NULL is fine. */
 void dial_cancel(struct dial *d);

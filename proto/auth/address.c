@@ -346,3 +346,16 @@ bool address_is_assigned(struct span local)
     return stringprep(scratch, sizeof(scratch), STRINGPREP_NO_UNASSIGNED,
                       stringprep_xmpp_nodeprep) == STRINGPREP_OK;
 }
+
+void address_add_ascii_domain(struct strbuf *out, struct span domain)
+{
+    size_t plain = 0;
+    while (plain < domain.size && (unsigned char)domain.ptr[plain] < 0x80)
+        plain++;
+    CLEANUP(mem_release) char *ascii = NULL;
+    CLEANUP(mem_release)
+    char *unicode = plain < domain.size ? mem_text(domain.ptr, domain.size) : NULL;
+    if (unicode && idna_to_ascii_8z(unicode, &ascii, IDNA_ALLOW_UNASSIGNED) == IDNA_SUCCESS)
+        domain = span_text(ascii);
+    strbuf_add(out, domain);
+}

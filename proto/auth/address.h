@@ -78,6 +78,9 @@ static inline bool address_is_bare(const struct address *a)
 struct span address_bare_of(struct span prepared);
 struct span address_domain_of(struct span prepared);
 
+/* Appends a prepared domain in the ASCII form that DNS and URIs use (xn-- labels). */
+void address_add_ascii_domain(struct strbuf *out, struct span domain);
+
 /* Whether a new account may have this prepared local part: no code point that Unicode 3.2
  * does not assign (libidn's tables cannot prepare those for sure). Foreign addresses and
  * resources may have them. */
