@@ -124,6 +124,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         .work_ms = settings.work_ms,
         .roster_max = settings.roster_max,
         .has_auto_accept = settings.roster_auto_accept,
+        .shows_offline_phone = settings.shows_offline_phone,
         .blocked_max = settings.block_max,
         .inbox_max = settings.inbox_max,
         .item_nodes_max = settings.item_nodes_max,

@@ -71,6 +71,7 @@ struct cluster_settings {
     uint32_t resources_max;              /* sessions per user */
     uint32_t roster_max;                 /* contacts per user */
     bool roster_auto_accept;             /* approve subscription requests automatically */
+    bool shows_offline_phone;            /* show the phones of users who are signed out */
     uint32_t block_max;                  /* blocked JIDs per user */
     uint32_t inbox_max;                  /* waiting messages per user */
     uint64_t unreached_ms;               /* delay before a message counts as unreached */

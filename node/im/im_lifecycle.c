@@ -35,6 +35,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
         return rc;
     }
     w->is_open = true;
+    publication_open(w);
     orphans_open(&w->orphans, w);
     degraded_mode_open(&w->outage, w);
     push_trigger_open(&w->unreached, w);
@@ -107,6 +108,7 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     w->closed_arg = arg;
     w->is_closing = true;
     feed_close(&w->feed);
+    publication_close(w);
     orphans_close(&w->orphans);
     degraded_mode_close(&w->outage);
     push_trigger_close(&w->unreached);

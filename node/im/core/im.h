@@ -32,6 +32,7 @@ struct im_settings {
     uint32_t work_ms;           /* worker time per client and second: 250 */
     uint32_t roster_max;        /* items per user: 2,000 */
     bool has_auto_accept;       /* approve subscription requests automatically: false */
+    bool shows_offline_phone;   /* show the phones of users who are signed out: false */
     uint32_t blocked_max;       /* items per user: 1,000 */
     uint32_t inbox_max;         /* waiting messages per user: 10,000 */
     uint32_t item_nodes_max;    /* PEP nodes per user: 256 */

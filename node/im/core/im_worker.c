@@ -33,9 +33,12 @@ uint64_t im_worker_now_ms(const struct im_worker *w)
 void im_worker_load_settings(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
+    const bool showed_offline_phone = w->settings.shows_offline_phone;
     im_settings_init(&w->settings);
     if (config->load_settings)
         config->load_settings(&w->settings, config->arg);
+    if (w->settings.shows_offline_phone != showed_offline_phone)
+        presentity_all_changed(w);
 }
 
 struct im_worker_nodes {

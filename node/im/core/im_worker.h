@@ -15,6 +15,8 @@
 #include "node/im/message/degraded_mode.h"
 #include "node/im/message/push_trigger.h"
 #include "node/im/message/trace.h"
+#include "node/im/presence/presentity.h"
+#include "node/im/presence/publication.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
@@ -24,6 +26,7 @@
 #include "node/im/sync/live_receive.h"
 #include "node/im/sync/live_send.h"
 
+struct hub_link;
 struct metric;
 
 enum im_worker_gauge { IM_WORKER_USERS, IM_WORKER_SESSIONS, IM_WORKER_DETACHED };
@@ -67,6 +70,9 @@ struct im_worker {
     struct hashmap rooms; /* JID to struct occupancy_room, for rooms with local occupants */
     struct room_catchup_log absences;
     struct trace trace;
+    struct publication_store publications;
+    struct presentity_queue presentities;
+    struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_slim_asked;
     bool is_alone; /* no other node of the cluster serves users */
     void (*closed)(void *arg);

@@ -153,6 +153,7 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     for (size_t position = 0; hashmap_next(&l->directed, &position, NULL, &value);)
         directed[m.n_directed++] = value;
     m.directed = directed;
+    m.is_receiver = l->is_receiver;
     m.has_carbons = l->has_carbons;
     m.wants_roster = l->wants_roster;
     m.wants_blocks = l->wants_blocks;
@@ -274,6 +275,7 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->bound_index = m->bound_index;
     l->last_put = m->last_put;
     l->has_client = m->has_client;
+    l->is_receiver = m->is_receiver;
     l->has_carbons = m->has_carbons;
     l->wants_roster = m->wants_roster;
     l->wants_blocks = m->wants_blocks;

@@ -40,6 +40,7 @@ struct live_session {
     bool has_client;              /* false: its stream is lost */
     bool is_replaced;             /* a newer session with the same JID will take over */
     bool is_hidden;               /* contacts see another session with the same JID */
+    bool is_receiver;             /* takes messages without showing presence */
     bool has_carbons, wants_roster, wants_blocks;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;
@@ -63,10 +64,10 @@ void live_session_set_address(struct live_session *l, struct span bare, struct s
 /* Frees its members. */
 void live_session_done(struct live_session *l);
 
-/* Whether it receives messages to the bare JID: available with a non-negative priority. */
+/* Whether it receives messages to the bare JID (RFC 6121, 8.5.2.1). */
 static inline bool live_session_takes_messages(const struct live_session *l)
 {
-    return l->is_available && l->shown->priority >= 0;
+    return l->is_receiver || (l->is_available && l->shown->priority >= 0);
 }
 
 /* Whether l was bound later than another session with the same JID. */

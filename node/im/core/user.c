@@ -180,7 +180,8 @@ bool user_blocks(struct user *u, struct span address)
 
 static bool user_is_needed(const struct user *u)
 {
-    return u->sessions || u->lives || u->requests || u->pending || u->is_slimming;
+    return u->sessions || u->lives || u->published || u->requests || u->pending ||
+           u->is_slimming;
 }
 
 static void user_reap(struct message *m, void *owner)
@@ -214,6 +215,16 @@ struct user *user_made(struct im_worker *w, struct span name)
     u->reap.discard = user_discard;
     hashmap_set(&w->users, name, u);
     return u;
+}
+
+bool user_is_enabled(const struct im *im, struct span name)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(im_view(im), name, &row) < 1)
+        return false;
+    const bool is_enabled = !row->is_disabled && !row->is_im_disabled;
+    store__user_row__free_unpacked(row, NULL);
+    return is_enabled;
 }
 
 int user_open(struct im_worker *w, struct span name, struct user **ret_user)
@@ -264,6 +275,9 @@ void user_free(struct user *u)
     user_clear_map(&u->blocks);
     user_clear_map(&u->rows);
     user_forget_remote(u);
+    if (u->published)
+        live_session_done(u->published);
+    free(u->published);
     free(u->name);
     free(u);
 }

@@ -19,6 +19,7 @@
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct im;
 struct im_worker;
 struct live_session;
 struct session;
@@ -41,10 +42,11 @@ struct user {
     char *name;               /* bare JID */
     struct session *sessions; /* served here */
     size_t session_count;
-    struct live_session *lives; /* records of all its sessions in the cluster */
-    struct hashmap roster;      /* contact to struct user_contact */
-    struct hashmap blocks;      /* set of blocked JIDs */
-    struct hashmap rows;        /* index, 8 bytes, to struct user_row */
+    struct live_session *lives;     /* records of all its sessions in the cluster */
+    struct live_session *published; /* the resource that shows its publications, or NULL */
+    struct hashmap roster;          /* contact to struct user_contact */
+    struct hashmap blocks;          /* set of blocked JIDs */
+    struct hashmap rows;            /* index, 8 bytes, to struct user_row */
     struct hashmap seen_abroad; /* remote full JIDs that local clients see: remote_presence.h */
     struct session_request *requests; /* binds and resumes in progress */
     size_t pending;                   /* outstanding answers that need this struct */
@@ -57,6 +59,9 @@ struct user {
 struct user *user_find(struct im_worker *w, struct span name);
 /* Finds or creates the actor of a user who has a session on another node. */
 struct user *user_made(struct im_worker *w, struct span name);
+
+/* Whether the user exists and may use IM and presence. Any thread. */
+bool user_is_enabled(const struct im *im, struct span name);
 
 /* Finds or loads the actor. Errors: ERR_NOT_FOUND, ERR_DENIED (disabled), or a store error.
  * Call user_release() if it gets no session. */

@@ -127,7 +127,7 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
         lives[count] = l;
         places[count++] = (struct delivery_place){
             .is_addressed = !span_is_none(resource) && span_equal(resource, l->resource),
-            .is_available = l->is_available,
+            .is_available = l->is_available || l->is_receiver,
             .priority = l->is_available ? l->shown->priority : 0,
             .has_carbons = l->has_carbons,
         };

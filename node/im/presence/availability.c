@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
@@ -18,6 +19,16 @@
 #include "replication/read/read.h"
 
 /* ---- Sending -------------------------------------------------------------------------- */
+
+/* The resources that contacts may see, linked by `next`: the publications, then the sessions.
+ */
+static const struct live_session *availability_resources(const struct user *u)
+{
+    if (!u->published)
+        return u->lives;
+    u->published->next = u->lives;
+    return u->published;
+}
 
 /* Presence of the session; p NULL: unavailable without a word. */
 static struct presence *availability_made(const struct live_session *l,
@@ -135,6 +146,7 @@ void availability_reveal(struct user *u)
             l->is_hidden = false;
             availability_hide_others(u, l);
             availability_broadcast(u, l, 0, l->shown);
+            presentity_changed(u->worker, l->bare);
         }
 }
 
@@ -145,10 +157,10 @@ struct availability_arrival {
     struct actor_msg_fan probes;
 };
 
-static bool availability_arrive(struct span contact, const Store__RosterRow *row, void *arg)
+static bool availability_show_request(struct span contact, const Store__RosterRow *row,
+                                      void *arg)
 {
-    struct availability_arrival *a = arg;
-    struct session *s = a->session;
+    struct session *s = arg;
     if (row->is_pending_in && !user_blocks(s->user, contact)) {
         const struct presence fields = {
             .kind = PRESENCE_ASK,
@@ -160,6 +172,14 @@ static bool availability_arrive(struct span contact, const Store__RosterRow *row
         session_output_presence(s, ask);
         presence_unref(ask);
     }
+    return true;
+}
+
+static bool availability_arrive(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    struct availability_arrival *a = arg;
+    struct session *s = a->session;
+    availability_show_request(contact, row, s);
     if (!im_worker_reaches(s->worker, contact) || user_blocks(s->user, contact) ||
         span_equal(contact, s->live.bare))
         return true;
@@ -201,7 +221,8 @@ static void availability_arrived(struct session *s)
     struct presence *asker = presence_new(&fields);
     struct availability_arrival arrival = {
         s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = asker}};
-    for (const struct live_session *other = s->user->lives; other; other = other->next)
+    for (const struct live_session *other = availability_resources(s->user); other;
+         other = other->next)
         if (other != &s->live && other->shown && !availability_has_heir(s->user, other))
             session_output_presence(s, other->shown);
     actor_msg_fan_open(&arrival.probes);
@@ -234,6 +255,35 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
         presence_unref(gone);
     }
     presence_unref(former);
+    if (l != u->published)
+        presentity_changed(u->worker, l->bare);
+}
+
+void availability_publish(struct user *u, struct span body)
+{
+    if (!u->published && !span_is_none(body)) {
+        u->published = mem_zeroed(1, sizeof(*u->published));
+        live_session_set_address(u->published, user_name(u), SPAN(PRESENTITY_RESOURCE));
+    }
+    struct live_session *l = u->published;
+    const struct presence fields = {.kind = PRESENCE_AVAILABLE, .priority = -1, .body = body};
+    if (l && span_is_none(body)) {
+        availability_show(u, l, 0, NULL, NULL);
+        live_session_done(l);
+        free(STEAL(u->published));
+        user_release(u);
+    } else if (l && !(l->shown && span_equal(l->shown->body, body))) {
+        availability_show(u, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
+    }
+}
+
+void availability_receive(struct session *s)
+{
+    s->live.is_receiver = true;
+    live_send_tell(s, 0, NULL);
+    if (!s->is_resuming)
+        inbox_flush(s);
+    read_roster(im_view(s->worker->im), s->live.bare, availability_show_request, s);
 }
 
 void availability_set(struct session *s, uint64_t n, struct presence *p)
@@ -358,7 +408,7 @@ struct availability_question {
 static void availability_answer_left(struct span address, void *arg)
 {
     const struct availability_question *q = arg;
-    for (const struct live_session *l = q->user->lives; l; l = l->next)
+    for (const struct live_session *l = availability_resources(q->user); l; l = l->next)
         if (l->shown && span_equal(l->resource, im_resource(address)))
             return; /* it has come back */
     const struct presence gone = {.kind = PRESENCE_UNAVAILABLE, .from = address, .to = q->from};
@@ -390,7 +440,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     const bool is_self = span_equal(im_bare(from), user);
     const bool may_see = is_self || user_contact(u, im_bare(from)).is_from;
     if (may_see && !user_blocks(u, from)) {
-        for (const struct live_session *l = u->lives; l; l = l->next)
+        for (const struct live_session *l = availability_resources(u); l; l = l->next)
             if (l->shown && l->changed_ms >= since_ms &&
                 (since_ms || !span_is(from, l->address)) && !availability_has_heir(u, l))
                 availability_send(u, l, from, l->shown, 0, true);
@@ -409,14 +459,14 @@ void availability_granted(struct user *u, struct span contact, uint64_t index)
 {
     if (user_blocks(u, contact))
         return;
-    for (const struct live_session *l = u->lives; l; l = l->next)
+    for (const struct live_session *l = availability_resources(u); l; l = l->next)
         if (l->shown && !availability_has_heir(u, l))
             availability_send(u, l, contact, l->shown, index, true);
 }
 
 void availability_revoked(struct user *u, struct span contact, uint64_t index)
 {
-    for (const struct live_session *l = u->lives; l; l = l->next)
+    for (const struct live_session *l = availability_resources(u); l; l = l->next)
         if (l->shown)
             availability_send(u, l, contact, NULL, index, true);
 }
@@ -498,7 +548,7 @@ void availability_blocked(struct user *u, const Store__FeedRow *change, uint64_t
 void availability_subscription(struct user *u, const Store__FeedRow *row)
 {
     for (struct session *s = u->sessions; s; s = s->next)
-        if (s->live.is_available)
+        if (s->live.is_available || s->live.is_receiver)
             availability_subscription_to(s, row);
 }
 

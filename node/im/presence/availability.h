@@ -25,6 +25,12 @@ void availability_set(struct session *s, uint64_t n, struct presence *p);
 void availability_show_again(struct session *s, struct span body);
 void availability_direct(struct session *s, uint64_t n, struct presence *p);
 
+/* Shows the user's publications as a resource (presentity.h). SPAN_NONE: there are none. */
+void availability_publish(struct user *u, struct span body);
+
+/* See session_receive(). */
+void availability_receive(struct session *s);
+
 /* The session has ended or cannot be resumed: each local watcher gets unavailable presence
  * exactly once. */
 void availability_gone(struct user *u, struct live_session *l);

@@ -9,7 +9,7 @@
  * - Phones and calendars count only while the user is signed in, unless is_always_shown.
  * - The person is as reachable as the most reachable client (available before away), but DND,
  *   a call, a meeting or "busy" from any source is kept.
- * - The note comes from the input with the activity of the highest precedence that has one. */
+ * - The note comes from the last input that has one and agrees with the person's summary. */
 #pragma once
 
 #include <stdbool.h>
@@ -32,11 +32,15 @@ struct composition_input {
 
 struct composition {
     struct presence_state *state; /* the caller's reference */
-    bool is_signed_in;            /* a session or client is open */
-    bool is_client_dnd;           /* and one of them has set DND */
-    bool has_publication;         /* the state says something that no session says */
+    /* The publications alone, also the caller's. NULL if they say nothing, like an idle phone.
+     */
+    struct presence_state *published;
+    bool is_signed_in;  /* a session or client is open */
+    bool is_client_dnd; /* and one of them has set DND */
 };
 
-/* inputs: publications in the order of their last change, and sessions. */
+enum { COMPOSITION_INPUTS_MAX = 64 }; /* further inputs are ignored */
+
+/* inputs: publications in the order of their last change, and then sessions. */
 struct composition composition_merge(const struct composition_input *inputs, size_t count,
                                      bool is_always_shown);

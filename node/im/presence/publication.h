@@ -72,5 +72,5 @@ struct publication_store {
     struct hashmap users; /* bare JID to the user's oldest struct publication */
 };
 void publication_open(struct im_worker *w);
-void publication_close(struct im_worker *w); /* completes the requests in progress */
-void publication_done(struct im_worker *w);  /* after the worker has settled */
+/* Completes the requests in progress. The worker settles when the table is freed. */
+void publication_close(struct im_worker *w);

@@ -216,7 +216,7 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
     r->bound = bound;
     entropy_fill(r->id, sizeof(r->id));
     r->is_resumable = wish->is_resumable;
-    if (wish->resource.size) {
+    if (wish->resource.size && !span_is(wish->resource, PRESENTITY_RESOURCE)) {
         r->resource = mem_text(wish->resource.ptr, wish->resource.size);
     } else {
         unsigned char random[MADE_RESOURCE_SIZE];

@@ -310,6 +310,11 @@ size_t session_unacked(const struct session *s)
 
 /* ---- Switches ------------------------------------------------------------------------- */
 
+void session_receive(struct session *s)
+{
+    availability_receive(s);
+}
+
 void session_set_carbons(struct session *s, bool is_on)
 {
     s->live.has_carbons = is_on;

@@ -178,6 +178,8 @@ size_t session_unacked(const struct session *s);
 
 /* ---- Options --------------------------------------------------------------------------- */
 
+/* Makes it take messages and subscription requests without showing presence. */
+void session_receive(struct session *s);
 void session_set_carbons(struct session *s, bool is_on);
 void session_set_active(struct session *s, bool is_active); /* XEP-0352 */
 void session_want_roster(struct session *s);                /* push roster changes to it */

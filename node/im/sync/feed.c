@@ -244,6 +244,8 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     }
     if (row->kind == STORE__FEED_ROW__KIND__MESSAGE)
         push_trigger_stored(&w->unreached, index, span_text(row->user), message);
+    else
+        presentity_feed_row(w, row);
     struct user *u = user_find(w, span_text(row->user));
     if (u)
         feed_user_row(u, index, row, feed_walk_packet(walk, index, message));

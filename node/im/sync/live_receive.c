@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
+#include "node/im/hub/hub_link.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/live_send.h"
@@ -185,7 +186,9 @@ static void live_receive_note_came(struct message *m, void *owner)
         live_receive_note_free(n);
         return;
     }
-    if (n->note->body_case == LIVE__NOTE__BODY_ECHO) { /* it says what has come, not gone in */
+    /* An echo confirms what has arrived, and records do not depend on the log. */
+    if (n->note->body_case == LIVE__NOTE__BODY_ECHO ||
+        n->note->body_case == LIVE__NOTE__BODY_RECORD) {
         live_receive_hear(n->worker, n);
         return;
     }
@@ -327,6 +330,9 @@ static void live_receive_change_came(struct message *m, void *owner)
                                ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
                                : 0);
     }
+    if (peer && (change->is_there || was_there))
+        hub_link_set_peer(
+            w, (struct record_peers_node){peer->node, peer->epoch, change->is_there});
     free(m);
 }
 

@@ -10,6 +10,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/hub/hub_link.h"
 #include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
 #include "node/im/message/early_delivery.h"
@@ -367,6 +368,8 @@ void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *n
         remote_domain_heard(w, from, note);
         break;
     case LIVE__NOTE__BODY_RECORD:
+        hub_link_hear(w, from, note->record);
+        break;
     case LIVE__NOTE__BODY__NOT_SET:
     case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:
         break;

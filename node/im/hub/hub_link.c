@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/hub/hub_link.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/hub/im_hub_core.h"
+#include "node/im/record/record_channel.h"
+#include "node/im/record/record_table_core.h"
+
+/* The small requests and events of this file. */
+struct hub_link_note {
+    struct hub_link_call call; /* first */
+    struct presence_state *state;
+    struct message *detached;
+    struct record_peers_node node;
+    bool is_on, is_dnd;
+    struct span first, second; /* in `text` */
+    char text[];
+};
+
+/* The values of hub_link.observed and the sets. */
+static char hub_link_plain, hub_link_dnd;
+
+static void hub_link_note_release(struct hub_link_call *call)
+{
+    presence_state_unref(((struct hub_link_note *)call)->state);
+}
+
+static struct hub_link_note *hub_link_note_new(struct span first, struct span second)
+{
+    struct hub_link_note *n = mem_zeroed(1, sizeof(*n) + first.size + second.size + 2);
+    n->call.release = hub_link_note_release;
+    if (first.size)
+        memcpy(n->text, first.ptr, first.size);
+    if (second.size)
+        memcpy(n->text + first.size + 1, second.ptr, second.size);
+    n->first = span_of(n->text, first.size);
+    n->second = span_of(n->text + first.size + 1, second.size);
+    return n;
+}
+
+/* ---- Calls ------------------------------------------------------------------------------ */
+
+void hub_link_free_call(struct hub_link_call *call)
+{
+    if (call->release)
+        call->release(call);
+    free(call);
+}
+
+static void hub_link_discard(struct message *m)
+{
+    hub_link_free_call((struct hub_link_call *)m);
+}
+
+static void hub_link_unref(struct hub_link *link)
+{
+    if (--link->call_count == 0 && !link->hub)
+        free(link);
+}
+
+static void hub_link_run(struct message *m, void *owner)
+{
+    (void)owner;
+    struct hub_link_call *call = (struct hub_link_call *)m;
+    const bool is_answered = call->done != NULL;
+    call->link->call_count++;
+    call->run(call);
+    if (!is_answered) {
+        hub_link_unref(call->link);
+        hub_link_free_call(call);
+    }
+}
+
+void hub_link_post(struct hub_link *link, struct hub_link_call *call)
+{
+    call->link = link;
+    call->message = (struct message){.deliver = hub_link_run, .discard = hub_link_discard};
+    loop_reply(link->worker->loop, &call->message);
+}
+
+static void hub_link_deliver(struct message *m, void *owner)
+{
+    (void)owner;
+    im_hub_receive((struct hub_link_call *)m);
+}
+
+static void hub_link_send(const struct hub_link *link, struct hub_link_call *call)
+{
+    if (!link->hub) {
+        hub_link_free_call(call);
+        return;
+    }
+    call->message = (struct message){.deliver = hub_link_deliver, .discard = hub_link_discard};
+    loop_reply(link->hub_loop, &call->message);
+}
+
+void hub_link_emit(const struct hub_link *link, struct hub_link_call *event)
+{
+    event->hub = link->hub;
+    hub_link_send(link, event);
+}
+
+void hub_link_return(struct hub_link_call *call)
+{
+    struct hub_link *link = call->link;
+    hub_link_send(link, call);
+    hub_link_unref(link);
+}
+
+/* ---- Other nodes ------------------------------------------------------------------------ */
+
+/* One worker gets the notes of the hubs' tables, and with them passes on what is not specific
+ * to a user. */
+static bool hub_link_is_relay(struct im_worker *w)
+{
+    return w == im_worker_of(w->im, SPAN(RECORD_CHANNEL_UNSHARDED));
+}
+
+static void hub_link_peer_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    im_hub_set_peer(call->hub, ((struct hub_link_note *)call)->node);
+}
+
+static void hub_link_emit_peer(const struct hub_link *link, struct record_peers_node node)
+{
+    struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
+    n->call.done = hub_link_peer_done;
+    n->node = node;
+    hub_link_emit(link, &n->call);
+}
+
+void hub_link_set_peer(struct im_worker *w, struct record_peers_node node)
+{
+    if (w->publications.table)
+        record_table_set_peer(w->publications.table, node);
+    for (const struct hub_link *link = w->hubs; link && hub_link_is_relay(w); link = link->next)
+        hub_link_emit_peer(link, node);
+}
+
+static void hub_link_record_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    Live__Record *m = live__record__unpack(NULL, n->first.size, (const uint8_t *)n->first.ptr);
+    if (!m)
+        return;
+    im_hub_hear(call->hub, n->node.id, m);
+    live__record__free_unpacked(m, NULL);
+}
+
+void hub_link_hear(struct im_worker *w, uint64_t from, const Live__Record *m)
+{
+    if (m->kind == RECORD_TABLE_PUBLICATIONS) {
+        if (w->publications.table)
+            record_table_hear(w->publications.table, from, m);
+        return;
+    }
+    uint8_t *bytes = mem_resized(NULL, live__record__get_packed_size(m), 1);
+    const struct span packed = span_of(bytes, live__record__pack(m, bytes));
+    for (const struct hub_link *link = w->hubs; link; link = link->next) {
+        struct hub_link_note *n = hub_link_note_new(packed, SPAN_NONE);
+        n->call.done = hub_link_record_done;
+        n->node.id = from;
+        hub_link_emit(link, &n->call);
+    }
+    free(bytes);
+}
+
+/* ---- Presence --------------------------------------------------------------------------- */
+
+static void hub_link_watch_run(struct hub_link_call *call)
+{
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    if (!n->is_on) {
+        hashmap_remove(&call->link->watched, n->first);
+        return;
+    }
+    hashmap_set(&call->link->watched, n->first, &hub_link_plain);
+    presentity_changed(call->link->worker, n->first);
+}
+
+void hub_link_watch(struct hub_link *link, struct span user, bool is_watched)
+{
+    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+    n->call.run = hub_link_watch_run;
+    n->is_on = is_watched;
+    hub_link_post(link, &n->call);
+}
+
+static void hub_link_observe_run(struct hub_link_call *call)
+{
+    struct hub_link *link = call->link;
+    link->is_observing = ((struct hub_link_note *)call)->is_on;
+    hashmap_done(&link->observed);
+    link->observed = (struct hashmap){0};
+    if (link->is_observing)
+        presentity_all_changed(link->worker);
+}
+
+void hub_link_observe(struct hub_link *link, bool is_observing)
+{
+    struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
+    n->call.run = hub_link_observe_run;
+    n->is_on = is_observing;
+    hub_link_post(link, &n->call);
+}
+
+bool hub_link_wants(const struct im_worker *w, struct span user)
+{
+    for (const struct hub_link *link = w->hubs; link; link = link->next)
+        if (link->is_observing || hashmap_find(&link->watched, user))
+            return true;
+    return false;
+}
+
+static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    watcher_set_state(call->hub, n->first, n->state);
+}
+
+static void hub_link_observed_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct im_hub_observer *observer = &call->hub->observer;
+    if (observer->user_changed)
+        observer->user_changed(observer->arg, n->first, n->is_on, n->is_dnd);
+}
+
+static void hub_link_report(struct hub_link *link, struct span user,
+                            const struct composition *c)
+{
+    char *mark = c->is_client_dnd ? &hub_link_dnd : &hub_link_plain;
+    if (c->is_signed_in ? hashmap_set(&link->observed, user, mark) == mark
+                        : !hashmap_remove(&link->observed, user))
+        return;
+    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+    n->call.done = hub_link_observed_done;
+    n->is_on = c->is_signed_in;
+    n->is_dnd = c->is_client_dnd;
+    hub_link_emit(link, &n->call);
+}
+
+void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c)
+{
+    for (struct hub_link *link = w->hubs; link; link = link->next) {
+        if (link->is_observing)
+            hub_link_report(link, user, c);
+        if (!hashmap_find(&link->watched, user))
+            continue;
+        struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+        n->call.done = hub_link_state_done;
+        n->state = presence_state_ref(c->state);
+        hub_link_emit(link, &n->call);
+    }
+}
+
+static void hub_link_reauthorize_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    watcher_reauthorize(call->hub, n->first, n->second);
+}
+
+void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact)
+{
+    for (const struct hub_link *link = w->hubs; link; link = link->next) {
+        /* A change of the account also concerns what the user watches. */
+        if (!hashmap_find(&link->watched, user) &&
+            (contact.size || w != im_worker_of(w->im, user)))
+            continue;
+        struct hub_link_note *n = hub_link_note_new(user, contact);
+        n->call.done = hub_link_reauthorize_done;
+        hub_link_emit(link, &n->call);
+    }
+}
+
+/* ---- Lifecycle -------------------------------------------------------------------------- */
+
+static void hub_link_attach_run(struct hub_link_call *call)
+{
+    struct hub_link *link = call->link;
+    struct im_worker *w = link->worker;
+    link->next = w->hubs;
+    w->hubs = link;
+    for (size_t i = 0; i < w->inlet.peer_count && hub_link_is_relay(w); i++) {
+        const struct live_receive_peer *peer = &w->inlet.peers[i];
+        if (peer->lost_ms == 0)
+            hub_link_emit_peer(link, (struct record_peers_node){peer->node, peer->epoch, true});
+    }
+}
+
+struct hub_link *hub_link_attach(struct im_hub *hub, struct loop *loop, struct im_worker *w)
+{
+    struct hub_link *link = mem_zeroed(1, sizeof(*link));
+    struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
+    *link = (struct hub_link){.worker = w, .hub = hub, .hub_loop = loop};
+    n->call.run = hub_link_attach_run;
+    hub_link_post(link, &n->call);
+    return link;
+}
+
+static void hub_link_detach_run(struct hub_link_call *call)
+{
+    struct hub_link *link = call->link, **at = &link->worker->hubs;
+    while (*at != link)
+        at = &(*at)->next;
+    *at = link->next;
+    link->hub = NULL;
+    hashmap_done(&link->watched);
+    hashmap_done(&link->observed);
+    hashmap_done(&link->receivers);
+    loop_reply(link->hub_loop, ((struct hub_link_note *)call)->detached);
+}
+
+void hub_link_detach(struct hub_link *link, struct message *detached)
+{
+    struct hub_link_note *n = hub_link_note_new(SPAN_NONE, SPAN_NONE);
+    n->call.run = hub_link_detach_run;
+    n->detached = detached;
+    hub_link_post(link, &n->call);
+}

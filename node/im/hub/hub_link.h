@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The worker's end of a hub (im_hub.h), and the calls that travel between the two.
+ *
+ * Messages in each direction keep their order. The hub creates a link for each worker, and from
+ * then on only that worker uses it. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/event/mailbox.h"
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
+#include "node/im/presence/composition.h"
+#include "node/im/record/record_peers.h"
+#include "presenced/live/v1/live.pb-c.h"
+
+struct im_hub;
+struct im_worker;
+struct loop;
+
+struct hub_link {
+    struct im_worker *worker;
+    struct im_hub *hub; /* NULL once it is detached */
+    struct loop *hub_loop;
+    struct hub_link *next;    /* of the worker */
+    struct hashmap watched;   /* set of bare JIDs */
+    struct hashmap observed;  /* signed-in users, to whether they have set DND */
+    struct hashmap receivers; /* id to struct hub_receiver_session */
+    size_t call_count;        /* running calls; the link outlives them */
+    bool is_observing;
+};
+
+/* A request from the hub, or an event from the worker. Embed it first in a heap object. */
+struct hub_link_call {
+    struct message message;
+    /* On the worker; NULL in an event. It must lead to hub_link_return() if there is a
+     * done(). */
+    void (*run)(struct hub_link_call *call);
+    /* On the hub's loop; may be NULL. is_closed: the hub is closing, and the worker may still
+     * be writing the results. */
+    void (*done)(struct hub_link_call *call, bool is_closed);
+    /* Frees what the object holds, on either thread. May be NULL. */
+    void (*release)(struct hub_link_call *call);
+    struct hub_link *link;               /* for run() */
+    struct im_hub *hub;                  /* for done() */
+    struct hub_link_call *next, *former; /* the hub's unanswered requests */
+};
+
+/* ---- The hub's loop --------------------------------------------------------------------- */
+
+struct hub_link *hub_link_attach(struct im_hub *hub, struct loop *loop, struct im_worker *w);
+/* The hub must not use the link afterwards. Delivers `detached` after the link's last event. */
+void hub_link_detach(struct hub_link *link, struct message *detached);
+/* Passes a request to the worker, which takes ownership. */
+void hub_link_post(struct hub_link *link, struct hub_link_call *call);
+/* Starts or stops the composed states of a user; the current one comes first. */
+void hub_link_watch(struct hub_link *link, struct span user, bool is_watched);
+void hub_link_observe(struct hub_link *link, bool is_observing);
+
+/* ---- The worker ------------------------------------------------------------------------- */
+
+/* Takes ownership of the call: a finished request, or a new event. */
+void hub_link_return(struct hub_link_call *call);
+void hub_link_emit(const struct hub_link *link, struct hub_link_call *event);
+void hub_link_free_call(struct hub_link_call *call); /* either thread */
+
+/* Whether a hub needs the user's composed state. */
+bool hub_link_wants(const struct im_worker *w, struct span user);
+void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c);
+
+/* The user's roster item for the contact changed. With SPAN_NONE: the account or its block
+ * list. Any worker may report any user. */
+void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact);
+
+/* Passes input from other nodes to the worker's publications and to the hubs' tables. */
+void hub_link_set_peer(struct im_worker *w, struct record_peers_node node);
+void hub_link_hear(struct im_worker *w, uint64_t from, const Live__Record *m);

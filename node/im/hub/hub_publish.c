@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/hub/hub_publish.h"
+
+#include <stdlib.h>
+
+#include "base/util/arena.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/hub/im_hub_core.h"
+
+struct hub_publish_call {
+    struct hub_link_call call; /* first */
+    struct publication_request request;
+    hub_publish_done_fn done;
+    void *arg;
+    int rc;
+    char etag[PUBLICATION_ETAG_SIZE + 1];
+    char text[]; /* of the request */
+};
+
+static void hub_publish_applied(void *arg, int rc, const char *etag)
+{
+    struct hub_publish_call *c = arg;
+    c->rc = rc;
+    if (rc == 0)
+        memcpy(c->etag, etag, sizeof(c->etag));
+    hub_link_return(&c->call);
+}
+
+static void hub_publish_run(struct hub_link_call *call)
+{
+    struct hub_publish_call *c = (struct hub_publish_call *)call;
+    if (c->rc < 0)
+        hub_link_return(call);
+    else
+        publication_submit(call->link->worker, &c->request, hub_publish_applied, c);
+}
+
+static void hub_publish_done(struct hub_link_call *call, bool is_closed)
+{
+    const struct hub_publish_call *c = (struct hub_publish_call *)call;
+    if (c->done)
+        c->done(c->arg, is_closed ? ERR_CLOSED : c->rc, span_text(is_closed ? "" : c->etag));
+}
+
+static void hub_publish_release(struct hub_link_call *call)
+{
+    presence_state_unref(((struct hub_publish_call *)call)->request.state);
+}
+
+static struct span hub_publish_copy(char **room, struct span text)
+{
+    const struct span copy = span_of(*room, text.size);
+    if (text.size)
+        memcpy(*room, text.ptr, text.size);
+    *room += text.size + 1;
+    return copy;
+}
+
+void hub_publish(struct im_hub *hub, const struct publication_request *request,
+                 hub_publish_done_fn done, void *arg)
+{
+    const size_t size = request->user.size + request->source.size + request->etag.size + 3;
+    struct hub_publish_call *c = mem_zeroed(1, sizeof(*c) + size);
+    char *room = c->text;
+    c->call = (struct hub_link_call){
+        .run = hub_publish_run, .done = hub_publish_done, .release = hub_publish_release};
+    c->request = *request;
+    c->request.user = hub_publish_copy(&room, request->user);
+    c->request.source = hub_publish_copy(&room, request->source);
+    c->request.etag = hub_publish_copy(&room, request->etag);
+    if (request->state)
+        presence_state_ref(request->state);
+    c->done = done;
+    c->arg = arg;
+    c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
+    im_hub_call(hub, im_hub_link(hub, request->user), &c->call);
+}
+
+/* ---- Listing ---------------------------------------------------------------------------- */
+
+struct hub_publish_listing {
+    hub_publish_each_fn each;
+    void (*done)(void *arg);
+    void *arg;
+    size_t missing_count; /* of workers */
+};
+
+struct hub_publish_list_call {
+    struct hub_link_call call; /* first */
+    struct hub_publish_listing *listing;
+    struct arena arena;
+    struct span user;
+    struct publication_info *infos;
+    size_t count, capacity;
+};
+
+static void hub_publish_list_add(void *arg, const struct publication_info *info)
+{
+    struct hub_publish_list_call *c = arg;
+    if (c->count == c->capacity) {
+        c->capacity = c->capacity * 2 + 16;
+        c->infos = mem_resized(c->infos, c->capacity, sizeof(*c->infos));
+    }
+    struct publication_info *copy = &c->infos[c->count++];
+    *copy = *info;
+    copy->user = arena_copy(&c->arena, info->user);
+    copy->source = arena_copy(&c->arena, info->source);
+    presence_state_ref(copy->state);
+}
+
+static void hub_publish_list_run(struct hub_link_call *call)
+{
+    struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    publication_each(call->link->worker, c->user, hub_publish_list_add, c);
+    hub_link_return(call);
+}
+
+static void hub_publish_list_done(struct hub_link_call *call, bool is_closed)
+{
+    const struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    struct hub_publish_listing *listing = c->listing;
+    for (size_t i = 0; !is_closed && i < c->count; i++)
+        listing->each(listing->arg, &c->infos[i]);
+    if (--listing->missing_count > 0)
+        return;
+    listing->done(listing->arg);
+    free(listing);
+}
+
+static void hub_publish_list_release(struct hub_link_call *call)
+{
+    struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    for (size_t i = 0; i < c->count; i++)
+        presence_state_unref(c->infos[i].state);
+    free(c->infos);
+    arena_done(&c->arena);
+}
+
+void hub_publish_list(struct im_hub *hub, struct span user, hub_publish_each_fn each,
+                      void (*done)(void *arg), void *arg)
+{
+    const unsigned count = hub->im->config.worker_count;
+    struct hub_publish_listing *listing = mem_zeroed(1, sizeof(*listing));
+    *listing = (struct hub_publish_listing){each, done, arg, count};
+    unsigned i = 0;
+    do { /* there is at least one worker */
+        struct hub_publish_list_call *c = mem_zeroed(1, sizeof(*c));
+        c->call = (struct hub_link_call){.run = hub_publish_list_run,
+                                         .done = hub_publish_list_done,
+                                         .release = hub_publish_list_release};
+        c->listing = listing;
+        c->user = span_is_none(user) ? user : arena_copy(&c->arena, user);
+        im_hub_call(hub, hub->links[i], &c->call);
+    } while (++i < count);
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/hub/hub_send.h"
+
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_command.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/core/user.h"
+#include "node/im/hub/im_hub_core.h"
+#include "node/im/message/delivery.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+/* It runs on the recipient's worker, which knows whether the recipient is online. */
+struct hub_send_call {
+    struct hub_link_call call; /* first */
+    struct packet *packet;     /* one of the two */
+    struct presence *presence;
+    struct proposal proposal;
+    hub_send_done_fn done;
+    void *arg;
+    int rc;
+    const char *reason;
+};
+
+static void hub_send_finish(struct hub_send_call *c, int rc, const char *reason)
+{
+    c->rc = rc;
+    c->reason = reason;
+    hub_link_return(&c->call);
+}
+
+static int hub_send_outcome(struct im_worker *w, const struct packet *p)
+{
+    const struct user *u = p ? user_find(w, im_bare(p->to)) : NULL;
+    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
+        if (live_session_takes_messages(l))
+            return HUB_SEND_DELIVERED;
+    return HUB_SEND_STORED;
+}
+
+static void hub_send_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct hub_send_call *c =
+        (struct hub_send_call *)((char *)p - offsetof(struct hub_send_call, proposal));
+    struct im_worker *w = c->call.link->worker;
+    if (p->rc < 0)
+        hub_send_finish(c, p->rc == ERR_UNKNOWN ? ERR_UNKNOWN : ERR_FULL, NULL);
+    else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+        hub_send_finish(c, ERR_DENIED, delivery_refusal(p->result->reason));
+    else
+        hub_send_finish(c, hub_send_outcome(w, c->packet), NULL);
+    w->pending--;
+    im_worker_settled(w);
+}
+
+static void hub_send_propose(struct hub_send_call *c, struct im_worker *w)
+{
+    if (c->packet) {
+        Store__Command command = STORE__COMMAND__INIT;
+        Store__MessagePut put;
+        im_command_borrow_put(w, c->packet, &put);
+        command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
+        command.message_put = &put;
+        proposal_fill(&c->proposal, &command);
+    } else {
+        Store__Command *command = im_command_subscribe(w, c->presence->from, c->presence);
+        proposal_fill(&c->proposal, command);
+        store__command__free_unpacked(command, NULL);
+    }
+    c->proposal.home = w->loop;
+    c->proposal.answered = hub_send_answered;
+    if (w->outage.is_on || replica_propose(im_replica(w->im), &c->proposal) < 0)
+        hub_send_finish(c, ERR_FULL, NULL);
+    else
+        w->pending++;
+}
+
+static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
+{
+    const struct packet *p = c->packet;
+    if (read_is_blocked(im_view(w->im), im_bare(p->from), p->to) == 1) {
+        hub_send_finish(c, ERR_DENIED, "blocked");
+        return;
+    }
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(n, im_bare(p->to));
+    n->packet = packet_new(p); /* this call's is freed on the hub's thread */
+    n->after_index = replica_applied(im_replica(w->im));
+    actor_msg_send(w, n);
+    hub_send_finish(c, HUB_SEND_DELIVERED, NULL);
+}
+
+static void hub_send_run(struct hub_link_call *call)
+{
+    struct hub_send_call *c = (struct hub_send_call *)call;
+    struct im_worker *w = call->link->worker;
+    if (c->rc < 0 || !w->is_open || w->is_closing)
+        hub_send_finish(c, ERR_FULL, NULL);
+    else if (c->packet && !w->settings.has_messages)
+        hub_send_finish(c, ERR_DENIED, "forbidden");
+    else if (c->packet && c->packet->class == PACKET_PASS)
+        hub_send_transient(c, w);
+    else
+        hub_send_propose(c, w);
+}
+
+static void hub_send_done(struct hub_link_call *call, bool is_closed)
+{
+    const struct hub_send_call *c = (struct hub_send_call *)call;
+    if (c->done)
+        c->done(c->arg, is_closed ? ERR_CLOSED : c->rc, is_closed ? NULL : c->reason);
+}
+
+static void hub_send_release(struct hub_link_call *call)
+{
+    struct hub_send_call *c = (struct hub_send_call *)call;
+    packet_unref(c->packet);
+    presence_unref(c->presence);
+    proposal_release(&c->proposal);
+}
+
+static void hub_send_start(struct im_hub *hub, struct span to, struct hub_send_call fields)
+{
+    struct hub_send_call *c = mem_zeroed(1, sizeof(*c));
+    *c = fields;
+    c->call = (struct hub_link_call){
+        .run = hub_send_run, .done = hub_send_done, .release = hub_send_release};
+    c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
+    im_hub_call(hub, im_hub_link(hub, im_actor(hub->im, to)), &c->call);
+}
+
+void hub_send_message(struct im_hub *hub, const struct packet *fields, hub_send_done_fn done,
+                      void *arg)
+{
+    hub_send_start(
+        hub, fields->to,
+        (struct hub_send_call){.packet = packet_new(fields), .done = done, .arg = arg});
+}
+
+void hub_send_subscription(struct im_hub *hub, const struct presence *fields,
+                           hub_send_done_fn done, void *arg)
+{
+    hub_send_start(
+        hub, fields->to,
+        (struct hub_send_call){.presence = presence_new(fields), .done = done, .arg = arg});
+}

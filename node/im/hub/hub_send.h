@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sends messages and subscription stanzas for a sender without a session, from a hub's loop.
+ * They are stored, archived and blocked like those of a session.
+ *
+ * Threads: the hub's loop. */
+#pragma once
+
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+
+struct im_hub;
+
+enum { HUB_SEND_DELIVERED = 0, HUB_SEND_STORED = 1 /* the recipient is offline or remote */ };
+
+/* rc is one of the above, or:
+ *   ERR_DENIED   refused; `reason` is one of frontend.h
+ *   ERR_FULL     no quorum, no space or overload; nothing was changed
+ *   ERR_UNKNOWN  it may or may not take effect
+ *   ERR_CLOSED   the same, because the hub closes */
+typedef void (*hub_send_done_fn)(void *arg, int rc, const char *reason);
+
+/* Each copies its stanza. done() is called once, asynchronously; for what is stored, after the
+ * commit. It may be NULL. */
+void hub_send_message(struct im_hub *hub, const struct packet *fields, hub_send_done_fn done,
+                      void *arg);
+void hub_send_subscription(struct im_hub *hub, const struct presence *fields,
+                           hub_send_done_fn done, void *arg);

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/hub/watcher.h"
+
+#include <stdlib.h>
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/core/user.h"
+#include "node/im/hub/hub_send.h"
+#include "node/im/hub/im_hub_core.h"
+#include "replication/read/read.h"
+
+/* A sweep visits every watcher, so changes of accounts are collected for a while. */
+enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
+
+/* The watchers of one presentity. */
+struct watcher_group {
+    struct im_hub *hub;
+    struct watcher *first;
+    struct presence_state *state; /* NULL until the worker has sent it */
+    bool is_iterated;
+    char presentity[];
+};
+
+/* A subscription request in flight. */
+struct watcher_request {
+    struct im_hub *hub;
+    char *presentity, *subscriber;
+};
+
+struct span watcher_presentity(const struct watcher *w)
+{
+    return span_text(w->group->presentity);
+}
+
+struct presence_state *watcher_state(const struct watcher *w)
+{
+    return w->permission == WATCHER_ACTIVE ? w->group->state : w->group->hub->offline;
+}
+
+static void watcher_release_group(struct watcher_group *g)
+{
+    if (g->first || g->is_iterated)
+        return;
+    const struct span presentity = span_text(g->presentity);
+    hub_link_watch(im_hub_link(g->hub, presentity), presentity, false);
+    hashmap_remove(&g->hub->groups, presentity);
+    presence_state_unref(g->state);
+    free(g);
+}
+
+/* Calls visit() for each watcher, and changed() if that returns changes. */
+static void watcher_each(struct im_hub *hub, struct span presentity,
+                         unsigned (*visit)(struct watcher *w, const void *arg), const void *arg)
+{
+    struct watcher_group *g = hashmap_find(&hub->groups, presentity);
+    if (!g)
+        return;
+    g->is_iterated = true;
+    for (struct watcher *w = g->first; w; w = hub->next_watcher) {
+        hub->next_watcher = w->next;
+        const unsigned changes = visit(w, arg);
+        if (changes)
+            w->changed(w, changes);
+    }
+    g->is_iterated = false;
+    watcher_release_group(g);
+}
+
+/* ---- Authorization ---------------------------------------------------------------------- */
+
+/* What the store says. REJECTED also if the subscriber has not asked yet. */
+static enum watcher_permission watcher_read_permission(const struct watcher *w)
+{
+    const struct im *im = w->group->hub->im;
+    const struct span presentity = watcher_presentity(w);
+    Store__RosterRow *row = NULL;
+    if (!user_is_enabled(im, presentity))
+        return WATCHER_NO_USER;
+    if (w->subscriber.size == 0 || span_equal(w->subscriber, presentity))
+        return WATCHER_ACTIVE;
+    if (im_is_local(im, w->subscriber) && !user_is_enabled(im, w->subscriber))
+        return WATCHER_NO_USER;
+    if (read_is_blocked(im_view(im), presentity, w->subscriber) != 0 ||
+        read_is_blocked(im_view(im), w->subscriber, presentity) != 0)
+        return WATCHER_BLOCKED;
+    if (read_roster_item(im_view(im), presentity, w->subscriber, &row) < 1)
+        return WATCHER_REJECTED;
+    const bool is_from = row->is_from, is_pending = row->is_pending_in;
+    store__roster_row__free_unpacked(row, NULL);
+    if (is_from)
+        return WATCHER_ACTIVE;
+    return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
+}
+
+static unsigned watcher_authorize(struct watcher *w)
+{
+    const enum watcher_permission former = w->permission;
+    const struct presence_state *seen = watcher_state(w);
+    w->permission = watcher_read_permission(w);
+    w->is_asking = w->is_asking && w->permission == WATCHER_REJECTED;
+    if (w->is_asking)
+        w->permission = WATCHER_PENDING;
+    const struct presence_state *state = watcher_state(w);
+    return (w->permission != former ? WATCHER_CHANGED_PERMISSION : 0U) |
+           (state && state != seen ? WATCHER_CHANGED_STATE : 0U);
+}
+
+static unsigned watcher_visit_requested(struct watcher *w, const void *subscriber)
+{
+    if (!span_is(w->subscriber, subscriber))
+        return 0;
+    w->is_asking = false;
+    return watcher_authorize(w);
+}
+
+static void watcher_sweep_later(struct im_hub *hub, uint64_t delay_ms);
+
+static void watcher_requested(void *arg, int rc, const char *reason)
+{
+    (void)reason;
+    struct watcher_request *request = arg;
+    struct im_hub *hub = request->hub;
+    if (rc >= 0 || rc == ERR_DENIED) {
+        watcher_each(hub, span_text(request->presentity), watcher_visit_requested,
+                     request->subscriber);
+    } else if (rc != ERR_CLOSED) {
+        hub->has_failed_request = true;
+        watcher_sweep_later(hub, WATCHER_REQUEST_AGAIN_MS);
+    }
+    free(request->presentity);
+    free(request->subscriber);
+    free(request);
+}
+
+static void watcher_request(const struct watcher *w)
+{
+    const struct span presentity = watcher_presentity(w);
+    const struct presence ask = {.kind = PRESENCE_ASK, .from = w->subscriber, .to = presentity};
+    struct watcher_request *request = mem_zeroed(1, sizeof(*request));
+    request->hub = w->group->hub;
+    request->presentity = mem_text(presentity.ptr, presentity.size);
+    request->subscriber = mem_text(w->subscriber.ptr, w->subscriber.size);
+    hub_send_subscription(request->hub, &ask, watcher_requested, request);
+}
+
+static unsigned watcher_visit_swept(struct watcher *w, const void *changed_users)
+{
+    const unsigned changes = w->subscriber.size && hashmap_find(changed_users, w->subscriber)
+                                 ? watcher_authorize(w)
+                                 : 0;
+    if (w->is_asking && w->group->hub->has_failed_request)
+        watcher_request(w);
+    return changes;
+}
+
+static void watcher_sweep(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct im_hub *hub = arg;
+    CLEANUP(strbuf_done) struct strbuf names = {0}; /* callbacks may change the map */
+    struct span name;
+    for (size_t position = 0; hashmap_next(&hub->groups, &position, &name, NULL);) {
+        strbuf_add(&names, name);
+        strbuf_add_byte(&names, '\0');
+    }
+    for (size_t at = 0; at < names.size; at += name.size + 1) {
+        name = span_text(names.data + at);
+        watcher_each(hub, name, watcher_visit_swept, &hub->changed_users);
+    }
+    hub->has_failed_request = false;
+    hashmap_done(&hub->changed_users);
+    hub->changed_users = (struct hashmap){0};
+}
+
+static void watcher_sweep_later(struct im_hub *hub, uint64_t delay_ms)
+{
+    if (wheel_is_set(&hub->sweep))
+        return;
+    hub->sweep = (struct wheel_timer){.expired = watcher_sweep, .arg = hub};
+    wheel_set(loop_wheel(hub->loop), &hub->sweep, loop_now_ms(hub->loop) + delay_ms);
+}
+
+static unsigned watcher_visit_contact(struct watcher *w, const void *arg)
+{
+    const struct span *contact = arg;
+    const bool is_concerned = contact->size == 0 || span_equal(*contact, w->subscriber);
+    return (is_concerned ? watcher_authorize(w) : 0U) |
+           (w->wants_roster ? WATCHER_CHANGED_ROSTER : 0U);
+}
+
+void watcher_reauthorize(struct im_hub *hub, struct span user, struct span contact)
+{
+    watcher_each(hub, user, watcher_visit_contact, &contact);
+    if (contact.size || hashmap_count(&hub->groups) == 0)
+        return;
+    hashmap_set(&hub->changed_users, user, hub);
+    watcher_sweep_later(hub, WATCHER_SWEEP_MS);
+}
+
+/* ---- State ------------------------------------------------------------------------------ */
+
+static unsigned watcher_visit_state(struct watcher *w, const void *arg)
+{
+    (void)arg;
+    return w->permission == WATCHER_ACTIVE ? WATCHER_CHANGED_STATE : 0U;
+}
+
+void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state)
+{
+    struct watcher_group *g = hashmap_find(&hub->groups, user);
+    if (!g || (g->state && presence_state_equal(g->state, state)))
+        return;
+    presence_state_unref(g->state);
+    g->state =
+        presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline : state);
+    watcher_each(hub, user, watcher_visit_state, NULL);
+}
+
+/* ---- Lifecycle -------------------------------------------------------------------------- */
+
+void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity)
+{
+    struct watcher_group *g = hashmap_find(&hub->groups, presentity);
+    if (!g) {
+        g = mem_zeroed(1, sizeof(*g) + presentity.size + 1);
+        g->hub = hub;
+        memcpy(g->presentity, presentity.ptr, presentity.size);
+        hashmap_set(&hub->groups, presentity, g);
+        hub_link_watch(im_hub_link(hub, presentity), presentity, true);
+    }
+    w->group = g;
+    w->former = NULL;
+    w->next = g->first;
+    if (w->next)
+        w->next->former = w;
+    g->first = w;
+    w->is_asking = !w->is_resumed;
+    watcher_authorize(w);
+    if (w->is_asking)
+        watcher_request(w);
+}
+
+void watcher_stop(struct watcher *w)
+{
+    struct watcher_group *g = STEAL(w->group);
+    if (!g)
+        return;
+    if (g->hub->next_watcher == w)
+        g->hub->next_watcher = w->next;
+    *(w->former ? &w->former->next : &g->first) = w->next;
+    if (w->next)
+        w->next->former = w->former;
+    watcher_release_group(g);
+}

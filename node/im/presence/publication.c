@@ -1,0 +1,406 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/presence/publication.h"
+
+#include <stdlib.h>
+
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/presentity.h"
+#include "node/im/record/record_table_core.h"
+
+enum {
+    PUBLICATION_ID_SIZE = 8,
+    /* Twice Timer F: how long a client may repeat a removal whose answer was lost. */
+    PUBLICATION_WITHDRAWN_MS = 64000,
+};
+
+/* The data of a record, whose key is the user, a NUL, and a random id or the source. */
+struct publication {
+    struct publication *next; /* of the user, in the order of modified_us */
+    struct record *record;
+    struct presence_state *state; /* NULL: withdrawn */
+    enum composition_origin origin;
+    uint64_t modified_us, issuer_node, issuer_epoch;
+    char etag[PUBLICATION_ETAG_SIZE + 1], former_etag[PUBLICATION_ETAG_SIZE + 1];
+    char *source;
+};
+
+struct publication_job {
+    struct record_table_wait wait; /* first */
+    struct im_worker *worker;
+    const struct publication_request *request;
+    publication_done_fn done;
+    void *arg;
+    char etag[PUBLICATION_ETAG_SIZE + 1];
+};
+
+static struct span publication_user(const struct record *r)
+{
+    return span_first(r->key, span_index(r->key, '\0'));
+}
+
+/* ---- A user's list ---------------------------------------------------------------------- */
+
+static void publication_unlink(struct im_worker *w, const struct publication *p)
+{
+    const struct span user = publication_user(p->record);
+    struct publication *first = hashmap_find(&w->publications.users, user), **link = &first;
+    while (*link && *link != p)
+        link = &(*link)->next;
+    if (*link)
+        *link = p->next;
+    if (first)
+        hashmap_set(&w->publications.users, user, first);
+    else
+        hashmap_remove(&w->publications.users, user);
+}
+
+static bool publication_is_before(const struct publication *a, const struct publication *b)
+{
+    return a->modified_us != b->modified_us ? a->modified_us < b->modified_us
+                                            : span_compare(a->record->key, b->record->key) < 0;
+}
+
+static void publication_link(struct im_worker *w, struct publication *p)
+{
+    const struct span user = publication_user(p->record);
+    struct publication *first = hashmap_find(&w->publications.users, user), **link = &first;
+    while (*link && publication_is_before(*link, p))
+        link = &(*link)->next;
+    p->next = *link;
+    *link = p;
+    hashmap_set(&w->publications.users, user, first);
+}
+
+static void publication_free(struct publication *p)
+{
+    presence_state_unref(p->state);
+    free(p->source);
+    free(p);
+}
+
+/* Makes p, which may be NULL, the record's data. */
+static void publication_attach(struct im_worker *w, struct record *r, struct publication *p)
+{
+    struct publication *former = r->data;
+    if ((former ? former->state : NULL) != (p ? p->state : NULL))
+        presentity_changed(w, publication_user(r));
+    r->data = p;
+    if (p) {
+        p->record = r;
+        publication_link(w, p);
+    }
+    if (former) {
+        publication_unlink(w, former);
+        publication_free(former);
+    }
+}
+
+static void publication_drop(struct im_worker *w, const struct publication *p)
+{
+    struct record *r = p->record;
+    publication_attach(w, r, NULL);
+    record_table_remove(w->publications.table, r);
+}
+
+/* ---- Records ---------------------------------------------------------------------------- */
+
+static ProtobufCBinaryData publication_bytes(struct span bytes)
+{
+    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
+}
+
+static void publication_store(struct im_worker *w, struct span key, struct publication *p,
+                              uint64_t lifetime_ms)
+{
+    CLEANUP(strbuf_done) struct strbuf state = {0};
+    Live__Publication m = LIVE__PUBLICATION__INIT;
+    if (p->state)
+        presence_state_pack(p->state, &state);
+    m.origin = p->origin;
+    m.source = publication_bytes(span_text(p->source));
+    m.etag = publication_bytes(span_text(p->etag));
+    m.former_etag = publication_bytes(span_text(p->former_etag));
+    m.issuer_node = p->issuer_node;
+    m.issuer_epoch = p->issuer_epoch;
+    m.modified_us = p->modified_us;
+    m.state = publication_bytes(strbuf_span(&state));
+    m.is_withdrawn = !p->state;
+    uint8_t *value = mem_resized(NULL, live__publication__get_packed_size(&m), 1);
+    const size_t size = live__publication__pack(&m, value);
+    publication_attach(
+        w, record_table_put(w->publications.table, key, span_of(value, size), lifetime_ms), p);
+    free(value);
+}
+
+static void publication_copy_etag(char *to, ProtobufCBinaryData etag)
+{
+    if (etag.len == PUBLICATION_ETAG_SIZE)
+        memcpy(to, etag.data, PUBLICATION_ETAG_SIZE);
+}
+
+static void publication_record_changed(void *arg, struct record *r)
+{
+    Live__Publication *m =
+        live__publication__unpack(NULL, r->value.size, (const uint8_t *)r->value.ptr);
+    if (!m)
+        return;
+    const struct publication *former = r->data;
+    struct publication *p = mem_zeroed(1, sizeof(*p));
+    if (!m->is_withdrawn && former && former->state && former->modified_us == m->modified_us)
+        p->state = presence_state_ref(former->state); /* a refresh */
+    else if (!m->is_withdrawn)
+        p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
+    /* An origin of a later version is shown like a calendar: only while signed in. */
+    p->origin = m->origin <= COMPOSITION_CALENDAR ? (enum composition_origin)m->origin
+                                                  : COMPOSITION_CALENDAR;
+    p->modified_us = m->modified_us;
+    p->issuer_node = m->issuer_node;
+    p->issuer_epoch = m->issuer_epoch;
+    p->source = mem_text(m->source.data, m->source.len);
+    publication_copy_etag(p->etag, m->etag);
+    publication_copy_etag(p->former_etag, m->former_etag);
+    live__publication__free_unpacked(m, NULL);
+    publication_attach(arg, r, p);
+}
+
+static void publication_record_removed(void *arg, struct record *r, bool is_expired)
+{
+    (void)is_expired;
+    publication_attach(arg, r, NULL);
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static bool publication_matches(const struct im_worker *w, const struct publication *p,
+                                const struct publication_request *request)
+{
+    if (!span_is(request->source, p->source))
+        return false;
+    if (request->is_untagged)
+        return span_equal(span_from(p->record->key, request->user.size + 1), request->source);
+    if (p->state && span_is(request->etag, p->etag))
+        return true;
+    /* The client may have missed the answer of a node that then failed. */
+    return span_is(request->etag, p->former_etag) && (p->state || request->lifetime_s == 0) &&
+           record_peers_has_failed(record_table_peers(w->publications.table), p->issuer_node,
+                                   p->issuer_epoch);
+}
+
+static struct publication *publication_find(const struct im_worker *w,
+                                            const struct publication_request *request)
+{
+    if (!request->is_untagged && request->etag.size == 0)
+        return NULL;
+    struct publication *p = hashmap_find(&w->publications.users, request->user);
+    while (p && !publication_matches(w, p, request))
+        p = p->next;
+    return p;
+}
+
+/* Checks a new publication, and makes room for it. */
+static int publication_admit(struct im_worker *w, const struct publication_request *request)
+{
+    if (!request->state)
+        return request->is_untagged && request->lifetime_s == 0 ? 0 : ERR_INVALID;
+    if (!user_is_enabled(w->im, request->user))
+        return ERR_NOT_FOUND;
+    const struct publication *withdrawn = NULL, *oldest = NULL;
+    size_t count = 0;
+    for (const struct publication *p = hashmap_find(&w->publications.users, request->user); p;
+         p = p->next, count++) {
+        withdrawn = withdrawn || p->state ? withdrawn : p;
+        oldest = oldest || !span_is(request->source, p->source) ? oldest : p;
+    }
+    if (count < PUBLICATION_PER_USER_MAX || request->lifetime_s == 0)
+        return 0;
+    if (!withdrawn && !oldest)
+        return ERR_FULL;
+    publication_drop(w, withdrawn ? withdrawn : oldest);
+    return 0;
+}
+
+/* Later than the user's other publications, even if the clocks of the nodes differ. */
+static uint64_t publication_time(const struct im_worker *w, struct span user)
+{
+    uint64_t time_us = wallclock_us();
+    for (const struct publication *p = hashmap_find(&w->publications.users, user); p;
+         p = p->next)
+        time_us = p->modified_us < time_us ? time_us : p->modified_us + 1;
+    return time_us;
+}
+
+static void publication_apply(struct publication_job *job, const struct publication *former,
+                              struct span id)
+{
+    const struct publication_request *request = job->request;
+    struct im_worker *w = job->worker;
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct publication *p = mem_zeroed(1, sizeof(*p));
+    struct presence_state *state = request->state || !former ? request->state : former->state;
+    p->state = request->lifetime_s && state ? presence_state_ref(state) : NULL;
+    p->origin = request->origin;
+    p->modified_us =
+        request->state || !former ? publication_time(w, request->user) : former->modified_us;
+    p->issuer_node = w->im->config.node_id;
+    p->issuer_epoch = w->im->config.node_epoch;
+    p->source = mem_text(request->source.ptr, request->source.size);
+    memcpy(p->etag, job->etag, sizeof(p->etag));
+    publication_copy_etag(p->former_etag, publication_bytes(request->etag));
+    if (former) {
+        strbuf_add(&key, former->record->key);
+    } else {
+        strbuf_add(&key, request->user);
+        strbuf_add_byte(&key, '\0');
+        strbuf_add(&key, request->is_untagged ? request->source : id);
+    }
+    publication_store(w, strbuf_span(&key), p,
+                      p->state ? request->lifetime_s * UINT64_C(1000)
+                               : PUBLICATION_WITHDRAWN_MS);
+}
+
+static void publication_finish(struct publication_job *job, int rc)
+{
+    job->done(job->arg, rc, job->etag);
+    free(job);
+}
+
+static void publication_synced(struct record_table_wait *wait)
+{
+    publication_finish((struct publication_job *)wait, 0);
+}
+
+static void publication_run(struct record_table_wait *wait)
+{
+    struct publication_job *job = (struct publication_job *)wait;
+    struct im_worker *w = job->worker;
+    const struct publication_request *request = job->request;
+    const struct publication *former = publication_find(w, request);
+    char random[PUBLICATION_ETAG_SIZE / 2 + PUBLICATION_ID_SIZE];
+    int rc = w->is_closing ? ERR_CLOSED : 0;
+    if (rc == 0 && !former)
+        rc = request->etag.size ? ERR_EXISTS : publication_admit(w, request);
+    if (rc < 0) {
+        publication_finish(job, rc);
+        return;
+    }
+    entropy_fill(random, sizeof(random));
+    hex_write(span_of(random, PUBLICATION_ETAG_SIZE / 2), job->etag);
+    if (former || request->lifetime_s)
+        publication_apply(job, former,
+                          span_of(random + PUBLICATION_ETAG_SIZE / 2, PUBLICATION_ID_SIZE));
+    job->wait.done = publication_synced;
+    record_table_sync(w->publications.table, &job->wait);
+}
+
+void publication_submit(struct im_worker *w, const struct publication_request *request,
+                        publication_done_fn done, void *arg)
+{
+    if (!w->is_open || w->is_closing || record_table_is_congested(w->publications.table)) {
+        done(arg, ERR_FULL, "");
+        return;
+    }
+    struct publication_job *job = mem_zeroed(1, sizeof(*job));
+    *job = (struct publication_job){.wait.done = publication_run,
+                                    .worker = w,
+                                    .request = request,
+                                    .done = done,
+                                    .arg = arg};
+    if (request->etag.size && !publication_find(w, request))
+        record_table_catch_up(w->publications.table, request->user, &job->wait);
+    else
+        publication_run(&job->wait);
+}
+
+/* ---- Queries ---------------------------------------------------------------------------- */
+
+static void publication_visit(const struct im_worker *w, const struct publication *p,
+                              publication_each_fn each, void *arg)
+{
+    const uint64_t now_ms = im_worker_now_ms(w);
+    for (; p; p = p->next) {
+        const struct record *r = p->record;
+        const struct publication_info info = {
+            .user = publication_user(r),
+            .source = span_text(p->source),
+            .origin = p->origin,
+            .state = p->state,
+            .expires_s =
+                r->expires_ms > now_ms ? (uint32_t)((r->expires_ms - now_ms) / 1000) : 0,
+            .owner_node = r->owner_node};
+        if (p->state)
+            each(arg, &info);
+    }
+}
+
+void publication_each(struct im_worker *w, struct span user, publication_each_fn each,
+                      void *arg)
+{
+    void *first = NULL;
+    if (!span_is_none(user))
+        publication_visit(w, hashmap_find(&w->publications.users, user), each, arg);
+    for (size_t position = 0;
+         span_is_none(user) && hashmap_next(&w->publications.users, &position, NULL, &first);)
+        publication_visit(w, first, each, arg);
+}
+
+size_t publication_inputs(const struct im_worker *w, struct span user,
+                          struct composition_input ret_inputs[PUBLICATION_PER_USER_MAX])
+{
+    size_t count = 0;
+    for (const struct publication *p = hashmap_find(&w->publications.users, user);
+         p && count < PUBLICATION_PER_USER_MAX; p = p->next)
+        if (p->state)
+            ret_inputs[count++] = (struct composition_input){p->origin, p->state};
+    return count;
+}
+
+void publication_check_user(struct im_worker *w, struct span user)
+{
+    const struct publication *p = hashmap_find(&w->publications.users, user);
+    if (!p || user_is_enabled(w->im, user))
+        return;
+    for (; p; p = hashmap_find(&w->publications.users, user))
+        publication_drop(w, p);
+}
+
+/* ---- Lifecycle -------------------------------------------------------------------------- */
+
+void publication_open(struct im_worker *w)
+{
+    const struct record_table_config config = {.kind = RECORD_TABLE_PUBLICATIONS,
+                                               .changed = publication_record_changed,
+                                               .removed = publication_record_removed,
+                                               .arg = w};
+    w->publications.table = record_table_new(w->im, w->loop, &config, true);
+}
+
+static void publication_closed(void *arg)
+{
+    struct im_worker *w = arg;
+    record_table_free(STEAL(w->publications.table));
+    w->pending--;
+    im_worker_settled(w);
+}
+
+void publication_close(struct im_worker *w)
+{
+    void *first = NULL;
+    if (!w->publications.table)
+        return;
+    for (size_t position = 0; hashmap_next(&w->publications.users, &position, NULL, &first);)
+        for (struct publication *p = first, *next = NULL; p; p = next) {
+            next = p->next;
+            publication_free(p);
+        }
+    hashmap_done(&w->publications.users);
+    w->publications.users = (struct hashmap){0};
+    w->pending++;
+    record_table_close(w->publications.table, publication_closed, w);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/presence/stanza_payload.h"
+
+#include "proto/xml/xml_reader.h"
+#include "proto/xml/xml_writer.h"
+
+#define STANZA_PAYLOAD_CLIENT "jabber:client"
+#define STANZA_PAYLOAD_RPID   "urn:ietf:params:xml:ns:pidf:rpid"
+#define STANZA_PAYLOAD_STATES "http://jabber.org/protocol/chatstates"
+
+/* The first row with a <show/> is what that value means. */
+static const struct stanza_payload_activity {
+    enum presence_state_activity activity;
+    const char *show, *rpid, *status;
+} stanza_payload_activities[] = {
+    {PRESENCE_STATE_DND, "dnd", NULL, NULL},
+    {PRESENCE_STATE_ON_THE_PHONE, "dnd", "on-the-phone", "On the phone"},
+    {PRESENCE_STATE_MEETING, "dnd", "meeting", "In a meeting"},
+    {PRESENCE_STATE_BUSY, "dnd", NULL, NULL},
+    {PRESENCE_STATE_EXTENDED_AWAY, "xa", NULL, NULL},
+    {PRESENCE_STATE_AWAY, "away", NULL, NULL},
+    {PRESENCE_STATE_IDLE, "away", NULL, NULL},
+    {PRESENCE_STATE_CHAT, "chat", NULL, NULL},
+};
+enum {
+    STANZA_PAYLOAD_ACTIVITIES =
+        sizeof(stanza_payload_activities) / sizeof(stanza_payload_activities[0])
+};
+
+static const struct xml_node *stanza_payload_parse(struct span payload, struct arena *arena)
+{
+    static const struct xml_node empty = {0};
+    struct xml_reader_limits limits = xml_reader_limits_standard;
+    struct xml_node *parent = NULL;
+    limits.element_size += payload.size; /* it was limited when it was received */
+    if (payload.size == 0 ||
+        xml_reader_fragment(payload, SPAN(STANZA_PAYLOAD_CLIENT), &limits, arena, &parent) < 0)
+        return &empty;
+    return parent;
+}
+
+static struct span stanza_payload_text(const struct xml_node *parent, const char *name,
+                                       struct arena *arena, struct span *ret_lang)
+{
+    const struct xml_node *child = xml_node_child(parent, name, STANZA_PAYLOAD_CLIENT);
+    if (child && ret_lang && xml_node_lang(child).size)
+        *ret_lang = xml_node_lang(child);
+    return child ? xml_node_text(child, arena) : SPAN("");
+}
+
+static void stanza_payload_leaf(struct strbuf *out, const char *name, struct span lang,
+                                struct span text)
+{
+    if (text.size == 0)
+        return;
+    strbuf_printf(out, "<%s", name);
+    xml_writer_attr(out, "xml:lang", lang.size ? lang : SPAN_NONE);
+    strbuf_add_byte(out, '>');
+    xml_writer_text(out, text);
+    strbuf_printf(out, "</%s>", name);
+}
+
+void stanza_payload_read_presence(struct span payload, struct span lang, struct arena *arena,
+                                  struct presence_state_tuple *tuple)
+{
+    const struct xml_node *parent = stanza_payload_parse(payload, arena);
+    const struct xml_node *rpid = xml_node_child(parent, "activities", STANZA_PAYLOAD_RPID);
+    const struct span show = stanza_payload_text(parent, "show", arena, NULL);
+    uint32_t shown = 0, named = 0;
+    for (size_t i = 0; i < STANZA_PAYLOAD_ACTIVITIES; i++) {
+        const struct stanza_payload_activity *row = &stanza_payload_activities[i];
+        if (!shown && span_is(show, row->show))
+            shown = row->activity;
+        if (rpid && row->rpid && xml_node_child(rpid, row->rpid, STANZA_PAYLOAD_RPID))
+            named |= row->activity;
+    }
+    /* "dnd" with a named activity is only that activity's <show/>. */
+    tuple->activities = named && shown == PRESENCE_STATE_DND ? named : named | shown;
+    tuple->lang = lang;
+    tuple->note = stanza_payload_text(parent, "status", arena, &tuple->lang);
+}
+
+void stanza_payload_write_presence(const struct presence_state *s, struct strbuf *out)
+{
+    const struct stanza_payload_activity *first = NULL, *named = NULL;
+    for (size_t i = STANZA_PAYLOAD_ACTIVITIES; i-- > 0;) {
+        const struct stanza_payload_activity *row = &stanza_payload_activities[i];
+        if (!(s->activities & row->activity))
+            continue;
+        first = row;
+        named = row->rpid ? row : named;
+    }
+    if (first)
+        stanza_payload_leaf(out, "show", SPAN_NONE, span_text(first->show));
+    if (s->note.size)
+        stanza_payload_leaf(out, "status", s->lang, s->note);
+    else if (named)
+        stanza_payload_leaf(out, "status", SPAN_NONE, span_text(named->status));
+    if (named)
+        strbuf_printf(out, "<activities xmlns='" STANZA_PAYLOAD_RPID "'><%s/></activities>",
+                      named->rpid);
+}
+
+void stanza_payload_read_message(struct span payload, struct arena *arena,
+                                 struct stanza_payload_message *ret_message)
+{
+    const struct xml_node *parent = stanza_payload_parse(payload, arena);
+    const struct xml_node *state = xml_node_child(parent, NULL, STANZA_PAYLOAD_STATES);
+    *ret_message = (struct stanza_payload_message){.lang = SPAN("")};
+    ret_message->text = stanza_payload_text(parent, "body", arena, &ret_message->lang);
+    ret_message->subject = stanza_payload_text(parent, "subject", arena, NULL);
+    ret_message->thread = stanza_payload_text(parent, "thread", arena, NULL);
+    if (state)
+        ret_message->typing = span_is(state->name, "composing") ? STANZA_PAYLOAD_TYPING_ACTIVE
+                                                                : STANZA_PAYLOAD_TYPING_IDLE;
+}
+
+void stanza_payload_write_message(const struct stanza_payload_message *m, struct strbuf *out)
+{
+    stanza_payload_leaf(out, "subject", SPAN_NONE, m->subject);
+    stanza_payload_leaf(out, "body", SPAN_NONE, m->text);
+    stanza_payload_leaf(out, "thread", SPAN_NONE, m->thread);
+    if (m->typing != STANZA_PAYLOAD_TYPING_UNKNOWN)
+        strbuf_printf(out, "<%s xmlns='" STANZA_PAYLOAD_STATES "'/>",
+                      m->typing == STANZA_PAYLOAD_TYPING_ACTIVE ? "composing" : "active");
+}

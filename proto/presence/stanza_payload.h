@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The payload of messages and presence inside the server and in the store: the children of an
+ * XMPP stanza, as XML in the jabber:client namespace. This module converts it for the code that
+ * does not speak XMPP (RFC 7572, RFC 8048).
+ *
+ * Pure. Text that is parsed lives in the arena. A malformed payload reads as an empty one. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/arena.h"
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "proto/presence/presence_state.h"
+
+/* Sets the tuple's activities, note and language from <show/>, <status/> and RPID's
+ * <activities/>. lang: of the stanza. */
+void stanza_payload_read_presence(struct span payload, struct span lang, struct arena *arena,
+                                  struct presence_state_tuple *tuple);
+
+/* Appends the person's state. A call or a meeting without a note gets a status text. */
+void stanza_payload_write_presence(const struct presence_state *s, struct strbuf *out);
+
+/* XEP-0085, reduced to the states of RFC 3994. */
+enum stanza_payload_typing {
+    STANZA_PAYLOAD_TYPING_UNKNOWN,
+    STANZA_PAYLOAD_TYPING_ACTIVE,
+    STANZA_PAYLOAD_TYPING_IDLE,
+};
+
+/* Empty spans are absent elements. The text must be UTF-8. */
+struct stanza_payload_message {
+    struct span text, subject, thread;
+    struct span lang; /* of the text, if it has its own; only read */
+    enum stanza_payload_typing typing;
+};
+
+void stanza_payload_read_message(struct span payload, struct arena *arena,
+                                 struct stanza_payload_message *ret_message);
+void stanza_payload_write_message(const struct stanza_payload_message *m, struct strbuf *out);
