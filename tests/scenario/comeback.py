@@ -124,8 +124,7 @@ def the_node_is_dead():
 def the_stream_goes_on_elsewhere():
     """One message, one answer: signed in, and the stream of the dead node is there again."""
     device, friend = Device("carol"), Device("bob")
-    cluster().wait_well()
-    first, second, third = cluster().nodes
+    first, second, third = cluster().nodes  # the first has just restarted
     answer = device.connect(first).sign_in(bind(is_resumable=True))
     address, number = address_in(answer), answer.find(".//" + SM + "enabled").get("id")
     device.send(f"<presence/><r xmlns='{SM[1:-1]}'/>")

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -47,6 +48,7 @@ int im_new(const struct im_config *config, struct im **ret_im)
         return ERR_INVALID;
     struct im *im = mem_zeroed(1, sizeof(*im));
     im->config = *config;
+    im->started_ms = monoclock_ms();
     im->domain = mem_text(config->domain, strlen(config->domain));
     im->config.domain = im->domain;
     im->loops = (struct loop **)mem_zeroed(config->worker_count, sizeof(void *));

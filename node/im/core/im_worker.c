@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/failover.h"
@@ -46,6 +47,7 @@ struct im_worker_nodes {
     bool has_other;  /* that serves users, up or not */
     bool has_refuge; /* another one serves them now */
     bool is_sent_away;
+    size_t up_count; /* of the others */
 };
 
 static bool im_worker_look_at_node(const Store__NodeRow *row, void *arg)
@@ -59,6 +61,7 @@ static bool im_worker_look_at_node(const Store__NodeRow *row, void *arg)
         return true;
     }
     nodes->has_other = true;
+    nodes->up_count += !row->is_down;
     nodes->has_refuge = nodes->has_refuge || (!row->is_down && failover_is_serving(state));
     return true;
 }
@@ -73,6 +76,16 @@ void im_worker_load_nodes(struct im_worker *w)
     drain_follow(&w->drain, nodes.is_sent_away && nodes.has_refuge);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
+}
+
+bool im_worker_awaits_streams(const struct im *im, size_t open, size_t wanted)
+{
+    struct im_worker_nodes nodes = {.self = im->config.node_id};
+    if (!im->config.post || open >= wanted ||
+        monoclock_ms() - im->started_ms > IM_WORKER_START_MS)
+        return false;
+    (void)read_node_table(im_view(im), im_worker_look_at_node, &nodes);
+    return open < nodes.up_count;
 }
 
 void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change)

@@ -35,6 +35,7 @@ enum { IM_WORKER_GAUGES = 3 };
 struct im {
     struct im_config config;
     char *domain;
+    uint64_t started_ms; /* monoclock_ms() */
     struct loop **loops;
     struct im_worker **workers;
 };
@@ -94,6 +95,13 @@ void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change
 
 /* Whether the JID is local or belongs to a reachable domain. */
 bool im_worker_reaches(const struct im_worker *w, struct span address);
+
+/* A node accepts clients before its live streams are open. For that short time, what needs
+ * another node waits instead of assuming that there is none. This tells whether the node has
+ * just started and fewer than `wanted` of the other running nodes have a stream, of which there
+ * are `open`. Any thread. */
+enum { IM_WORKER_START_MS = 3000 };
+bool im_worker_awaits_streams(const struct im *im, size_t open, size_t wanted);
 
 /* Whether that node incarnation is reachable or is this node. */
 bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch);

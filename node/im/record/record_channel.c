@@ -11,7 +11,11 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 
-enum { RECORD_CHANNEL_BATCH_SIZE = 256 << 10, RECORD_CHANNEL_PING_MS = 1000 };
+enum {
+    RECORD_CHANNEL_BATCH_SIZE = 256 << 10,
+    RECORD_CHANNEL_PING_MS = 1000,
+    RECORD_CHANNEL_START_POLL_MS = 50
+};
 
 struct record_channel_batch {
     struct cluster_post post; /* first */
@@ -24,7 +28,10 @@ struct record_channel_ping {
     struct record_channel *channel;
     struct record_table_wait *waits;
     struct wheel_timer timer;
-    uint64_t id, missing; /* record_peers_reachable() */
+    uint64_t id;      /* 0: not sent yet */
+    uint64_t missing; /* see record_peers_reachable() */
+    size_t key_size;
+    char key[];
 };
 
 static void record_channel_flush(struct record_channel *c);
@@ -84,35 +91,40 @@ static void record_channel_ping_end(struct record_channel_ping *ping)
     free(ping);
 }
 
-static void record_channel_ping_expired(struct wheel_timer *t, void *arg)
+static void record_channel_ping_step(struct wheel_timer *t, void *arg)
 {
-    (void)t;
-    record_channel_ping_end(arg);
+    struct record_channel_ping *ping = arg;
+    struct record_channel *c = ping->channel;
+    if (!ping->id && !c->closed && im_worker_awaits_streams(c->im, c->peers.count, SIZE_MAX)) {
+        wheel_set(loop_wheel(c->loop), t, loop_now_ms(c->loop) + RECORD_CHANNEL_START_POLL_MS);
+        return;
+    }
+    ping->missing = ping->id || c->closed ? 0 : record_peers_reachable(&c->peers);
+    if (!ping->missing) {
+        record_channel_ping_end(ping);
+        return;
+    }
+    Live__Record m = LIVE__RECORD__INIT;
+    m.action = LIVE__RECORD__ACTION__PING;
+    m.key = (ProtobufCBinaryData){ping->key_size, (uint8_t *)ping->key};
+    m.version = ping->id = ++c->ping_count;
+    record_channel_send(c, 0, &m);
+    wheel_set(loop_wheel(c->loop), t, loop_now_ms(c->loop) + RECORD_CHANNEL_PING_MS);
 }
 
 static void record_channel_ping_all(struct record_channel *c, struct span key,
                                     struct record_table_wait *waits)
 {
-    const uint64_t reachable = c->closed ? 0 : record_peers_reachable(&c->peers);
-    if (!reachable) {
-        record_channel_complete(c, waits);
-        return;
-    }
-    struct record_channel_ping *ping = mem_zeroed(1, sizeof(*ping));
-    *ping = (struct record_channel_ping){
-        .next = c->pings,
-        .channel = c,
-        .waits = waits,
-        .timer = {.expired = record_channel_ping_expired, .arg = ping},
-        .id = ++c->ping_count,
-        .missing = reachable};
+    struct record_channel_ping *ping = mem_zeroed(1, sizeof(*ping) + key.size);
+    ping->next = c->pings;
+    ping->channel = c;
+    ping->waits = waits;
+    ping->timer = (struct wheel_timer){.expired = record_channel_ping_step, .arg = ping};
+    ping->key_size = key.size;
+    if (key.size)
+        memcpy(ping->key, key.ptr, key.size);
     c->pings = ping;
-    wheel_set(loop_wheel(c->loop), &ping->timer, loop_now_ms(c->loop) + RECORD_CHANNEL_PING_MS);
-    Live__Record m = LIVE__RECORD__INIT;
-    m.action = LIVE__RECORD__ACTION__PING;
-    m.key = (ProtobufCBinaryData){key.size, (uint8_t *)(uintptr_t)key.ptr};
-    m.version = ping->id;
-    record_channel_send(c, 0, &m);
+    record_channel_ping_step(&ping->timer, ping);
 }
 
 void record_channel_ping(struct record_channel *c, struct span key,
@@ -129,7 +141,7 @@ void record_channel_pong(struct record_channel *c, uint64_t node, uint64_t id)
         next = ping->next;
         if (id == 0 || ping->id == id)
             ping->missing &= ~bit;
-        if (!ping->missing)
+        if (ping->id && !ping->missing)
             record_channel_ping_end(ping);
     }
 }
@@ -201,12 +213,14 @@ void record_channel_sync(struct record_channel *c, struct record_table_wait *wai
     }
     struct record_channel_batch *batch = c->open;
     wait->next = NULL;
-    if (!batch || batch->post.to != 0) {
+    if (batch && batch->post.to == 0) {
+        *(batch->waits ? &batch->last_wait->next : &batch->waits) = wait;
+        batch->last_wait = wait;
+    } else if (im_worker_awaits_streams(c->im, c->peers.count, 1)) {
+        record_channel_ping_all(c, SPAN_NONE, wait); /* a new stream begins with all records */
+    } else {
         record_channel_complete(c, wait);
-        return;
     }
-    *(batch->waits ? &batch->last_wait->next : &batch->waits) = wait;
-    batch->last_wait = wait;
 }
 
 void record_channel_close(struct record_channel *c, void (*closed)(void *arg), void *arg)

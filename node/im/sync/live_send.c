@@ -63,6 +63,14 @@ static void live_send_finish(struct im_worker *w, const struct live_send_effect 
         hold_queue_heard(s, effect->n);
 }
 
+/* Whether there is no other node to wait for. */
+static bool live_send_is_alone(const struct im_worker *w)
+{
+    return w->peer_count == 0 && !im_worker_awaits_streams(w->im, w->inlet.peer_count, 1);
+}
+
+static void live_send_session(struct session *s, uint64_t n, const struct presence *left);
+
 static void live_send_again(struct wheel_timer *t, void *arg)
 {
     (void)t;
@@ -75,10 +83,10 @@ static void live_send_again(struct wheel_timer *t, void *arg)
         for (size_t i = 0; i < p->effect_count; i++) {
             struct session *s = hashmap_find(
                 &o->worker->sessions, span_of(p->effects[i].session_id, SESSION_ID_SIZE));
-            if (o->worker->peer_count == 0) /* by now there is nobody to tell */
+            if (live_send_is_alone(o->worker))
                 live_send_finish(o->worker, &p->effects[i]);
             else if (s && hold_queue_told_later(s, p->effects[i].n))
-                live_send_tell(s, p->effects[i].n, NULL);
+                live_send_session(s, p->effects[i].n, NULL);
         }
         live_send_post_free(p);
     }
@@ -170,7 +178,7 @@ static void live_send_returned(struct cluster_post *post, bool is_taken, void *o
     struct live_send *o = p->outlet;
     struct im_worker *w = o->worker;
     live_send_arrive(o, p);
-    if (!is_taken && p->effect_count && !w->is_closing && w->peer_count > 0) {
+    if (!is_taken && p->effect_count && !w->is_closing && !live_send_is_alone(w)) {
         live_send_keep_broken(o, p);
         return;
     }
@@ -265,21 +273,27 @@ static void live_send_tell_note(struct session *s, uint64_t n, struct strbuf *no
     }
 }
 
-void live_send_tell(struct session *s, uint64_t n, const struct presence *left)
+static void live_send_session(struct session *s, uint64_t n, const struct presence *left)
 {
     struct strbuf note = {0};
     s->live.version++;
-    if (s->worker->peer_count == 0)
-        return;
     live_session_pack(&s->live, left, live_send_after(s), &note);
     live_send_tell_note(s, n, &note);
+}
+
+void live_send_tell(struct session *s, uint64_t n, const struct presence *left)
+{
+    if (live_send_is_alone(s->worker))
+        s->live.version++;
+    else
+        live_send_session(s, n, left);
 }
 
 void live_send_tell_directed(struct session *s, uint64_t n, const struct presence *p)
 {
     struct strbuf note = {0};
     s->live.version++;
-    if (s->worker->peer_count == 0)
+    if (live_send_is_alone(s->worker))
         return;
     live_session_pack_directed(&s->live, p, live_send_after(s), &note);
     live_send_tell_note(s, n, &note);

@@ -4,7 +4,7 @@
  *
  * A stanza without a durable effect, mainly presence, counts as effective once another node has
  * it, so that it survives a failure of this node (rules.md: M3). If no other node is reachable,
- * it is effective at once.
+ * it is effective at once, except right after the start (im_worker_awaits_streams()).
  *
  * Threads: the owning worker. */
 #pragma once
