@@ -89,13 +89,14 @@ static void publication_free(struct publication *p)
 static void publication_attach(struct im_worker *w, struct record *r, struct publication *p)
 {
     struct publication *former = r->data;
-    if ((former ? former->state : NULL) != (p ? p->state : NULL))
-        presentity_changed(w, publication_user(r));
     r->data = p;
     if (p) {
         p->record = r;
         publication_link(w, p);
     }
+    /* Only while the user is listed does this schedule a composition. */
+    if ((former ? former->state : NULL) != (p ? p->state : NULL))
+        presentity_changed(w, publication_user(r));
     if (former) {
         publication_unlink(w, former);
         publication_free(former);
