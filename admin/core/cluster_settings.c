@@ -203,6 +203,10 @@ static const struct settings_key keys[] = {
                  "sip.registrations_per_user_max", "10", "1", "32",
                  "Registered SIP contacts of one user; a further one replaces the one that "
                  "expires first."),
+    SETTINGS_BOOL(struct cluster_settings, sip_forwards_requests,
+                  "sip.forward_subscription_requests", "true",
+                  "Whether a user's SIP clients are asked to approve subscription requests; "
+                  "some clients approve all of them."),
     SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
                   "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
                   "empty: each node's own address."),

@@ -121,6 +121,7 @@ struct cluster_settings {
     uint32_t sip_digest; /* enum cluster_settings_digest */
     uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
     uint32_t sip_user_registrations_max;
+    bool sip_forwards_requests;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/im/sip_pager.h"
+
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "node/im/core/im.h"
+#include "node/im/hub/hub_send.h"
+#include "node/sip/core/sip_target.h"
+#include "proto/presence/stanza_payload.h"
+#include "proto/sip/body/iscomposing.h"
+#include "proto/sip/sip_error_map.h"
+#include "proto/sip/sip_text.h"
+
+#define SIP_PAGER_ACCEPT "text/plain, " ISCOMPOSING_TYPE
+
+struct sip_pager {
+    struct sip_pager_call *calls;
+};
+
+/* A request whose message is being committed. It outlives the module. */
+struct sip_pager_call {
+    struct sip_pager_call *next, **where;
+    struct sip_incoming *request; /* NULL once the module has closed */
+};
+
+static void sip_pager_unlink(struct sip_pager_call *call)
+{
+    *call->where = call->next;
+    if (call->next)
+        call->next->where = call->where;
+}
+
+static void sip_pager_answer(struct sip_incoming *request, int rc, const char *reason)
+{
+    if (rc >= 0)
+        sip_incoming_reply_status(request, rc == HUB_SEND_STORED ? 202 : 200, NULL);
+    else if (rc == ERR_DENIED)
+        sip_incoming_reply_status(request, sip_error_map_status(reason), reason);
+    else if (rc == ERR_FULL)
+        sip_incoming_reply_status(request, 503, "the message cannot be stored now");
+    else
+        sip_incoming_reply_status(request, 504, "the message may or may not have been stored");
+}
+
+static void sip_pager_sent(void *arg, int rc, const char *reason)
+{
+    struct sip_pager_call *call = arg;
+    if (call->request) {
+        sip_pager_unlink(call);
+        sip_pager_answer(call->request, rc, reason);
+    }
+    free(call);
+}
+
+static struct span sip_pager_from_latin1(struct span text, struct arena *arena)
+{
+    char *out = arena_zeroed(arena, text.size * 2 + 1);
+    size_t size = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        const uint8_t byte = (uint8_t)text.ptr[i];
+        if (byte >= 0x80)
+            out[size++] = (char)(0xc0 | byte >> 6);
+        out[size++] = (char)(byte >= 0x80 ? 0x80 | (byte & 0x3f) : byte);
+    }
+    return span_of(out, size);
+}
+
+/* Returns 0, or the status and cause with which to refuse the request. */
+static unsigned sip_pager_read(struct sip_incoming *request, struct stanza_payload_message *ret,
+                               const char **ret_cause)
+{
+    const struct sipmsg *m = request->message;
+    const struct span charset = sip_text_param(sipmsg_header(m, "Content-Type"), "charset");
+    const bool is_latin1 = sip_text_is(charset, "iso-8859-1");
+    *ret_cause = "the message has no body";
+    if (m->body.size == 0)
+        return 400;
+    if (span_is(m->content_type, ISCOMPOSING_TYPE)) {
+        const int rc = iscomposing_parse(NULL, m->body, &request->arena, ret_cause);
+        ret->typing = rc ? STANZA_PAYLOAD_TYPING_ACTIVE : STANZA_PAYLOAD_TYPING_IDLE;
+        return rc < 0 ? 400 : 0;
+    }
+    *ret_cause = "the charset must be UTF-8, US-ASCII or ISO-8859-1";
+    if (charset.size && !is_latin1 && !sip_text_is(charset, "utf-8") &&
+        !sip_text_is(charset, "us-ascii"))
+        return 415;
+    ret->text = is_latin1 ? sip_pager_from_latin1(m->body, &request->arena) : m->body;
+    ret->subject = sipmsg_header(m, "Subject");
+    ret->thread = m->call_id;
+    *ret_cause = "the text is not UTF-8";
+    return utf8_is_valid(ret->text) ? 0 : 400;
+}
+
+static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request,
+                           struct span to, const struct stanza_payload_message *content)
+{
+    CLEANUP(strbuf_done) struct strbuf payload = {0}, id = {0};
+    const struct sipmsg *m = request->message;
+    struct span languages = sipmsg_header(m, "Content-Language");
+    const struct span lang = sip_text_next(&languages, ',');
+    stanza_payload_write_message(content, &payload);
+    strbuf_printf(&id, "%.*s-%u", SPAN_ARG(m->call_id), m->cseq);
+    const struct packet fields = {.kind = PACKET_CHAT,
+                                  .class = content->text.size ? PACKET_KEEP : PACKET_PASS,
+                                  .is_carbon_sent = true,
+                                  .is_carbon_received = true,
+                                  .is_important = content->text.size > 0,
+                                  .from = request->sender,
+                                  .to = to,
+                                  .id = strbuf_span(&id),
+                                  .lang =
+                                      lang.size && sip_text_is_token(lang) ? lang : SPAN_NONE,
+                                  .body = strbuf_span(&payload)};
+    struct sip_pager_call *call = mem_zeroed(1, sizeof(*call));
+    *call = (struct sip_pager_call){pager->calls, &pager->calls, request};
+    if (call->next)
+        call->next->where = &call->next;
+    pager->calls = call;
+    hub_send_message(request->context->hub, &fields, sip_pager_sent, call);
+}
+
+static void sip_pager_handle(struct sip_incoming *request, void *state)
+{
+    struct stanza_payload_message content = {0};
+    struct span to = SPAN_NONE;
+    const char *cause = NULL;
+    const enum sip_target_kind kind = sip_target_find(request, &request->message->uri, &to);
+    const unsigned status = sip_pager_read(request, &content, &cause);
+    if (request->sender.size == 0) {
+        sip_incoming_reply_status(request, 403, "From is not the address of a user");
+    } else if (kind == SIP_TARGET_INVALID) {
+        sip_incoming_reply_status(request, 404, "the Request-URI is not the address of a user");
+    } else if (kind == SIP_TARGET_UNKNOWN && im_is_local(request->context->im, to)) {
+        sip_incoming_reply_status(request, 404, "no such user");
+    } else if (status) {
+        const struct sip_incoming_response response = {
+            .status = status,
+            .warning = cause,
+            .headers = status == 415 ? SPAN("Accept: " SIP_PAGER_ACCEPT "\r\n") : SPAN_NONE};
+        sip_incoming_reply(request, &response);
+    } else {
+        sip_pager_send(state, request, to, &content);
+    }
+}
+
+static void *sip_pager_open(struct sip_context *context)
+{
+    (void)context;
+    return mem_zeroed(1, sizeof(struct sip_pager));
+}
+
+static void sip_pager_close(void *state)
+{
+    struct sip_pager *pager = state;
+    for (struct sip_pager_call *call = pager->calls; call; call = call->next)
+        sip_pager_answer(STEAL(call->request), ERR_CLOSED, NULL);
+    free(pager);
+}
+
+static const struct sip_context_route sip_pager_routes[] = {
+    {.method = SIPMSG_MESSAGE,
+     .accept = SIP_PAGER_ACCEPT,
+     .admit = SIP_ADMIT_USER | SIP_ADMIT_TRUNK,
+     .handle = sip_pager_handle},
+    {0},
+};
+
+const struct sip_module sip_pager_module = {.routes = sip_pager_routes,
+                                            .is_central_only = true,
+                                            .open = sip_pager_open,
+                                            .close = sip_pager_close};

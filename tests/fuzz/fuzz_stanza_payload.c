@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Any bytes as a stored payload, a replicated state and a composition indication; and as the
+ * text of a message, whose payload must be well-formed. */
+#include <stdint.h>
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "proto/presence/presence_state.h"
+#include "proto/presence/stanza_payload.h"
+#include "proto/sip/body/iscomposing.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const struct span bytes = span_of(data, size);
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    struct presence_state_tuple tuple = {0};
+    struct stanza_payload_message message;
+    const char *error = NULL;
+
+    stanza_payload_read_presence(bytes, SPAN(""), &arena, &tuple);
+    stanza_payload_read_message(bytes, &arena, &message);
+    presence_state_unref(presence_state_unpack(bytes));
+    if (iscomposing_parse(NULL, bytes, &arena, &error) < 0 && !error)
+        abort();
+
+    stanza_payload_write_message(&(struct stanza_payload_message){.text = bytes}, &out);
+    stanza_payload_read_message(strbuf_span(&out), &arena, &message);
+    if (message.text.size < size)
+        abort();
+    return 0;
+}
