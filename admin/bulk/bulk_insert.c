@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_rows.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/cluster_settings.h"
@@ -44,10 +45,15 @@ static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__Jo
     bool is_good = insert_apply_template(
         run, has_own ? row->cells[own] : run->job->checkpoint->feature_group_template, user,
         error);
-    for (size_t i = 0; is_good && i < row->n_cells; i++)
-        if (i != own && row->cells[i][0])
+    for (size_t i = 0; is_good && i < row->n_cells; i++) {
+        if (i == own || !row->cells[i][0])
+            continue;
+        if (strcmp(chunk->columns[i], BULK_CREDENTIALS_COLUMN) == 0)
+            bulk_credentials_apply(user, row->cells[i]);
+        else
             is_good = object_value_parse(user, chunk->columns[i], span_text(row->cells[i]),
                                          &run->scratch, error);
+    }
     return is_good;
 }
 
@@ -172,6 +178,7 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
     if (ask->feature_group_template[0] &&
         !object_rpc_read(call, &kinds_directory_template, ask->feature_group_template))
         return;
+    bulk_credentials_hash(call, true);
     struct insert_upload *upload = arena_zeroed(&call->arena, sizeof(*upload));
     upload->column = bulk_rows_column(ask->columns, ask->n_columns, "password");
     for (size_t i = 0; i < ask->n_rows; i++) {

@@ -4,6 +4,7 @@
 #include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 static int cli_sync_telephony(struct cli_command *command)
@@ -22,7 +23,52 @@ static int cli_sync_telephony(struct cli_command *command)
     return cluster->reason[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
 }
 
+static int cli_readdress_telephony(struct cli_command *command)
+{
+    Presenced__Admin__V1__ReaddressRequest request =
+        PRESENCED__ADMIN__V1__READDRESS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.address = (char *)(uintptr_t)command->args[1];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ReaddressResponse *answer = cli_command_call(
+        command, "/presenced.admin.v1.PhonePresenceService/Readdress", &request.base,
+        &presenced__admin__v1__readdress_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    for (size_t i = 0; i < answer->n_steps; i++)
+        (void)puts(answer->steps[i]);
+    return CLI_EXIT_OK;
+}
+
+/* `line state` and `line dnd`. */
+static int cli_set_line_state(struct cli_command *command)
+{
+    Presenced__Admin__V1__SetLineStateRequest request =
+        PRESENCED__ADMIN__V1__SET_LINE_STATE_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    request.name = (char *)(uintptr_t)command->args[0];
+    *(strcmp(command->verb->word, "dnd") == 0 ? &request.dnd : &request.state) =
+        (char *)(uintptr_t)command->args[1];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Line *line =
+        cli_command_call(command, "/presenced.admin.v1.LineService/SetState", &request.base,
+                         kinds_phone_line.type, &exit_code);
+    if (line && !cli_command_print(command, line))
+        (void)printf("line %s is %s%s\n", line->name, line->state,
+                     line->dnd ? ", with DND" : "");
+    return exit_code;
+}
+
 static const struct cli_verb telephony_verbs[] = {
+    {"telephony", "readdress", "NAME ADDRESS",
+     "Change the address of a telephony cluster with its gateway, ACL and TLS peer subject.", 0,
+     2, 2, .run = cli_readdress_telephony},
+    {"line", "state", "LINE|USER idle|ringing|busy|unregistered",
+     "Set the call state of a line of this telephony cluster.", 0, 2, 2,
+     .run = cli_set_line_state},
+    {"line", "dnd", "LINE|USER on|off", "Set or clear Do Not Disturb, as the phone's key does.",
+     0, 2, 2, .run = cli_set_line_state},
     {"telephony", "sync", "NAME",
      "Fetch the token keys of a telephony cluster now; exit code 4 if it is not synchronized.",
      0, 1, 1, .run = cli_sync_telephony},

@@ -2,6 +2,7 @@
 #include "admin/jobs/job_module.h"
 
 #include "admin/bulk/bulk_contacts.h"
+#include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_export.h"
 #include "admin/bulk/bulk_insert.h"
 #include "admin/bulk/bulk_update.h"
@@ -22,10 +23,8 @@ enum {
 };
 
 static const struct job_type *const job_types[] = {
-    &bulk_update_type,
-    &bulk_insert_type,
-    &bulk_contacts_type,
-    &ldapsync_type,
+    &bulk_update_type,      &bulk_insert_type, &bulk_contacts_type,
+    &bulk_credentials_type, &ldapsync_type,
 };
 
 struct job_scheduler {
@@ -127,6 +126,8 @@ static const struct rpc_method job_methods[] = {
                  bulk_update_submit),
     ADMIN_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
                  bulk_insert_submit),
+    ADMIN_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
+                 bulk_credentials_submit),
     ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
                  bulk_contacts_submit),
     ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,

@@ -93,8 +93,7 @@ static void admission_load(struct phone_admission *a, const struct statedb_view 
     for (size_t i = 0; i < a->trunk_count; i++) {
         for (size_t k = 0; k < a->trunks[i]->n_destinations; k++)
             phone_host_networks(
-                view, phone_host_split(a->trunks[i]->destinations[k], "", arena, &port),
-                &networks);
+                view, phone_host_split(a->trunks[i]->destinations[k], arena, &port), &networks);
         a->trunk_networks[i] = admission_keep_networks(a, &networks);
     }
 }
@@ -207,8 +206,7 @@ static bool admission_is_trunk(struct phone_admission *a, size_t n,
         return true;
     for (size_t i = 0; source->certificate && i < trunk->n_destinations; i++)
         is_named |= phone_certificate_names(
-            source->certificate,
-            phone_host_split(trunk->destinations[i], "", &a->arena, &port));
+            source->certificate, phone_host_split(trunk->destinations[i], &a->arena, &port));
     return is_named && !admission_verify(trunk->ca_certificate, source);
 }
 

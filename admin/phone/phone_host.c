@@ -40,17 +40,11 @@ void phone_host_networks(const struct statedb_view *view, const char *host,
             strbuf_add(networks, span_of(&network, sizeof(network)));
 }
 
-uint16_t phone_host_default_port(const char *transport)
-{
-    return strcmp(transport, "tls") == 0 ? PHONE_HOST_TLS_PORT : PHONE_HOST_PORT;
-}
-
-char *phone_host_split(const char *destination, const char *transport, struct arena *arena,
-                       uint16_t *ret_port)
+char *phone_host_split(const char *destination, struct arena *arena, uint16_t *ret_port)
 {
     struct span host = span_text(destination);
     const char *colon = strrchr(destination, ':');
-    uint32_t port = phone_host_default_port(transport);
+    uint32_t port = 0;
 
     if (colon && colon > destination &&
         (colon == strchr(destination, ':') || colon[-1] == ']')) {

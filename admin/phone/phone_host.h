@@ -8,8 +8,6 @@
 #include "base/util/strbuf.h"
 #include "proto/rpc/object/kinds_phone.h"
 
-enum { PHONE_HOST_PORT = 5060, PHONE_HOST_TLS_PORT = 5061 };
-
 /* Whether the text is neither an IP address nor a network. */
 bool phone_host_is_name(const char *host);
 
@@ -25,9 +23,6 @@ struct phone_host_addresses phone_host_addresses(const struct statedb_view *view
 void phone_host_networks(const struct statedb_view *view, const char *host,
                          struct strbuf *networks);
 
-/* Splits HOST, HOST:PORT or [IPV6]:PORT. Without a port it gives the transport's default.
- * Returns the host in the arena, or NULL for a bad port. */
-char *phone_host_split(const char *destination, const char *transport, struct arena *arena,
-                       uint16_t *ret_port);
-
-uint16_t phone_host_default_port(const char *transport);
+/* Splits HOST, HOST:PORT or [IPV6]:PORT; the port is 0 if there is none. Returns the host in
+ * the arena, or NULL for a bad port. */
+char *phone_host_split(const char *destination, struct arena *arena, uint16_t *ret_port);

@@ -6,6 +6,7 @@
 
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
+#include "admin/phone/phone_state.h"
 #include "base/util/cleanup.h"
 
 enum { LINE_MAC_DIGITS = 12 };
@@ -35,8 +36,7 @@ static struct phone_line_list line_search_by(const struct statedb_view *view, co
     return search.list;
 }
 
-/* A MAC address in any usual notation becomes Cisco's device name, SEP and 12 digits. */
-static char *line_device_name(struct span text, struct arena *arena)
+char *phone_line_device(struct span text, struct arena *arena)
 {
     char name[3 + LINE_MAC_DIGITS + 1] = "SEP";
     const bool has_prefix = text.size > 3 && strncasecmp(text.ptr, name, 3) == 0;
@@ -64,7 +64,7 @@ struct phone_line_list phone_line_by_number_or_device(const struct statedb_view 
     const struct phone_line_list list = line_search_by(view, "number", name, arena);
     if (list.count > 0)
         return list;
-    return line_search_by(view, "devices", span_text(line_device_name(name, arena)), arena);
+    return line_search_by(view, "devices", span_text(phone_line_device(name, arena)), arena);
 }
 
 /* ---- Changes ---------------------------------------------------------------------------- */
@@ -121,12 +121,18 @@ bool phone_line_stage(struct object_edit *edit)
 {
     Presenced__Admin__V1__Line *line = edit->object;
 
-    if (!line)
-        return object_edit_put(edit);
+    if (!line) {
+        const struct phone_state_sources sources =
+            phone_state_sources(edit->view, edit->former, edit->arena);
+        (void)object_edit_put(edit);
+        for (size_t i = 0; i < sources.count; i++)
+            phone_state_delete(edit->batch, sources.at[i]);
+        return true;
+    }
     if (!line->number[0])
         line->number = line->name;
     for (size_t i = 0; i < line->n_devices; i++)
-        line->devices[i] = line_device_name(span_text(line->devices[i]), edit->arena);
+        line->devices[i] = phone_line_device(span_text(line->devices[i]), edit->arena);
     return line_check_number(edit, line) && line_resolve_users(edit, line) &&
            object_edit_put(edit);
 }

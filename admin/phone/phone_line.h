@@ -21,5 +21,9 @@ struct phone_line_list phone_line_by_user(const struct statedb_view *view, struc
 struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
                                                       struct span name, struct arena *arena);
 
+/* A MAC address in any usual notation as Cisco's device name, SEP and 12 digits; any other
+ * text as it is. */
+char *phone_line_device(struct span text, struct arena *arena);
+
 /* The stage hook of the kind. */
 bool phone_line_stage(struct object_edit *edit);

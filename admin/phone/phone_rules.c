@@ -157,8 +157,7 @@ bool phone_rules_stage_trunk(struct object_edit *edit)
         !phone_check_ca(edit, trunk->ca_certificate))
         return false;
     for (size_t i = 0; i < trunk->n_destinations; i++)
-        if (!phone_is_host(edit, phone_host_split(trunk->destinations[i], trunk->transport,
-                                                  edit->arena, &port)))
+        if (!phone_is_host(edit, phone_host_split(trunk->destinations[i], edit->arena, &port)))
             return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                      "the destination \"%.100s\" is not HOST or HOST:PORT",
                                      trunk->destinations[i]);

@@ -74,6 +74,23 @@ static void dns_add_service(struct dns_list *list, const struct redirect *s,
     }
 }
 
+/* The store does not know the other nodes' SIP ports; they are taken to be this node's. */
+static void dns_add_sip(struct dns_list *list, const struct redirect *s, const char *domain)
+{
+    const struct node_config *config = admin_api_of(list->call)->node;
+    const struct node_config_listener *sip = &config->listeners.sip,
+                                      *sips = &config->listeners.sips;
+    struct redirect nodes = *s;
+
+    for (size_t i = 0; i < nodes.count; i++) {
+        nodes.nodes[i].port = sip->is_enabled ? (uint16_t)sip->port : 0;
+        nodes.nodes[i].tls_port = sips->is_enabled ? (uint16_t)sips->port : 0;
+    }
+    dns_add_service(list, &nodes, "_sip._udp", domain, false);
+    dns_add_service(list, &nodes, "_sip._tcp", domain, false);
+    dns_add_service(list, &nodes, "_sips._tcp", domain, true);
+}
+
 /* host: NULL: each node has its name; else one that stands for all. */
 static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const char *host)
 {
@@ -186,6 +203,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     for (size_t i = 0; i < domains.count; i++) {
         dns_add_service(&list, &s, "_xmpp-client._tcp", domains.names[i], false);
         dns_add_service(&list, &s, "_xmpps-client._tcp", domains.names[i], true);
+        dns_add_sip(&list, &s, domains.names[i]);
     }
     dns_add_hosts(&list, &s, NULL);
     dns_add_hosts(&list, &s, "upload"); /* where uploaded files are, at any node */

@@ -7,6 +7,7 @@
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_rpc.h"
+#include "admin/phone/phone_setup.h"
 #include "admin/telephony/service_profile.h"
 #include "admin/telephony/telephony_audit.h"
 #include "admin/telephony/telephony_check.h"
@@ -24,6 +25,8 @@ static bool telephony_stage_cluster(struct object_edit *edit)
 {
     Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
     const Presenced__Admin__V1__TelephonyCluster *former = edit->former;
+    if (!phone_setup_check_order(edit))
+        return false;
     if (!cluster) {
         (void)object_edit_put(edit);
         const int rc = oauth_keys_stage_drop(edit->view, span_text(former->uuid), edit->batch);
@@ -47,7 +50,11 @@ static bool telephony_stage_cluster(struct object_edit *edit)
     cluster->status = arena_text(
         edit->arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
     cluster->reason = arena_text(edit->arena, SPAN("the first sync has not finished"));
-    return object_edit_put(edit);
+    const bool has_phone_presence = cluster->phone_presence;
+    cluster->phone_presence = false; /* not stored, but telephony_committed() needs it */
+    (void)object_edit_put(edit);
+    cluster->phone_presence = has_phone_presence;
+    return !has_phone_presence || phone_setup_stage(edit);
 }
 
 /* A call that is answered after a sync; in its arena. */
@@ -55,7 +62,17 @@ struct telephony_call {
     struct rpc_call *call;
     struct object_edit edit;
     bool is_saved; /* the call has changed the cluster, so it succeeds in any case */
+    bool has_phone_presence;
 };
+
+static void telephony_trunk_set_up(const char *outcome, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    struct telephony_call *c = arg;
+    strbuf_printf(&notice, "%s; %s", c->edit.notice, outcome);
+    c->edit.notice = arena_text(c->edit.arena, strbuf_span(&notice));
+    object_rpc_reply(c->call, &c->edit);
+}
 
 static void telephony_synced(const struct object_error *error, void *arg)
 {
@@ -73,10 +90,14 @@ static void telephony_synced(const struct object_error *error, void *arg)
                                &now) == 1)
         strbuf_printf(&notice, "%s%s%s", now->status, now->reason[0] ? ": " : "", now->reason);
     edit->notice = arena_text(edit->arena, strbuf_span(&notice));
-    object_rpc_reply(c->call, edit);
+    if (c->has_phone_presence)
+        phone_setup_remote_trunk(c->call, asked, telephony_trunk_set_up, c);
+    else
+        object_rpc_reply(c->call, edit);
 }
 
-static void telephony_sync_and_reply(struct rpc_call *call, const char *name, bool is_saved)
+static void telephony_sync_and_reply(struct rpc_call *call, const char *name,
+                                     const Presenced__Admin__V1__TelephonyCluster *saved)
 {
     Presenced__Admin__V1__TelephonyCluster *cluster =
         object_rpc_read(call, &kinds_telephony_cluster, name);
@@ -89,21 +110,22 @@ static void telephony_sync_and_reply(struct rpc_call *call, const char *name, bo
                                           .arena = &call->arena,
                                           .kind = &kinds_telephony_cluster,
                                           .object = cluster},
-                                 .is_saved = is_saved};
+                                 .is_saved = saved != NULL,
+                                 .has_phone_presence = saved && saved->phone_presence};
     telephony_sync_run(api, cluster->uuid, telephony_synced, c);
 }
 
 static void telephony_committed(struct rpc_call *call, const struct object_edit *edit)
 {
     if (edit->object)
-        telephony_sync_and_reply(call, *object_value_name(edit->object), true);
+        telephony_sync_and_reply(call, *object_value_name(edit->object), edit->object);
     else
         object_rpc_reply(call, edit);
 }
 
 static void telephony_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    telephony_sync_and_reply(call, *object_value_name(request), false);
+    telephony_sync_and_reply(call, *object_value_name(request), NULL);
 }
 
 static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage *request)

@@ -42,6 +42,15 @@ static const struct upload_column upload_user_columns[] = {
     {"service_profile", {"UC SERVICE PROFILE", .aliases = "service profile"}},
     {"presence_server", {"ASSIGNED PRESENCE SERVER", .aliases = "presence server"}},
     {"feature_group_template", {.name = "FEATURE GROUP TEMPLATE"}},
+    {"sip_password", {"DIGEST CREDENTIALS", "sip password", .is_verbatim = true}},
+    {"publish_phone_presence", {.name = "PUBLISH PHONE PRESENCE"}},
+    {"presence_gateway", {.name = "PRESENCE GATEWAY"}},
+};
+
+static const struct upload_column upload_credential_columns[] = {
+    {"name", {"USER ID", CLI_TABLE_FILE_USER, .is_required = true}},
+    {"sip_password",
+     {"DIGEST CREDENTIALS", "sip password", .is_required = true, .is_verbatim = true}},
 };
 
 static const struct upload_column upload_contact_columns[] = {
@@ -154,6 +163,16 @@ int cli_upload_users(struct cli_command *command)
                        .columns = upload_user_columns,
                        .column_count =
                            sizeof(upload_user_columns) / sizeof(upload_user_columns[0])};
+    return upload_run(&u);
+}
+
+int cli_upload_sip_credentials(struct cli_command *command)
+{
+    struct upload u = {.command = command,
+                       .path = "/presenced.admin.v1.BulkService/SetSipCredentials",
+                       .columns = upload_credential_columns,
+                       .column_count = sizeof(upload_credential_columns) /
+                                       sizeof(upload_credential_columns[0])};
     return upload_run(&u);
 }
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl bulk insert and import-contacts: Cisco's CSV layouts, uploaded as a job. Both
- * return an exit code. */
+/* presencectl bulk insert, sip-credentials and import-contacts: Cisco's CSV layouts, uploaded
+ * as a job. All return an exit code. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
 
 int cli_upload_users(struct cli_command *command);
+int cli_upload_sip_credentials(struct cli_command *command);
 int cli_upload_contacts(struct cli_command *command);

@@ -2,8 +2,10 @@
 #include "node/soap/axl/axl_entity.h"
 
 #include "node/soap/axl/axl_convert.h"
+#include "node/soap/axl/axl_phone.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
 
@@ -32,6 +34,7 @@ static const struct axl_tag axl_user_tags[] = {
     {TAG("homeNumber", "home_number")},
     {TAG("pagerNumber", "pager_number")},
     {TAG("ldapDirectoryName", "ldap_directory"), .is_get_only = true},
+    {TAG("publishPhonePresence", "publish_phone_presence"), .is_input_only = true},
     {0},
 };
 
@@ -124,6 +127,27 @@ static const struct axl_tag axl_service_profile_tags[] = {
     {0},
 };
 
+#define MEMBERS .write = axl_phone_write_members, .read = axl_phone_read_members
+
+static const struct axl_tag axl_line_tags[] = {
+    {TAG("pattern", "name")},
+    {TAG("description", "description")},
+    {TAG("associatedDevices", "devices"), .is_get_only = true, MEMBERS},
+    {TAG("associatedUsers", "users"), .is_input_only = true, MEMBERS},
+    {0},
+};
+
+static const struct axl_tag axl_sip_trunk_tags[] = {
+    {TAG("name", "name")},
+    {TAG("description", "description")},
+    {TAG("destinations", "destinations"), .is_get_only = true,
+     .write = axl_phone_write_destinations, .read = axl_phone_read_destinations},
+    {TAG("transport", "transport"), .is_input_only = true},
+    {TAG("caCertificate", "ca_certificate"), .is_input_only = true},
+    {TAG("isPublishTrunk", "is_publish_trunk"), .is_input_only = true},
+    {0},
+};
+
 const struct axl_entity axl_entity_table[] = {
     {"User", "user", "userid", "newUserid", &kinds_directory_user, axl_user_tags,
      "emMaxLoginTime pin userLocale associatedDevices primaryExtension associatedPc "
@@ -161,6 +185,8 @@ const struct axl_entity axl_entity_table[] = {
      "ucServiceXml"},
     {"ServiceProfile", "serviceProfile", "name", "newName", &kinds_telephony_profile,
      axl_service_profile_tags, ""},
+    {"Line", "line", "pattern", "newPattern", &kinds_phone_line, axl_line_tags, "*"},
+    {"SipTrunk", "sipTrunk", "name", "newName", &kinds_phone_trunk, axl_sip_trunk_tags, "*"},
     {0},
 };
 

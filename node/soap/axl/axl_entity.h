@@ -30,6 +30,7 @@ struct axl_tag {
     const char *name;           /* NULL ends a table */
     const char *field;          /* of the message */
     bool is_get_only;           /* not part of list replies */
+    bool is_input_only;         /* not in Cisco's schema, so no reply has it */
     const char *add_default;    /* where AXL's default differs from the kind's */
     const char *const *choices; /* pairs of AXL's and our spelling, ended by NULL */
     /* For a tag that is not a plain copy of its field; without read it is read-only. read
@@ -47,7 +48,7 @@ struct axl_entity {
     const struct object_kind *kind;
     const struct axl_tag *tags; /* in the order of the schema */
     /* Tags of features that this product does not have, separated by spaces. Provisioning tools
-     * send them routinely, so they are accepted and dropped. */
+     * send them routinely, so they are accepted and dropped. "*": every other tag. */
     const char *ignored;
 };
 

@@ -56,7 +56,7 @@ static struct xml_node *axl_record_of(const struct axl_call *call, const void *o
         axl_record_new(arena, entity->element,
                        entity->key ? *object_value_uuid(object) : NULL)};
     for (const struct axl_tag *tag = entity->tags; tag->name; tag++) {
-        if (is_listed && tag->is_get_only)
+        if (tag->is_input_only || (is_listed && tag->is_get_only))
             continue;
         if (tag->write)
             tag->write(&out, tag);
@@ -128,7 +128,8 @@ static bool axl_read_element(struct axl_input *in, const struct xml_node *elemen
             return tag->read(in, tag, element);
         return tag->write || axl_read_plain(in, tag, element);
     }
-    return !element->first_child || axl_is_in_words(entity->ignored, element->name) ||
+    return !element->first_child || strcmp(entity->ignored, "*") == 0 ||
+           axl_is_in_words(entity->ignored, element->name) ||
            axl_call_fail(in->call, AXL_INVALID_VALUE, "%s is not a supported tag of %s", name,
                          entity->element);
 }

@@ -95,6 +95,10 @@ static const struct object_field trunk_fields[] = {
      .flags = OBJECT_COLUMN, .option = "publish"},
     {"expires", "The seconds that a publication lasts without a refresh.", .min = 2,
      .max = 86400, .fallback = "3600"},
+    {"status", "Whether a destination accepts its publications.",
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+    {"reason", "The destination in use, or why none works.",
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
     {"description", "Free text.", .flags = OBJECT_COLUMN},
 };
 
@@ -143,10 +147,16 @@ const struct object_kind kinds_phone_line_state = {
     .type = &presenced__admin__v1__line_state__descriptor,
 };
 
+const struct object_kind kinds_phone_trunk_status = {
+    .id = KINDS_PHONE_TRUNK_STATUS,
+    .title = "trunk status",
+    .type = &presenced__admin__v1__trunk_status__descriptor,
+};
+
 static const struct object_kind *const phone_kinds[] = {
     &kinds_phone_gateway,       &kinds_phone_acl,        &kinds_phone_subject,
     &kinds_phone_context,       &kinds_phone_trunk,      &kinds_phone_line,
-    &kinds_phone_resolved_host, &kinds_phone_line_state,
+    &kinds_phone_resolved_host, &kinds_phone_line_state, &kinds_phone_trunk_status,
 };
 
 const struct object_kind_table kinds_phone_table = OBJECT_KINDS(phone_kinds);

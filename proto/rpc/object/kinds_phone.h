@@ -14,6 +14,7 @@ enum {
     KINDS_PHONE_LINE = 105,
     KINDS_PHONE_RESOLVED_HOST = 106,
     KINDS_PHONE_LINE_STATE = 107,
+    KINDS_PHONE_TRUNK_STATUS = 108,
 };
 
 #define KINDS_PHONE_DEFAULT_CONTEXT "Default_Cisco_UP_SIP_Proxy_Peer_Auth_TLS_Context"
@@ -26,5 +27,6 @@ extern const struct object_kind kinds_phone_trunk;
 extern const struct object_kind kinds_phone_line;
 extern const struct object_kind kinds_phone_resolved_host;
 extern const struct object_kind kinds_phone_line_state;
+extern const struct object_kind kinds_phone_trunk_status;
 
 extern const struct object_kind_table kinds_phone_table;

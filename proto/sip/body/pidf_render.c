@@ -129,7 +129,7 @@ static void render_capabilities(struct xml_builder *b, uint32_t capabilities,
 }
 
 static void render_tuple(struct xml_builder *b, const struct presence_state_tuple *tuple,
-                         enum pidf_render_dialect dialect)
+                         struct span entity, enum pidf_render_dialect dialect)
 {
     const time_t seconds = (time_t)(tuple->stamp_us / 1000000);
     struct tm time;
@@ -139,14 +139,14 @@ static void render_tuple(struct xml_builder *b, const struct presence_state_tupl
     render_tuple_id(b, tuple->id);
     render_tuple_status(b, tuple, dialect);
     render_capabilities(b, tuple->capabilities, dialect);
-    if (tuple->contact.size > 0) {
+    if (tuple->contact.size > 0 || tuple->has_priority) {
         xml_builder_open(b, "contact");
         if (tuple->has_priority) {
             (void)snprintf(text, sizeof(text), "%u.%03u", tuple->priority / 1000,
                            tuple->priority % 1000);
             xml_builder_attr(b, "priority", span_text(text));
         }
-        xml_builder_text(b, tuple->contact);
+        xml_builder_text(b, tuple->contact.size > 0 ? tuple->contact : entity);
         xml_builder_close(b);
     }
     render_note(b, "note", tuple->note, tuple->lang);
@@ -195,9 +195,9 @@ void pidf_render_document(struct strbuf *out, struct span entity,
         xml_builder_attr(&b, "xmlns:ce", SPAN(PIDF_NS_CISCO));
     xml_builder_attr(&b, "entity", entity);
     for (size_t i = 0; i < state->tuple_count; i++)
-        render_tuple(&b, &state->tuples[i], dialect);
+        render_tuple(&b, &state->tuples[i], entity, dialect);
     if (state->tuple_count == 0)
-        render_tuple(&b, &closed, dialect);
+        render_tuple(&b, &closed, entity, dialect);
     render_person(&b, state, dialect);
     (void)xml_builder_finish(&b);
     *out = b.out;

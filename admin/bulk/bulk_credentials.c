@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_credentials.h"
+
+#include "admin/bulk/bulk_rows.h"
+#include "admin/directory/directory_user.h"
+#include "admin/jobs/job_api.h"
+#include "admin/object/object_edit.h"
+#include "base/util/cleanup.h"
+#include "proto/rpc/object/object_rules.h"
+
+void bulk_credentials_apply(Presenced__Admin__V1__EndUser *user, char *cell)
+{
+    user->sip_digests = cell;
+    user->has_sip_password = true;
+}
+
+static void sip_password_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                             const Presenced__Admin__V1__BulkRow *row, void *arg)
+{
+    const char *name = row->cells[bulk_rows_column(chunk->columns, chunk->n_columns, "name")];
+    char *digests =
+        row->cells[bulk_rows_column(chunk->columns, chunk->n_columns, BULK_CREDENTIALS_COLUMN)];
+    const struct job_item item = {row->line, name, &run->job->updated};
+    Presenced__Admin__V1__EndUser *former = NULL;
+
+    (void)arg;
+    if (directory_user_find(run->view, span_text(name), &run->scratch, &former) != 1) {
+        job_run_report(run, item, "error", "there is no user %.200s", name);
+    } else if (!digests[0] || strcmp(former->sip_digests, digests) == 0) {
+        const bool was_updated = run->is_repeat && job_run_wrote(run, former->version);
+        ++*(was_updated ? &run->job->updated : &run->job->unchanged);
+    } else {
+        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        bulk_credentials_apply(user, digests);
+        (void)job_run_edit(run, item, former, user);
+    }
+}
+
+static void sip_password_step(struct job_run *run)
+{
+    bulk_rows_step(run, JOB_RUN_STEP_ROWS, sip_password_row, NULL);
+}
+
+const struct job_type bulk_credentials_type = {.name = "set-sip-credentials",
+                                               .step = sip_password_step};
+
+/* The digests depend on the user's address, which staging finds or assigns. */
+static bool sip_password_stage(struct object_edit *edit,
+                               const Presenced__Admin__V1__BulkRowsRequest *ask,
+                               const Presenced__Admin__V1__BulkRow *row, bool is_new)
+{
+    static const char *const fields[] = {BULK_CREDENTIALS_COLUMN, "name", "address",
+                                         "directory_uri"};
+    const char *name = row->cells[bulk_rows_column(ask->columns, ask->n_columns, "name")];
+    Presenced__Admin__V1__EndUser *former = NULL;
+
+    if (!is_new && directory_user_find(edit->view, span_text(name), edit->arena, &former) != 1)
+        return object_value_fail(&edit->error, RPC_STATUS_NOT_FOUND, NULL,
+                                 "there is no user %.200s", name);
+    edit->former = former;
+    edit->object = former ? object_value_clone(former, edit->arena)
+                          : object_rules_new(edit->kind, edit->arena);
+    for (size_t i = 0; i < (is_new ? sizeof(fields) / sizeof(fields[0]) : 1); i++) {
+        const size_t column = bulk_rows_column(ask->columns, ask->n_columns, fields[i]);
+        if (column < row->n_cells)
+            *(char **)object_value_at(edit->object, fields[i]) = row->cells[column];
+    }
+    return object_edit_stage(edit);
+}
+
+void bulk_credentials_hash(struct rpc_call *call, bool is_new)
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const size_t column =
+        bulk_rows_column(ask->columns, ask->n_columns, BULK_CREDENTIALS_COLUMN);
+
+    for (size_t i = 0; i < ask->n_rows; i++) {
+        CLEANUP(object_batch_done) struct object_batch discarded = {0};
+        Presenced__Admin__V1__BulkRow *row = ask->rows[i];
+        if (column >= row->n_cells || !row->cells[column][0])
+            continue;
+        struct object_edit edit = {.view = job_api_view(call),
+                                   .arena = &call->arena,
+                                   .batch = &discarded,
+                                   .kind = &kinds_directory_user,
+                                   .role = RPC_ROLE_ADMIN};
+        if (sip_password_stage(&edit, ask, row, is_new)) {
+            row->cells[column] = ((Presenced__Admin__V1__EndUser *)edit.object)->sip_digests;
+        } else {
+            row->error = arena_text(&call->arena, span_text(edit.error.text));
+            row->n_cells = 0;
+        }
+    }
+}
+
+static bool sip_password_is_column(const char *name)
+{
+    return strcmp(name, "name") == 0 || strcmp(name, BULK_CREDENTIALS_COLUMN) == 0;
+}
+
+void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+
+    if (!bulk_rows_check(call, sip_password_is_column))
+        return;
+    if (ask->n_columns != 2) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the columns \"name\" and \"" BULK_CREDENTIALS_COLUMN "\" are required");
+        return;
+    }
+    bulk_credentials_hash(call, false);
+    bulk_rows_store(call, &bulk_credentials_type);
+}
