@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A central node's work with one presence gateway: back-end subscriptions to the phone state of
+ * users, and their DND published to the gateway. gateway_users.h decides for whom. */
+#pragma once
+
+#include "node/sip/core/sip_context.h"
+#include "proto/rpc/object/kinds_phone.h"
+
+struct gateway_link;
+
+struct gateway_link *gateway_link_new(struct sip_context *context,
+                                      const Presenced__Admin__V1__PresenceGateway *gateway);
+
+/* Ends the subscriptions. With is_removed, their state is withdrawn too. */
+void gateway_link_free(struct gateway_link *link, bool is_removed);
+
+/* Whether the link was made for a gateway with the same name, address and options. */
+bool gateway_link_matches(const struct gateway_link *link,
+                          const Presenced__Admin__V1__PresenceGateway *gateway);
+
+struct gateway_link_user {
+    const char *address;
+    const char *id;      /* as directory_user_fold_id() gives it; NULL: the user was removed */
+    bool is_responsible; /* this node works for the user; otherwise another one takes over */
+    bool is_signed_in, is_dnd;
+    bool was_dnd; /* so the gateway may still have DND set */
+    bool retries; /* ask again if the gateway has refused the subscription */
+};
+
+/* Starts or ends the user's subscription, and sets or clears DND, as needed. */
+void gateway_link_update(struct gateway_link *link, const struct gateway_link_user *user);

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/phone/line_publish.h"
+
+#include "admin/phone/phone_state.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "node/sip/core/sip_incoming.h"
+#include "proto/sip/body/dialog_info.h"
+#include "proto/sip/body/pidf.h"
+#include "proto/sip/sip_address.h"
+#include "proto/sip/sip_text.h"
+#include "replication/replica.h"
+
+enum {
+    LINE_PUBLISH_EXPIRES_DEFAULT = 3600,
+    LINE_PUBLISH_EXPIRES_MAX = 86400,
+    LINE_PUBLISH_ETAG_BYTES = 16,
+    LINE_PUBLISH_LINES_MAX = 16, /* of a target; keeps the command small */
+};
+
+/* A change that waits for its commit. It outlives the module if that closes first. */
+struct line_commit {
+    struct proposal proposal; /* must stay first */
+    struct line_commit *next, **previous;
+    struct sip_incoming *request; /* NULL after the module has closed */
+    char etag[2 * LINE_PUBLISH_ETAG_BYTES + 1];
+    uint32_t expires;
+};
+
+struct line_publisher {
+    struct line_commit *commits;
+};
+
+/* One request while it is turned into a batch. */
+struct line_change {
+    struct sip_incoming *request;
+    const struct statedb_view *view;
+    struct phone_state_target target;
+    Presenced__Admin__V1__LineState state;
+    int dnd; /* what the document says: 1 set, 0 clear, -1 neither */
+    struct object_batch batch;
+};
+
+static uint32_t line_change_call_flags(uint32_t activities)
+{
+    return (activities & (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY) ? PHONE_STATE_BUSY
+                                                                             : 0U) |
+           (activities & PRESENCE_STATE_ALERTING ? PHONE_STATE_RINGING : 0U);
+}
+
+static int line_change_read_pidf(struct line_change *c, const char **ret_error)
+{
+    struct pidf_document document;
+    const int rc = pidf_parse(NULL, c->request->message->body, &c->request->arena, &document);
+    const uint32_t activities = document.fields.activities;
+
+    *ret_error = document.error;
+    if (activities & (PRESENCE_STATE_DND | PRESENCE_STATE_AVAILABLE))
+        c->dnd = (activities & PRESENCE_STATE_DND) != 0;
+    if (c->target.is_user)
+        c->state.flags = c->dnd == 1 ? PHONE_STATE_CLIENT_DND : 0;
+    else if (activities == 0 && !presence_state_is_open(&document.fields))
+        c->state.flags = PHONE_STATE_UNREGISTERED;
+    else if (c->dnd != 1) /* RFC 4480 has only "busy" for DND */
+        c->state.flags = line_change_call_flags(activities);
+    return rc;
+}
+
+/* False after replying with an error. */
+static bool line_change_read_body(struct line_change *c, bool is_dialog)
+{
+    struct dialog_info info = {0};
+    int rc = 0;
+
+    if (is_dialog) {
+        rc = dialog_info_parse(NULL, c->request->message->body, &c->request->arena, &info);
+        c->state.flags = line_change_call_flags(info.activities);
+    } else {
+        rc = line_change_read_pidf(c, &info.error);
+    }
+    if (rc < 0)
+        sip_incoming_reply_status(c->request, rc == ERR_TOO_BIG ? 413 : 400, info.error);
+    return rc == 0;
+}
+
+/* Deletes what the request replaces on one line. Returns whether its entity tag is there. */
+static bool line_change_replace(struct line_change *c, const Presenced__Admin__V1__Line *line)
+{
+    const struct sipmsg *message = c->request->message;
+    const struct phone_state_sources sources =
+        phone_state_sources(c->view, line, &c->request->arena);
+    const Presenced__Admin__V1__LineState *oldest = NULL;
+    bool is_found = false;
+
+    for (size_t i = 0; i < sources.count; i++) {
+        const Presenced__Admin__V1__LineState *source = sources.at[i];
+        const bool is_own = strcmp(source->target, c->state.target) == 0;
+        const bool is_match = is_own && span_is(message->if_match, phone_state_source(source));
+        /* A user has one DND, whichever central node published it before. */
+        if (is_match || (is_own && c->target.is_user && c->dnd >= 0))
+            phone_state_delete(&c->batch, source);
+        else if (source->expires_us &&
+                 (!oldest || (!source->flags && oldest->flags) ||
+                  (!source->flags == !oldest->flags && source->version < oldest->version)))
+            oldest = source;
+        if (is_match && message->body.size == 0)
+            c->state.flags = source->flags;
+        is_found |= is_match;
+    }
+    /* Room stays for the API's sources. Idle publications go first. */
+    if (!is_found && oldest && sources.count >= PHONE_STATE_SOURCES_MAX - 2)
+        phone_state_delete(&c->batch, oldest);
+    return is_found;
+}
+
+/* False after replying with an error. */
+static bool line_change_stage(struct line_change *c, const struct line_commit *commit)
+{
+    const struct phone_line_list lines = c->target.lines;
+    bool is_found = false;
+
+    for (size_t i = 0; i < lines.count; i++) {
+        if (!c->target.is_user && c->dnd >= 0)
+            phone_state_set_dnd(&c->batch, c->view, lines.at[i], c->dnd == 1);
+        is_found |= line_change_replace(c, lines.at[i]);
+    }
+    if (!is_found && !span_is_none(c->request->message->if_match)) {
+        sip_incoming_reply_status(c->request, 412, NULL);
+        return false;
+    }
+    c->state.expires_us = wallclock_us() + commit->expires * 1000000ULL;
+    for (size_t i = 0; commit->expires > 0 && i < lines.count; i++)
+        phone_state_put(&c->batch, lines.at[i], commit->etag, &c->state);
+    return true;
+}
+
+static void line_commit_answered(struct proposal *proposal, void *owner)
+{
+    CLEANUP(strbuf_done) struct strbuf headers = {0};
+    struct line_commit *commit = (struct line_commit *)(void *)proposal;
+    const bool is_done =
+        proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
+
+    (void)owner;
+    if (commit->request) {
+        *commit->previous = commit->next;
+        if (commit->next)
+            commit->next->previous = commit->previous;
+        sip_text_add_header(&headers, "SIP-ETag", span_text(commit->etag));
+        sip_text_add_number(&headers, "Expires", commit->expires);
+        if (is_done)
+            sip_incoming_reply(commit->request,
+                               &(struct sip_incoming_response){
+                                   .status = 200, .headers = strbuf_span(&headers)});
+        else
+            sip_incoming_reply_status(commit->request, 503, "the line state cannot be stored");
+    }
+    proposal_release(proposal);
+    free(commit);
+}
+
+static void line_commit_begin(struct line_publisher *publisher, struct line_change *c)
+{
+    const struct sipmsg *message = c->request->message;
+    struct line_commit *commit = mem_zeroed(1, sizeof(*commit));
+    uint8_t random[LINE_PUBLISH_ETAG_BYTES];
+
+    entropy_fill(random, sizeof(random));
+    (void)hex_write(span_of(random, sizeof(random)), commit->etag);
+    commit->expires = message->has_expires ? message->expires : LINE_PUBLISH_EXPIRES_DEFAULT;
+    if (commit->expires > LINE_PUBLISH_EXPIRES_MAX)
+        commit->expires = LINE_PUBLISH_EXPIRES_MAX;
+    if (!line_change_stage(c, commit)) {
+        free(commit);
+        return;
+    }
+    commit->request = c->request;
+    commit->next = publisher->commits;
+    commit->previous = &publisher->commits;
+    if (commit->next)
+        commit->next->previous = &commit->next;
+    publisher->commits = commit;
+    commit->proposal.home = c->request->context->loop;
+    commit->proposal.answered = line_commit_answered;
+    proposal_fill(&commit->proposal, object_batch_command(&c->batch));
+    const int rc = replica_propose(c->request->context->replica, &commit->proposal);
+    if (rc < 0) {
+        commit->proposal.rc = rc;
+        line_commit_answered(&commit->proposal, NULL);
+    }
+}
+
+static void line_publish_handle(struct sip_incoming *request, void *state)
+{
+    CLEANUP(strbuf_done) struct strbuf owner = {0};
+    const struct sipmsg *message = request->message;
+    const bool is_dialog = sip_text_is(message->event, "dialog");
+    struct line_change c = {.request = request,
+                            .view = replica_view(request->context->replica),
+                            .state = PRESENCED__ADMIN__V1__LINE_STATE__INIT,
+                            .dnd = -1};
+    struct span name;
+
+    if (sip_address_unescape(message->uri.user, &request->arena, &name) == 0)
+        c.target = phone_state_find(c.view, name, message->uri.host, &request->arena);
+    if (c.target.lines.count == 0) {
+        sip_incoming_reply_status(request, 404, "no line has this user, number or device");
+        return;
+    }
+    if (message->body.size == 0 && span_is_none(message->if_match)) {
+        sip_incoming_reply_status(request, 400, "a new publication needs a body");
+        return;
+    }
+    const size_t max = is_dialog ? 1 : LINE_PUBLISH_LINES_MAX;
+    c.target.lines.count = c.target.lines.count < max ? c.target.lines.count : max;
+    strbuf_printf(&owner, "%s %s", is_dialog ? "dialog" : "presence", c.target.key);
+    c.state.target = owner.data;
+    if (message->body.size == 0 || line_change_read_body(&c, is_dialog))
+        line_commit_begin(state, &c);
+    object_batch_done(&c.batch);
+}
+
+static void *line_publish_open(struct sip_context *context)
+{
+    (void)context;
+    return mem_zeroed(1, sizeof(struct line_publisher));
+}
+
+static void line_publish_close(void *state)
+{
+    struct line_publisher *publisher = state;
+    for (struct line_commit *commit = publisher->commits; commit; commit = commit->next)
+        commit->request = NULL;
+    free(publisher);
+}
+
+static const struct sip_context_route line_publish_routes[] = {
+    {SIPMSG_PUBLISH, "presence", PIDF_TYPE ", " PIDF_CPIM_TYPE, SIP_ADMIT_TRUNK,
+     line_publish_handle},
+    {SIPMSG_PUBLISH, "dialog", DIALOG_INFO_TYPE, SIP_ADMIT_TRUNK, line_publish_handle},
+    {0},
+};
+
+const struct sip_module line_publish_module = {.routes = line_publish_routes,
+                                               .is_telephony_only = true,
+                                               .open = line_publish_open,
+                                               .close = line_publish_close};

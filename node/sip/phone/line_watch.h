@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Follows the lines of a telephony cluster in the local replica and reports what changed.
+ *
+ * The store tells only that some object of a kind changed, so the watch reads the kind again.
+ * It waits four times as long as a reading took before the next, which bounds its share of the
+ * SIP thread. */
+#pragma once
+
+#include "admin/phone/phone_line.h"
+#include "node/sip/core/sip_context.h"
+
+struct line_watch;
+
+struct line_watch_events {
+    /* The state of one line changed. The line is borrowed. */
+    void (*line_changed)(void *arg, const Presenced__Admin__V1__Line *line);
+    /* Lines, users or trunks changed, or the watch is new: anything may be different. */
+    void (*all_changed)(void *arg);
+    void *arg;
+};
+
+struct line_watch *line_watch_new(struct sip_context *context,
+                                  const struct line_watch_events *events);
+void line_watch_free(struct line_watch *watch); /* NULL is fine; not from a callback */
+
+/* The flags (phone_state.h) of a line at the last reading. */
+uint32_t line_watch_flags(const struct line_watch *watch,
+                          const Presenced__Admin__V1__Line *line);
