@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The checks that run before sofia-sip sees a message. One linear pass splits the header
+ * section into fields, enforces the limits of sipmsg.h, and delimits the body.
+ *
+ * The scan goes on after a fault and leaves out the bad fields, so that a clean error response
+ * can be built from the others. Pure. */
+#pragma once
+
+#include "proto/sip/sipmsg.h"
+
+struct sipmsg_scan {
+    struct span start_line;
+    struct sipmsg_header headers[SIPMSG_HEADERS_MAX];
+    bool is_typed[SIPMSG_HEADERS_MAX]; /* sofia-sip is to parse this field */
+    size_t header_count;
+    struct span body;
+    bool has_via;
+    unsigned fault; /* the first one: a status, or 0 */
+    const char *fault_reason;
+};
+
+/* Unfolds the text in place; the spans point into it. Bytes after the body are ignored (RFC
+ * 3261, 18.3). */
+void sipmsg_scan_run(char *text, size_t size, struct sipmsg_scan *ret_scan);
+
+/* The Content-Length of a header section that ends with its empty line, clamped to 2^31 - 1.
+ * Returns ERR_NOT_FOUND without one, and ERR_PROTOCOL for a bad or repeated one. */
+int sipmsg_scan_content_length(struct span head);
