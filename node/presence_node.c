@@ -28,6 +28,7 @@
 #include "node/node_ports.h"
 #include "node/node_report.h"
 #include "node/node_xep0227.h"
+#include "node/sip/sip_server.h"
 #include "node/web/web_server.h"
 #include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -74,8 +75,10 @@ struct presence_node {
     struct credentials *credentials;
     struct worker_set *crew;
     struct web_server *web;
-    unsigned front_end_count; /* of crew and web, those that are still closing */
-    struct node_jobs *jobs;   /* while it serves */
+    struct sip_server *sip;
+    struct strbuf listener_warning; /* of web and sip; unchanged once they are open */
+    unsigned front_end_count;       /* of crew and web, those that are still closing */
+    struct node_jobs *jobs;         /* while it serves */
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
@@ -106,6 +109,7 @@ static void node_crew_opened(int rc, const char *why, void *arg)
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
         return;
     }
+    sip_server_serve(node->sip, worker_set_im(node->crew), worker_set_domain(node->crew));
     atomic_cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
     node_notify(node);
@@ -203,7 +207,7 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
 static const char *node_listener_warning(void *arg)
 {
     const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_WAITING ? "" : web_server_warning(node->web);
+    return node_phase_of(node) == NODE_WAITING ? "" : strbuf_span(&node->listener_warning).ptr;
 }
 
 static int node_ask(struct admin_hooks_ask *ask, void *arg)
@@ -231,7 +235,7 @@ static void node_reload_certificates(void *arg)
     for (size_t i = 0; i < C2S_DOORS; i++)
         if (tlsctx_reload(node->tls[i], &why) < 0)
             rc = ERR_TLS;
-    if (web_server_reload(node->web, &why) < 0)
+    if (web_server_reload(node->web, &why) < 0 || sip_server_reload(node->sip, &why) < 0)
         rc = ERR_TLS;
     const int admin = admin_server_reload(node->admin, &why);
     if (rc < 0 || admin < 0)
@@ -354,6 +358,13 @@ static void node_front_end_closed(void *arg)
     node->jobs = NULL;
 }
 
+/* The SIP thread calls into the workers, so they stop after it. */
+static void node_sip_closed(void *arg)
+{
+    struct presence_node *node = arg;
+    worker_set_close(node->crew);
+}
+
 static void node_stop_overdue(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
@@ -391,7 +402,7 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
     node->front_end_count = 2;
     web_server_close(node->web, node->main, node_front_end_closed, node);
-    worker_set_close(node->crew);
+    sip_server_close(node->sip, node->main, node_sip_closed, node);
 }
 
 /* ---- Starting: from the ground up -------------------------------------------------------- */
@@ -490,6 +501,19 @@ static int node_open_web(struct presence_node *node, struct strbuf *why)
     return web_server_open(&context, &node->web, why);
 }
 
+static int node_open_sip(struct presence_node *node, struct strbuf *why)
+{
+    const struct sip_context context = {.node = node->config,
+                                        .replica = node->replica,
+                                        .cluster = node->cluster,
+                                        .admin = node->admin,
+                                        .credentials = node->credentials};
+    const int rc = sip_server_open(&context, &node->sip, why);
+    const char *web = web_server_warning(node->web), *sip = sip_server_warning(node->sip);
+    strbuf_printf(&node->listener_warning, "%s%s%s", web, web[0] && sip[0] ? "; " : "", sip);
+    return rc;
+}
+
 static int node_open_watch(struct presence_node *node)
 {
     const struct node_monitor_events events = {.signalled = node_signalled,
@@ -504,6 +528,7 @@ static int node_open_watch(struct presence_node *node)
     for (size_t i = 0; i < C2S_DOORS; i++)
         node_monitor_add_context(node->watch, node->tls[i]);
     web_server_watch(node->web, node->watch);
+    sip_server_watch(node->sip, node->watch);
     return 0;
 }
 
@@ -527,6 +552,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_open_web(node, why);
     if (rc == 0)
+        rc = node_open_sip(node, why);
+    if (rc == 0)
         rc = node_open_watch(node);
     return rc;
 }
@@ -535,6 +562,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
 static void node_done(struct presence_node *node)
 {
     web_server_halt(node->web);
+    sip_server_halt(node->sip);
     admin_server_free(node->admin);
     cluster_halt(node->cluster);
     replica_free(node->replica);
@@ -543,6 +571,8 @@ static void node_done(struct presence_node *node)
     credentials_halt(node->credentials);
     worker_set_free(node->crew);
     web_server_free(node->web);
+    sip_server_free(node->sip);
+    strbuf_done(&node->listener_warning);
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_DOORS; i++)
         tlsctx_free(node->tls[i]);

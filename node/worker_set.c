@@ -299,6 +299,11 @@ void worker_set_free(struct worker_set *crew)
 /* ---- Questions ------------------------------------------------------------------------------
  */
 
+struct im *worker_set_im(const struct worker_set *crew)
+{
+    return crew->im;
+}
+
 unsigned worker_set_worker_count(const struct worker_set *crew)
 {
     return crew->count;

@@ -13,6 +13,7 @@ struct admin_hooks_ask;
 struct admin_hooks_trace;
 struct admin_server;
 struct credentials;
+struct im;
 struct worker_set;
 struct loop;
 struct node_config;
@@ -51,6 +52,7 @@ void worker_set_close(struct worker_set *crew);
  * because it posts answers to the loops. Accepts NULL. */
 void worker_set_free(struct worker_set *crew);
 
+struct im *worker_set_im(const struct worker_set *crew); /* NULL before worker_set_open() */
 unsigned worker_set_worker_count(const struct worker_set *crew);
 struct loop *worker_set_loop(const struct worker_set *crew, unsigned index);
 const char *

@@ -185,6 +185,12 @@ static bool setting_is_https(struct span word)
     return span_has_prefix(word, SPAN("https://"));
 }
 
+static bool setting_is_host(struct span word)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-.:[]";
+    return strspn(word.ptr, allowed) == strlen(word.ptr);
+}
+
 /* Lists of words that the table cannot check, by the beginning of their names. */
 static const struct setting_list {
     const char *prefix;
@@ -195,6 +201,8 @@ static const struct setting_list {
     {"upload.url", setting_is_https, "URL; it must start with https://"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},
     {"calls.services", setting_is_service, "service; write turn:turn.example:3478"},
+    {"sip.contact_host", setting_is_host,
+     "host; write sip.example.com or sip.example.com:5060"},
 };
 
 static bool setting_is_meant(const struct settings_key *key, const char *value,

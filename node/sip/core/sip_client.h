@@ -32,6 +32,9 @@ struct sip_client_request {
     /* With a flow: send to no other IP address than the flow's. Set it unless the peer is a
      * trunk, so that a user's Contact cannot direct requests at a third party. */
     bool is_flow_only;
+    /* For a new TLS connection: the name that the server's certificate must have (NULL: the
+     * next hop's host), and its CA as PEM (NULL: a trusted peer's, or the system's). */
+    const char *tls_name, *tls_ca;
 
     struct span call_id, from_tag; /* SPAN_NONE: random */
     struct span to_tag;
@@ -62,3 +65,5 @@ void sip_client_cancel(struct sip_client_call *call);
 struct sip_client *sip_client_new(struct sip_context *context);
 void sip_client_free(struct sip_client *client);
 void sip_client_received(struct sip_client *client, const struct sipmsg *response);
+/* ICMP refused a datagram that began with these bytes. */
+void sip_client_refused(struct sip_client *client, struct span datagram);

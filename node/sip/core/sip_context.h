@@ -18,6 +18,7 @@ struct credentials;
 struct im;
 struct im_hub;
 struct node_config;
+struct phone_users;
 struct replica;
 struct sip_incoming;
 
@@ -31,15 +32,25 @@ struct sip_context {
     struct credentials *credentials;
     struct im *im;
     struct im_hub *hub;
-    const struct cluster_settings *settings; /* kept current */
-    const char *domain;                      /* the cluster's default domain */
+    struct cluster_settings *settings; /* kept current */
+    const char *domain;                /* the cluster's default domain */
 
+    struct xml_document_parser *xml; /* for the parsers of bodies */
+    struct phone_users *users;
+
+    uint64_t settings_index, settings_hash;
+    struct sip_random *random;
+    struct sip_locator *locator;
     struct sip_transport *transport;
     struct sip_dispatch *dispatch;
+    struct sip_requests *requests;
     struct sip_client *client;
     struct sip_subscribers *subscribers;
     struct sip_registrar *registrar; /* NULL on a telephony node */
 };
+
+/* Reads the settings again if they have changed. */
+void sip_context_refresh(struct sip_context *context);
 
 /* Who may send a request. */
 enum sip_context_admit {
@@ -67,4 +78,7 @@ struct sip_module {
     /* Cancels what the module has started, and frees the state. Requests that it has not
      * replied to get 503 afterwards. May be NULL. */
     void (*close)(void *state);
+    /* Later, when the hub has completed its calls and waits and is gone. A module that has any
+     * frees its state here instead. It may still reply. May be NULL. */
+    void (*release)(void *state);
 };

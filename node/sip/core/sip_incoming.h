@@ -15,7 +15,11 @@ struct sip_incoming {
     const struct sipmsg *message;
     struct sip_hop source;
     enum sip_context_admit admitted; /* as what; SIP_ADMIT_ANYONE: not authenticated */
-    struct span trunk;               /* the name under which a trunk was admitted */
+    /* Of a trunk: the name of its presence gateway, else of its SIP trunk, else its IP address.
+     * NUL-terminated. */
+    struct span trunk;
+    bool is_gateway;
+    bool is_sender_foreign; /* From is in a domain that is not ours */
     /* A prepared bare address. Of a user: the authenticated one, which From also names. Of a
      * trunk: what From names, mapped like a target; SPAN_NONE if it is not an address. */
     struct span sender;
@@ -39,3 +43,8 @@ void sip_incoming_reply(struct sip_incoming *request,
 /* The same with only a status and a warning, which may be NULL. 503 gets a Retry-After. */
 void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
                                const char *warning);
+
+/* The lifetime to grant for the request's Expires, or for that of a contact, which may be NULL.
+ * An absent one is an hour. If it is too short, replies with 423 and returns false. */
+bool sip_incoming_grant(struct sip_incoming *request, const struct sipmsg_contact *contact,
+                        uint32_t *ret_seconds);

@@ -2,8 +2,9 @@
 /* A subscription of ours to a peer: the subscriber's side of RFC 6665.
  *
  * It sends SUBSCRIBE, refreshes in time, and answers NOTIFY. It starts a new dialog by itself
- * when the old one is lost: at once after "deactivated", "timeout" or 481, else after the peer's
- * retry time or a delay that doubles from 1 s to 5 minutes. It gives up only when refused.
+ * when the old one is lost: at once after "deactivated", "timeout" or 481, else after the
+ * peer's retry time or a delay that doubles from 1 s to 5 minutes. It gives up only when
+ * refused.
  *
  * The dialog is not replicated. The node that takes over the work opens a new subscription. */
 #pragma once
@@ -23,12 +24,12 @@ enum sip_subscriber_state {
 
 struct sip_subscriber_news { /* borrowed for the callback */
     enum sip_subscriber_state state;
-    const struct sipmsg *notify; /* already answered; NULL if no NOTIFY is the cause */
+    const struct sipmsg *notify; /* it gets 200; NULL if no NOTIFY is the cause */
     const char *why;             /* of RETRYING and REFUSED: "503 Service Unavailable" */
 };
 
 struct sip_subscriber_config {
-    /* uri, from, to, headers, route, next_hop, flow and is_flow_only count. Copied. */
+    /* uri, from, to, headers, route, next_hop, flow, is_flow_only and tls_* count. Copied. */
     struct sip_client_request request;
     const char *event;  /* "presence"; static */
     const char *accept; /* "application/pidf+xml"; static */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the user whom a URI names.
  *
- * The URI is tried as an IM address, then as a directory URI or mail address. If its host is an
- * IP address or another name of this cluster, or if a trunk sent it, its user part is also tried
- * as a user ID, which is how Unified CM names users. */
+ * The URI is tried as an IM address, then as a directory URI. If its host is an
+ * IP address or sip.contact_host, its user part is also tried as a user ID. From a presence
+ * gateway, the user part may be a user ID, a directory number or a device, whatever the host.
+ */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"

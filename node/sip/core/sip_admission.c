@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/core/sip_admission.h"
+
+#include <openssl/x509v3.h>
+
+#include "admin/core/cluster_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/directory/directory_domain.h"
+#include "admin/phone/phone_admission.h"
+#include "admin/phone/phone_users.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/auth/auth_penalty.h"
+#include "node/auth/credentials.h"
+#include "node/sip/core/sip_random.h"
+#include "node/sip/core/sip_target.h"
+#include "node/sip/transport/sip_connection.h"
+#include "proto/auth/address.h"
+#include "proto/auth/certificate_identity.h"
+#include "proto/auth/sip_digest.h"
+#include "proto/sip/sip_address.h"
+#include "proto/sip/sip_text.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum {
+    ADMISSION_NONCE_S = 300,
+    ADMISSION_SKEW_S = 60,         /* between the clocks of two nodes */
+    ADMISSION_NONCES_MAX = 250000, /* of one generation */
+    ADMISSION_WINDOW = 32,         /* nonce counts that may arrive out of order */
+    ADMISSION_LOG_MS = 10000,
+};
+
+struct nonce_use {
+    uint32_t highest; /* nonce count */
+    uint32_t seen;    /* bit n: highest - n */
+};
+
+struct sip_admission {
+    struct sip_context *context;
+    uint8_t key[SIP_DIGEST_KEY_SIZE];
+    bool has_key;
+    struct hashmap used[2]; /* struct nonce_use: this generation and the one before */
+    uint64_t generation_s, logged_ms;
+    struct metric *failures, *throttled, *refused_peers;
+};
+
+static uint64_t admission_now_s(void)
+{
+    return monoclock_wall_us() / 1000000;
+}
+
+/* ---- Nonces ----------------------------------------------------------------------------- */
+
+static const uint8_t *admission_key(struct sip_admission *a)
+{
+    char hex[SIP_DIGEST_HEX_MAX];
+    Store__ClusterRow *row = NULL;
+    if (a->has_key || read_cluster(replica_view(a->context->replica), &row) != 1)
+        return a->key;
+    sip_digest_ha1(SIP_DIGEST_SHA256, SPAN("SIP"), SPAN("nonces"),
+                   span_of(row->cluster_id.data, row->cluster_id.len), hex);
+    store__cluster_row__free_unpacked(row, NULL);
+    memcpy(a->key, hex, sizeof(a->key));
+    a->has_key = true;
+    return a->key;
+}
+
+static struct span admission_client(const struct sip_incoming *request)
+{
+    return span_of(request->source.address, sizeof(request->source.address));
+}
+
+static void admission_forget(struct hashmap *used)
+{
+    void *use = NULL;
+    for (size_t at = 0; hashmap_next(used, &at, NULL, &use);)
+        free(use);
+    hashmap_done(used);
+}
+
+/* Records the nonce count; false if it was used before. */
+static bool admission_use_nonce(struct sip_admission *a, const struct sip_digest *digest)
+{
+    const uint64_t hash = hashmap_hash(digest->nonce);
+    const struct span key = span_of(&hash, sizeof(hash));
+    if (admission_now_s() - a->generation_s > ADMISSION_NONCE_S + ADMISSION_SKEW_S ||
+        hashmap_count(&a->used[0]) >= ADMISSION_NONCES_MAX) {
+        admission_forget(&a->used[1]);
+        a->used[1] = a->used[0];
+        a->used[0] = (struct hashmap){0};
+        a->generation_s = admission_now_s();
+    }
+    struct nonce_use *use = hashmap_find(&a->used[0], key);
+    if (!use)
+        use = hashmap_find(&a->used[1], key);
+    if (!use)
+        hashmap_set(&a->used[0], key, use = mem_zeroed(1, sizeof(*use)));
+    if (digest->count > use->highest) {
+        const uint32_t step = digest->count - use->highest;
+        use->seen = step < ADMISSION_WINDOW ? use->seen << step : 0;
+        use->highest = digest->count;
+    }
+    const uint32_t age = use->highest - digest->count;
+    if (age >= ADMISSION_WINDOW || (use->seen & 1U << age))
+        return false;
+    use->seen |= 1U << age;
+    return true;
+}
+
+/* ---- Digest ----------------------------------------------------------------------------- */
+
+static bool admission_offers(const struct sip_admission *a, enum sip_digest_algorithm algorithm)
+{
+    return a->context->settings->sip_digest != (algorithm == SIP_DIGEST_MD5
+                                                    ? CLUSTER_SETTINGS_DIGEST_SHA256
+                                                    : CLUSTER_SETTINGS_DIGEST_MD5);
+}
+
+static bool admission_serves(const struct sip_admission *a, struct span domain)
+{
+    return span_is(domain, a->context->domain) ||
+           directory_domain_is_served(replica_view(a->context->replica), domain);
+}
+
+/* The domain of From if it is ours, so that the challenge does not tell who exists. */
+static struct span admission_realm(const struct sip_admission *a, struct sip_incoming *request)
+{
+    struct address_part part;
+    struct span domain;
+    if (address_domain(request->message->from.uri.host, &part, &domain) == 0 &&
+        admission_serves(a, domain))
+        return arena_copy(&request->arena, domain);
+    return span_text(a->context->domain);
+}
+
+/* Replies, and returns false. */
+static bool admission_challenge(struct sip_admission *a, struct sip_incoming *request,
+                                bool is_stale)
+{
+    static const enum sip_digest_algorithm order[] = {SIP_DIGEST_SHA256, SIP_DIGEST_MD5};
+    CLEANUP(strbuf_done) struct strbuf headers = {0};
+    char text[SIP_DIGEST_NONCE_SIZE];
+    const struct span nonce =
+        sip_digest_nonce(admission_key(a), admission_client(request), admission_now_s(),
+                         sip_random_number(a->context->random), text);
+    for (size_t i = 0; i < SIP_DIGEST_ALGORITHMS; i++) {
+        if (!admission_offers(a, order[i]))
+            continue;
+        strbuf_add(&headers, SPAN("WWW-Authenticate: Digest realm="));
+        sip_text_add_quoted(&headers, admission_realm(a, request));
+        strbuf_printf(&headers, ", nonce=\"%.*s\", qop=\"auth\", algorithm=%s%s\r\n",
+                      SPAN_ARG(nonce), sip_digest_name(order[i]),
+                      is_stale ? ", stale=true" : "");
+    }
+    sip_incoming_reply(request, &(struct sip_incoming_response){
+                                    .status = 401, .headers = strbuf_span(&headers)});
+    return false;
+}
+
+static bool admission_refuse(struct sip_incoming *request, unsigned status, const char *why)
+{
+    sip_incoming_reply_status(request, status, why);
+    return false;
+}
+
+/* The first Authorization for one of our realms. Returns 0, ERR_NOT_FOUND or ERR_PROTOCOL. */
+static int admission_find_digest(const struct sip_admission *a, struct sip_incoming *request,
+                                 struct sip_digest *ret_digest)
+{
+    const struct sipmsg *m = request->message;
+    for (size_t i = 0; i < m->header_count; i++) {
+        if (!sip_text_is(m->headers[i].name, "Authorization"))
+            continue;
+        const int rc = sip_digest_parse(m->headers[i].value, &request->arena, ret_digest);
+        if (rc == ERR_PROTOCOL || (rc == 0 && admission_offers(a, ret_digest->algorithm) &&
+                                   admission_serves(a, ret_digest->realm)))
+            return rc;
+    }
+    return ERR_NOT_FOUND;
+}
+
+static bool admission_check_password(struct sip_admission *a, struct sip_incoming *request,
+                                     const struct sip_digest *digest,
+                                     const struct sockaddr_storage *peer)
+{
+    CLEANUP(strbuf_done) struct strbuf source = {0};
+    struct auth_penalty *throttle = credentials_throttle(a->context->credentials);
+    struct phone_credential credential = {.md5 = ""};
+    const uint64_t now_ms = loop_now_ms(a->context->loop);
+    uint64_t delay_ms = 0;
+    const char *user =
+        phone_users_credential(a->context->users, digest->username, digest->realm, &credential);
+    const struct span account = user ? span_text(user) : digest->username;
+    if (auth_penalty_ask_within(throttle, account, peer, now_ms, 0, &delay_ms) < 0) {
+        metric_add(a->throttled, 1);
+        return admission_refuse(request, 503, "Too many failed logins from this address");
+    }
+    const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
+    if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
+        auth_penalty_succeeded(throttle, account, peer, now_ms);
+        request->sender = arena_copy(&request->arena, account);
+        return true;
+    }
+    auth_penalty_failed(throttle, account, peer, now_ms);
+    metric_add(a->failures, 1);
+    sip_hop_format(&source, &request->source);
+    log_info("sip: authentication failed", LOG_SPAN("user", digest->username),
+             LOG_STR("source", source.data),
+             LOG_STR("why", user ? "wrong password" : "no such user with a SIP password"));
+    return admission_challenge(a, request, false);
+}
+
+static bool admission_by_digest(struct sip_admission *a, struct sip_incoming *request,
+                                const struct sockaddr_storage *peer)
+{
+    struct sip_digest digest;
+    uint64_t issued_s = 0;
+    const uint64_t now_s = admission_now_s();
+    const int rc = admission_find_digest(a, request, &digest);
+    if (rc == ERR_PROTOCOL)
+        return admission_refuse(request, 400, "Bad Authorization");
+    if (rc < 0)
+        return admission_challenge(a, request, false);
+    if (!sip_digest_nonce_check(admission_key(a), admission_client(request), digest.nonce,
+                                &issued_s) ||
+        issued_s > now_s + ADMISSION_SKEW_S || issued_s + ADMISSION_NONCE_S < now_s)
+        return admission_challenge(a, request, true);
+    if (!admission_check_password(a, request, &digest, peer))
+        return false;
+    return admission_use_nonce(a, &digest) || admission_challenge(a, request, true);
+}
+
+/* ---- Certificates and trunks ------------------------------------------------------------ */
+
+/* Whether the certificate has the user as an XMPP address or a sip URI (RFC 5922, 7.1). */
+static bool admission_certifies(X509 *certificate, struct span user, struct arena *arena)
+{
+    struct certificate_identity identity;
+    bool is_named = false;
+    certificate_identity_read(certificate, arena, &identity);
+    for (size_t i = 0; i < identity.count; i++)
+        is_named = is_named || span_equal(identity.users[i], user);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; i < sk_GENERAL_NAME_num(names) && !is_named; i++) {
+        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        struct span address;
+        if (name->type != GEN_URI)
+            continue;
+        const ASN1_STRING *uri = name->d.uniformResourceIdentifier;
+        const struct span text =
+            span_of(ASN1_STRING_get0_data(uri), (size_t)ASN1_STRING_length(uri));
+        is_named =
+            sip_address_from_text(text, arena, &address) == 0 && span_equal(address, user);
+    }
+    GENERAL_NAMES_free(names);
+    return is_named;
+}
+
+static bool admission_by_certificate(struct sip_incoming *request, SSL *ssl)
+{
+    struct span user;
+    X509 *certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL;
+    if (!certificate || !SSL_is_server(ssl) || !request->context->node->tls.client_ca[0] ||
+        SSL_get_verify_result(ssl) != X509_V_OK ||
+        sip_target_find(request, &request->message->from.uri, &user) != SIP_TARGET_USER ||
+        !admission_certifies(certificate, user, &request->arena))
+        return false;
+    request->sender = user;
+    return true;
+}
+
+static void admission_take_trunk(struct sip_incoming *request,
+                                 const struct phone_admission_verdict *verdict)
+{
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    const char *name = verdict->gateway ? verdict->gateway : verdict->trunk;
+    if (!name)
+        sip_hop_add_address(&address, &request->source);
+    request->admitted = SIP_ADMIT_TRUNK;
+    request->trunk = arena_copy(&request->arena, span_text(name ? name : address.data));
+    request->is_gateway = verdict->gateway != NULL;
+    request->is_sender_foreign = sip_target_find(request, &request->message->from.uri,
+                                                 &request->sender) == SIP_TARGET_FOREIGN;
+}
+
+/* The reason is for the administrator, so it goes to the log. */
+static bool admission_refuse_peer(struct sip_admission *a, struct sip_incoming *request,
+                                  const char *reason)
+{
+    CLEANUP(strbuf_done) struct strbuf source = {0};
+    const uint64_t now_ms = loop_now_ms(a->context->loop);
+    metric_add(a->refused_peers, 1);
+    if (!a->logged_ms || now_ms - a->logged_ms >= ADMISSION_LOG_MS) {
+        a->logged_ms = now_ms;
+        sip_hop_format(&source, &request->source);
+        log_warn("sip: peer is not trusted", LOG_STR("source", source.data),
+                 LOG_STR("why", reason));
+    }
+    return admission_refuse(request, 403, "This peer is not trusted");
+}
+
+static bool admission_take_user(struct sip_admission *a, struct sip_incoming *request, SSL *ssl,
+                                const struct sockaddr_storage *peer)
+{
+    struct span from;
+    if (!admission_by_certificate(request, ssl) && !admission_by_digest(a, request, peer))
+        return false;
+    if (sip_target_find(request, &request->message->from.uri, &from) != SIP_TARGET_USER ||
+        !span_equal(from, request->sender))
+        return admission_refuse(request, 403, "From is not the authenticated user");
+    request->admitted = SIP_ADMIT_USER;
+    return true;
+}
+
+bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *request,
+                         unsigned admit)
+{
+    struct sockaddr_storage peer;
+    struct sip_transport *transport = admission->context->transport;
+    struct sip_connection *connection = sip_connection_find(transport, &request->source);
+    SSL *ssl = connection ? sip_connection_tls(connection) : NULL;
+    const struct phone_admission_source source = {
+        .address = &peer,
+        .is_tls = request->source.transport == SIP_HOP_TLS,
+        .certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL,
+        .chain = ssl ? SSL_get_peer_cert_chain(ssl) : NULL};
+    sip_hop_to_socket(&request->source, &peer);
+    const struct phone_admission_verdict verdict =
+        phone_admission_check(transport->admission, &source);
+    const bool may_be_user =
+        (admit & SIP_ADMIT_USER) && (!verdict.is_known || verdict.is_trusted ||
+                                     sipmsg_header(request->message, "Authorization").ptr);
+
+    if (verdict.is_trusted && (admit & (SIP_ADMIT_TRUNK | SIP_ADMIT_ANYONE)))
+        admission_take_trunk(request, &verdict);
+    else if (admit & SIP_ADMIT_ANYONE)
+        return true;
+    else if (request->message->uri.scheme == SIPMSG_SIPS && !source.is_tls)
+        return admission_refuse(request, 403, "A sips URI needs TLS");
+    else if (!may_be_user)
+        return admission_refuse_peer(admission, request, verdict.reason);
+    else if (!admission_take_user(admission, request, ssl, &peer))
+        return false;
+    if (connection)
+        sip_connection_admit(connection, verdict.is_trusted);
+    return true;
+}
+
+struct sip_admission *sip_admission_new(struct sip_context *context)
+{
+    static const char name[] = "sip_admission_failures_total";
+    static const char help[] = "SIP requests whose sender was refused, by cause.";
+    struct sip_admission *a = mem_zeroed(1, sizeof(*a));
+    a->context = context;
+    entropy_fill(a->key, sizeof(a->key)); /* until the store can be read */
+    a->failures = metric_counter(name, help, "cause", "password");
+    a->throttled = metric_counter(name, help, "cause", "throttled");
+    a->refused_peers = metric_counter(name, help, "cause", "peer");
+    return a;
+}
+
+void sip_admission_free(struct sip_admission *admission)
+{
+    admission_forget(&admission->used[0]);
+    admission_forget(&admission->used[1]);
+    free(admission);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides who sent a request: a trusted peer (phone_admission.h), or a user with a TLS
+ * certificate or a digest. A user's From must name that user.
+ *
+ * A nonce is valid on every node for five minutes, from the IP address that it was given to.
+ * Each node refuses a nonce count that it has seen. Wrong passwords are throttled like those of
+ * other logins, but only with a valid nonce, so a forged source address cannot lock anyone out.
+ */
+#pragma once
+
+#include "node/sip/core/sip_incoming.h"
+
+struct sip_admission *sip_admission_new(struct sip_context *context);
+void sip_admission_free(struct sip_admission *admission);
+
+/* Fills in the request's identity. admit: enum sip_context_admit, or-ed. If the sender is none
+ * of those, replies with a challenge or an error and returns false. */
+bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *request,
+                         unsigned admit);

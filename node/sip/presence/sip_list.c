@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/presence/sip_list.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/sip/core/sip_target.h"
+#include "node/sip/presence/sip_notify.h"
+#include "proto/sip/body/resource_lists.h"
+#include "proto/sip/body/rlmi.h"
+#include "proto/sip/sip_address.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { LIST_MEMBERS_SIZE_MAX = 128 << 10 };
+
+struct list_member {
+    struct watcher watcher; /* first; not started if the URI names no user */
+    struct sip_subscription *subscription;
+    uint64_t tag;      /* of its current state; 0: to be computed */
+    uint64_t sent_tag; /* of what the subscriber has */
+    struct span uri, name;
+    char text[];
+};
+
+struct member_list {
+    struct hashmap members; /* by URI */
+    bool needs_full;        /* members came or went, or a version was skipped */
+    bool is_stale;          /* the roster must be read again */
+    uint32_t next_version;
+};
+
+static void list_member_changed(struct watcher *watcher, unsigned changes)
+{
+    struct list_member *member = (struct list_member *)watcher;
+    (void)changes;
+    member->tag = 0;
+    sip_notify_changed(member->subscription);
+}
+
+static void list_add_member(struct sip_subscription *s, struct span uri, struct span address,
+                            struct span name, bool is_resumed)
+{
+    struct member_list *list = s->detail;
+    struct list_member *member = mem_zeroed(1, sizeof(*member) + uri.size + name.size);
+    member->subscription = s;
+    member->uri = span_of(memcpy(member->text, uri.ptr, uri.size), uri.size);
+    member->name = span_of(memcpy(member->text + uri.size, name.ptr, name.size), name.size);
+    member->watcher = (struct watcher){.subscriber = s->watcher.subscriber,
+                                       .changed = list_member_changed,
+                                       .is_resumed = is_resumed,
+                                       .permission = WATCHER_NO_USER};
+    if (address.size > 0)
+        watcher_start(s->notifier->context->hub, &member->watcher, address);
+    hashmap_set(&list->members, uri, member);
+    list->needs_full = true;
+}
+
+static void list_free_members(struct hashmap *members)
+{
+    void *member = NULL;
+    for (size_t at = 0; hashmap_next(members, &at, NULL, &member);) {
+        watcher_stop(member);
+        free(member);
+    }
+    hashmap_done(members);
+}
+
+static void list_stop(struct sip_subscription *s)
+{
+    struct member_list *list = s->detail;
+    list_free_members(&list->members);
+    free(list);
+}
+
+/* ---- Members from the roster ------------------------------------------------------------ */
+
+struct roster_walk {
+    struct sip_subscription *subscription;
+    struct hashmap former;
+};
+
+static bool list_take_contact(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf uri = {0};
+    struct roster_walk *walk = arg;
+    struct member_list *list = walk->subscription->detail;
+    const struct span name = span_text(row->name ? row->name : "");
+    if (!row->is_to && !row->is_pending_out)
+        return true;
+    sip_address_to_uri(&uri, contact);
+    const struct list_member *known = hashmap_find(&walk->former, strbuf_span(&uri));
+    if (known && span_equal(known->name, name))
+        hashmap_set(&list->members, known->uri, hashmap_remove(&walk->former, known->uri));
+    else
+        list_add_member(walk->subscription, strbuf_span(&uri), contact, name, true);
+    return true;
+}
+
+static void list_read_roster(struct sip_subscription *s)
+{
+    struct member_list *list = s->detail;
+    struct roster_walk walk = {s, list->members};
+    list->members = (struct hashmap){0};
+    list->is_stale = false;
+    (void)read_roster(replica_view(s->notifier->context->replica), s->watcher.subscriber,
+                      list_take_contact, &walk);
+    list->needs_full = list->needs_full || hashmap_count(&walk.former) > 0;
+    list_free_members(&walk.former);
+    sip_subscription_set_load(s, 1 + (uint32_t)hashmap_count(&list->members));
+}
+
+static void list_roster_changed(struct sip_subscription *s)
+{
+    ((struct member_list *)s->detail)->is_stale = true;
+}
+
+static void list_start_roster(struct sip_subscription *s, const struct sip_dialog *dialog)
+{
+    (void)dialog;
+    s->detail = mem_zeroed(1, sizeof(struct member_list));
+    list_read_roster(s);
+}
+
+/* ---- Members from the request ----------------------------------------------------------- */
+
+int sip_list_read(struct sip_incoming *request, struct span *ret_members)
+{
+    CLEANUP(strbuf_done) struct strbuf members = {0};
+    struct resource_lists lists;
+    const int rc = resource_lists_parse(request->context->xml, request->message->body,
+                                        &request->arena, &lists);
+    if (rc < 0) {
+        sip_incoming_reply_status(request, rc == ERR_TOO_BIG ? 413 : 400, lists.error);
+        return -1;
+    }
+    for (size_t i = 0; i < lists.count; i++) {
+        struct sipmsg_uri uri;
+        struct span address;
+        if (sipmsg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0) {
+            sip_incoming_reply_status(request, 400, "An entry of the list is not a URI");
+            return -1;
+        }
+        if (sip_target_find(request, &uri, &address) != SIP_TARGET_USER)
+            address = SPAN("");
+        strbuf_printf(&members, "%.*s %.*s\n", SPAN_ARG(lists.entries[i].uri),
+                      SPAN_ARG(address));
+    }
+    if (members.size > LIST_MEMBERS_SIZE_MAX) {
+        sip_incoming_reply_status(request, 413, "The list is too large");
+        return -1;
+    }
+    *ret_members = arena_copy(&request->arena, strbuf_span(&members));
+    return (int)lists.count;
+}
+
+static void list_start_members(struct sip_subscription *s, const struct sip_dialog *dialog)
+{
+    struct member_list *list = s->detail = mem_zeroed(1, sizeof(*list));
+    for (struct span rest = dialog->members; rest.size > 0;) {
+        const struct span line = span_first(rest, span_index(rest, '\n'));
+        const struct span uri = span_first(line, span_index(line, ' '));
+        if (!hashmap_find(&list->members, uri))
+            list_add_member(s, uri, span_from(line, uri.size + 1), SPAN(""),
+                            s->watcher.is_resumed);
+        rest = span_from(rest, line.size + 1);
+    }
+    sip_subscription_set_load(s, 1 + (uint32_t)hashmap_count(&list->members));
+}
+
+/* ---- Bodies ----------------------------------------------------------------------------- */
+
+/* The body is valid until the next call. */
+static struct rlmi_resource list_describe(struct list_member *member, uint32_t flags)
+{
+    struct rlmi_resource resource = {
+        .uri = member->uri, .name = member->name, .state = "active"};
+    const enum watcher_permission permission = member->watcher.permission;
+    uint64_t tag = permission;
+    if (permission == WATCHER_ACTIVE || permission == WATCHER_BLOCKED) {
+        resource.body =
+            sip_package_pidf(member->subscription->notifier, &member->watcher, flags, &tag);
+    } else if (permission == WATCHER_PENDING) {
+        resource.state = "pending";
+    } else {
+        resource.state = "terminated";
+        resource.reason = permission == WATCHER_REJECTED ? "rejected" : "noresource";
+    }
+    member->tag = sip_package_hash(sip_package_hash(tag, member->uri), member->name);
+    return resource;
+}
+
+static uint64_t list_tag(struct sip_subscription *s, const struct sip_dialog *dialog)
+{
+    struct member_list *list = s->detail;
+    uint64_t sum = 0;
+    void *each = NULL;
+    if (list->is_stale)
+        list_read_roster(s);
+    for (size_t at = 0; hashmap_next(&list->members, &at, NULL, &each);) {
+        struct list_member *member = each;
+        if (member->watcher.group && !watcher_state(&member->watcher))
+            return 0;
+        if (!member->tag)
+            list_describe(member, dialog->flags);
+        sum += member->tag;
+    }
+    return sum ? sum : 1;
+}
+
+static void list_render(struct sip_subscription *s, const struct sip_dialog *dialog,
+                        struct sip_package_body *body)
+{
+    struct member_list *list = s->detail;
+    struct sip_notifier *notifier = s->notifier;
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct rlmi_resource *resources =
+        arena_zeroed(&arena, hashmap_count(&list->members) * sizeof(*resources));
+    char token[SIP_RANDOM_TAG_SIZE + 1] = "";
+    void *each = NULL;
+    sip_random_tag(notifier->context->random, token);
+    struct rlmi_list document = {.uri = dialog->local_uri,
+                                 .version = body->version,
+                                 .is_full = body->is_full || list->needs_full ||
+                                            body->version != list->next_version,
+                                 .part_type = sip_package_pidf_type(dialog->flags),
+                                 .token = token,
+                                 .resources = resources};
+    for (size_t at = 0; hashmap_next(&list->members, &at, NULL, &each);) {
+        struct list_member *member = each;
+        if (!document.is_full && member->tag == member->sent_tag)
+            continue;
+        struct rlmi_resource *resource = &resources[document.count++];
+        *resource = list_describe(member, dialog->flags);
+        resource->body = arena_copy(&arena, resource->body);
+        member->sent_tag = member->tag;
+    }
+    list->needs_full = false;
+    list->next_version = body->version + 1;
+    strbuf_clear(&notifier->body);
+    strbuf_clear(&notifier->content_type);
+    rlmi_render(&notifier->body, &notifier->content_type, &document);
+    body->type = strbuf_span(&notifier->content_type);
+    body->bytes = strbuf_span(&notifier->body);
+}
+
+const struct sip_package sip_list_of_roster = {.event = "presence",
+                                               .name = "roster",
+                                               .wants_roster = true,
+                                               .is_list = true,
+                                               .tag = list_tag,
+                                               .render = list_render,
+                                               .start = list_start_roster,
+                                               .roster_changed = list_roster_changed,
+                                               .stop = list_stop};
+
+const struct sip_package sip_list_of_members = {.event = "presence",
+                                                .name = "list",
+                                                .is_list = true,
+                                                .tag = list_tag,
+                                                .render = list_render,
+                                                .start = list_start_members,
+                                                .stop = list_stop};

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/presence/sip_resource.h"
+
+#include "admin/core/cluster_settings.h"
+#include "node/sip/core/sip_target.h"
+#include "node/sip/presence/sip_list.h"
+#include "proto/sip/body/dialog_info.h"
+#include "proto/sip/body/pidf.h"
+#include "proto/sip/body/watcherinfo.h"
+
+#define RESOURCE_LIST_SUFFIX "-list"
+
+static bool resource_refuse(struct sip_incoming *request, unsigned status, const char *why)
+{
+    sip_incoming_reply_status(request, status, why);
+    return false;
+}
+
+static bool resource_is_own_roster(struct sip_incoming *request)
+{
+    struct sipmsg_uri uri = request->message->uri;
+    struct span owner;
+    const size_t size = strlen(RESOURCE_LIST_SUFFIX);
+    if (uri.user.size <= size ||
+        !span_is(span_from(uri.user, uri.user.size - size), RESOURCE_LIST_SUFFIX))
+        return false;
+    uri.user.size -= size;
+    return sip_target_find(request, &uri, &owner) == SIP_TARGET_USER &&
+           span_equal(owner, request->sender);
+}
+
+/* Sets package and presentity. */
+static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialog)
+{
+    const struct sipmsg *m = request->message;
+    const bool is_presence = span_is(m->event, "presence");
+    const struct span own = request->is_sender_foreign ? SPAN_NONE : request->sender;
+    if (is_presence && m->body.size > 0) {
+        dialog->package = SIP_DIALOG_LIST;
+        dialog->presentity = own;
+        return true;
+    }
+    const enum sip_target_kind kind =
+        sip_target_find(request, m->uri.user.size ? &m->uri : &m->to.uri, &dialog->presentity);
+    if (kind != SIP_TARGET_USER && is_presence && resource_is_own_roster(request)) {
+        dialog->package = SIP_DIALOG_ROSTER;
+        dialog->presentity = own;
+        return true;
+    }
+    if (kind != SIP_TARGET_USER)
+        return resource_refuse(request, 404, "No such user in this cluster");
+    if (is_presence || span_is(m->event, "dialog")) {
+        dialog->package = is_presence ? SIP_DIALOG_PRESENCE : SIP_DIALOG_LINE;
+        return true;
+    }
+    dialog->package = SIP_DIALOG_WINFO;
+    return span_equal(dialog->presentity, own) ||
+           resource_refuse(request, 403, "Only the user may see the user's watchers");
+}
+
+static bool resource_choose_format(struct sip_incoming *request, struct sip_dialog *dialog)
+{
+    const struct sipmsg *m = request->message;
+    const bool is_list = sip_package_of(dialog->package)->is_list;
+    const char *type = PIDF_TYPE;
+    struct sip_incoming_response refusal = {
+        .status = 406, .headers = SPAN("Accept: " PIDF_TYPE ", " PIDF_CPIM_TYPE "\r\n")};
+    if (is_list && !sipmsg_has_item(m, "Supported", "eventlist") &&
+        !sipmsg_has_item(m, "Require", "eventlist")) {
+        sip_incoming_reply(request,
+                           &(struct sip_incoming_response){
+                               .status = 421, .headers = SPAN("Require: eventlist\r\n")});
+        return false;
+    }
+    if (dialog->package == SIP_DIALOG_LINE) {
+        type = DIALOG_INFO_TYPE;
+        refusal.headers = SPAN("Accept: " DIALOG_INFO_TYPE "\r\n");
+    } else if (dialog->package == SIP_DIALOG_WINFO) {
+        type = WATCHERINFO_TYPE;
+        refusal.headers = SPAN("Accept: " WATCHERINFO_TYPE "\r\n");
+    } else if (!sipmsg_accepts(m, PIDF_TYPE) && sipmsg_accepts(m, PIDF_CPIM_TYPE)) {
+        type = PIDF_CPIM_TYPE;
+        dialog->flags |= SIP_DIALOG_CPIM | SIP_DIALOG_CISCO;
+    }
+    if (request->is_gateway)
+        dialog->flags |= SIP_DIALOG_CISCO;
+    if (!sipmsg_header(m, "Accept").ptr || sipmsg_accepts(m, type) || is_list)
+        return true;
+    sip_incoming_reply(request, &refusal);
+    return false;
+}
+
+bool sip_resource_select(const struct sip_notifier *notifier, struct sip_incoming *request,
+                         struct sip_dialog *dialog)
+{
+    const struct cluster_settings *settings = notifier->context->settings;
+    const bool is_trusted =
+        request->is_gateway && (request->is_sender_foreign || request->sender.size == 0);
+    int member_count = 0;
+    if (!is_trusted && request->sender.size == 0)
+        return resource_refuse(request, 403, "From is not the address of a user");
+    dialog->subscriber = is_trusted ? SPAN_NONE : request->sender;
+    dialog->flags = request->admitted == SIP_ADMIT_TRUNK ? SIP_DIALOG_FROM_TRUNK : 0;
+    if (!resource_find(request, dialog) || !resource_choose_format(request, dialog))
+        return false;
+    if (dialog->package == SIP_DIALOG_LIST &&
+        (member_count = sip_list_read(request, &dialog->members)) < 0)
+        return false;
+    if (record_table_count(notifier->table) + hashmap_count(&notifier->ending) >=
+        settings->sip_subscriptions_max)
+        return resource_refuse(request, 503, "sip.subscriptions_max is reached");
+    if (!is_trusted &&
+        sip_subscription_load_of(notifier, dialog->subscriber) + (uint32_t)member_count >=
+            settings->sip_user_subscriptions_max)
+        return resource_refuse(request, 503, "sip.subscriptions_per_user_max is reached");
+    return !record_table_is_congested(notifier->table) ||
+           resource_refuse(request, 503, "Replication is behind");
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The location service: the cluster's bindings, indexed by user on every node. It tells the
+ * observer of sip_registrar.h which of them this node owns. */
+#pragma once
+
+#include "base/util/hashmap.h"
+#include "node/im/record/record_table.h"
+#include "node/sip/registrar/sip_registrar.h"
+
+/* The value of a record, whose key is the binding's ID. */
+struct sip_bindings_value {
+    struct span user, contact, params, path, user_agent, call_id;
+    uint32_t cseq, is_from_trunk;
+    struct sip_hop flow;
+};
+
+struct sip_bindings_entry {
+    struct record *record;
+    struct sip_bindings_entry *next; /* of the same user */
+    void *observer_data;
+    bool is_announced;
+};
+
+struct sip_registrar {
+    struct sip_context *context;
+    struct record_table *table; /* NULL once closed */
+    struct hashmap users;       /* to the user's first entry */
+    struct sip_registrar_events observer;
+    struct sip_hop flow; /* for sip_registrar_address() */
+    struct metric *gauge;
+};
+
+void sip_bindings_open(struct sip_registrar *registrar);
+void sip_bindings_close(struct sip_registrar *registrar);
+
+/* The texts are valid until the record changes. */
+struct sip_bindings_value sip_bindings_read(const struct record *record);
+
+struct sip_bindings_entry *sip_bindings_of(const struct sip_registrar *registrar,
+                                           struct span user);
+
+/* The observer hears of it only with sip_bindings_announce(). */
+void sip_bindings_put(struct sip_registrar *registrar, struct span id,
+                      const struct sip_bindings_value *value, uint32_t lifetime_s);
+
+void sip_bindings_remove(struct sip_registrar *registrar, struct record *record);
+
+/* Reports the binding as added or refreshed, if this node owns it. */
+void sip_bindings_announce(struct sip_registrar *registrar, struct record *record);
+
+/* Reports all announced bindings as moved. */
+void sip_bindings_withdraw_all(struct sip_registrar *registrar);

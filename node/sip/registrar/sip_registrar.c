@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/registrar/sip_registrar.h"
+
+#include "admin/core/cluster_settings.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "node/sip/core/sip_target.h"
+#include "node/sip/registrar/sip_bindings.h"
+#include "proto/auth/sip_digest.h"
+#include "proto/sip/sip_text.h"
+
+enum { REGISTRAR_ID_SIZE = 16, REGISTRAR_AGENT_MAX = 128 };
+
+/* A REGISTER in progress, in the request's arena. */
+struct registration {
+    struct record_table_wait wait; /* first */
+    struct sip_registrar *registrar;
+    struct sip_incoming *request;
+    struct span user;
+    char ids[SIPMSG_CONTACTS_MAX][REGISTRAR_ID_SIZE];
+    uint32_t lifetimes_s[SIPMSG_CONTACTS_MAX];
+};
+
+/* A device keeps its binding when its address changes, if it has an instance ID (RFC 5626). */
+static void registrar_make_id(struct span user, const struct sipmsg_contact *contact,
+                              char ret_id[REGISTRAR_ID_SIZE])
+{
+    char hex[SIP_DIGEST_HEX_MAX];
+    const struct span instance = sip_text_param(contact->params, "+sip.instance");
+    sip_digest_ha1(SIP_DIGEST_SHA256, user, SPAN(""),
+                   instance.size ? instance : contact->uri.text, hex);
+    memcpy(ret_id, hex, REGISTRAR_ID_SIZE);
+}
+
+static struct record *registrar_record(const struct registration *r, size_t contact)
+{
+    return record_table_find(r->registrar->table, span_of(r->ids[contact], REGISTRAR_ID_SIZE));
+}
+
+static void registrar_stored(struct record_table_wait *wait)
+{
+    CLEANUP(strbuf_done) struct strbuf headers = {0};
+    const struct registration r = *(struct registration *)wait; /* outlives the reply */
+    const struct sipmsg *m = r.request->message;
+    const size_t contact_count = m->contact_count;
+    if (!r.registrar->table) {
+        sip_incoming_reply_status(r.request, 503, "This node is stopping");
+        return;
+    }
+    const uint64_t now_ms = loop_now_ms(r.registrar->context->loop);
+    for (const struct sip_bindings_entry *e = sip_bindings_of(r.registrar, r.user); e;
+         e = e->next) {
+        const struct sip_bindings_value value = sip_bindings_read(e->record);
+        const uint64_t left_ms =
+            e->record->expires_ms > now_ms ? e->record->expires_ms - now_ms : 1;
+        strbuf_printf(&headers, "Contact: <%.*s>%.*s;expires=%u\r\n", SPAN_ARG(value.contact),
+                      SPAN_ARG(value.params), (unsigned)((left_ms + 999) / 1000));
+    }
+    if (m->path.size > 0 && sipmsg_has_item(m, "Supported", "path"))
+        strbuf_printf(&headers, "Path: %.*s\r\n", SPAN_ARG(m->path));
+    sip_incoming_reply(r.request, &(struct sip_incoming_response){
+                                      .status = 200, .headers = strbuf_span(&headers)});
+    for (size_t i = 0; i < contact_count; i++)
+        if (registrar_record(&r, i))
+            sip_bindings_announce(r.registrar, registrar_record(&r, i));
+}
+
+/* An equal CSeq is a retransmission that another node may have answered. */
+static bool registrar_is_out_of_order(const struct registration *r)
+{
+    const struct sipmsg *m = r->request->message;
+    for (const struct sip_bindings_entry *e = sip_bindings_of(r->registrar, r->user); e;
+         e = e->next) {
+        const struct sip_bindings_value value = sip_bindings_read(e->record);
+        bool is_named = m->has_wildcard_contact;
+        for (size_t i = 0; i < m->contact_count; i++)
+            is_named = is_named || registrar_record(r, i) == e->record;
+        if (is_named && span_equal(value.call_id, m->call_id) && m->cseq < value.cseq)
+            return true;
+    }
+    return false;
+}
+
+/* Removes the bindings that expire first, until at most max are left. */
+static void registrar_trim(const struct registration *r, size_t max)
+{
+    for (;;) {
+        struct record *first = NULL;
+        size_t count = 0;
+        for (const struct sip_bindings_entry *e = sip_bindings_of(r->registrar, r->user); e;
+             e = e->next, count++)
+            if (!first || e->record->expires_ms <= first->expires_ms)
+                first = e->record;
+        if (count <= max)
+            return;
+        sip_bindings_remove(r->registrar, first);
+    }
+}
+
+static void registrar_apply(const struct registration *r)
+{
+    const struct sipmsg *m = r->request->message;
+    struct sip_bindings_value value = {
+        .user = r->user,
+        .path = m->path,
+        .user_agent = utf8_cut(sipmsg_header(m, "User-Agent"), REGISTRAR_AGENT_MAX),
+        .call_id = m->call_id,
+        .cseq = m->cseq,
+        .is_from_trunk = r->request->admitted == SIP_ADMIT_TRUNK,
+        .flow = r->request->source};
+    if (m->has_wildcard_contact)
+        registrar_trim(r, 0);
+    for (size_t i = 0; i < m->contact_count; i++) {
+        struct record *record = registrar_record(r, i);
+        value.contact = m->contacts[i].uri.text;
+        value.params = m->contacts[i].params;
+        if (r->lifetimes_s[i] > 0 && !record)
+            registrar_trim(r, r->registrar->context->settings->sip_user_registrations_max - 1);
+        if (r->lifetimes_s[i] > 0)
+            sip_bindings_put(r->registrar, span_of(r->ids[i], REGISTRAR_ID_SIZE), &value,
+                             r->lifetimes_s[i]);
+        else if (record)
+            sip_bindings_remove(r->registrar, record);
+    }
+}
+
+/* Sets *ret_why and returns a status if the request is refused, else 0. */
+static unsigned registrar_judge(struct registration *r, const char **ret_why)
+{
+    const struct sipmsg *m = r->request->message;
+    const enum sip_target_kind kind = sip_target_find(r->request, &m->to.uri, &r->user);
+    *ret_why = "A user may not register for another";
+    if (r->request->admitted == SIP_ADMIT_USER && !span_equal(r->user, r->request->sender))
+        return 403;
+    *ret_why = "No such user";
+    if (kind != SIP_TARGET_USER)
+        return 404;
+    *ret_why = "Contact: * must stand alone, with Expires: 0";
+    if (m->has_wildcard_contact && (m->contact_count > 0 || !m->has_expires || m->expires > 0))
+        return 400;
+    *ret_why = "A contact must be a sip or sips URI";
+    for (size_t i = 0; i < m->contact_count; i++) {
+        if (m->contacts[i].uri.scheme != SIPMSG_SIP && m->contacts[i].uri.scheme != SIPMSG_SIPS)
+            return 400;
+        registrar_make_id(r->user, &m->contacts[i], r->ids[i]);
+    }
+    *ret_why = "CSeq is lower than that of the binding";
+    if (registrar_is_out_of_order(r))
+        return 500;
+    *ret_why = "Replication is behind";
+    return record_table_is_congested(r->registrar->table) ? 503 : 0;
+}
+
+static void registrar_register(struct sip_incoming *request, void *state)
+{
+    struct registration *r = arena_zeroed(&request->arena, sizeof(*r));
+    const char *why = NULL;
+    r->wait.done = registrar_stored;
+    r->registrar = state;
+    r->request = request;
+    const unsigned status = registrar_judge(r, &why);
+    if (status) {
+        sip_incoming_reply_status(request, status, why);
+        return;
+    }
+    for (size_t i = 0; i < request->message->contact_count; i++)
+        if (!sip_incoming_grant(request, &request->message->contacts[i], &r->lifetimes_s[i]))
+            return;
+    registrar_apply(r);
+    record_table_sync(r->registrar->table, &r->wait);
+}
+
+void sip_registrar_observe(struct sip_registrar *registrar,
+                           const struct sip_registrar_events *events)
+{
+    sip_bindings_withdraw_all(registrar);
+    registrar->observer = events ? *events : (struct sip_registrar_events){.arg = NULL};
+}
+
+bool sip_registrar_address(struct sip_registrar *registrar, struct span id,
+                           struct sip_client_request *request)
+{
+    const struct record *record =
+        registrar->table ? record_table_find(registrar->table, id) : NULL;
+    if (!record)
+        return false;
+    const struct sip_bindings_value value = sip_bindings_read(record);
+    registrar->flow = value.flow;
+    request->uri = value.contact;
+    request->route = value.path;
+    request->flow = &registrar->flow;
+    request->is_flow_only = !value.is_from_trunk;
+    return true;
+}
+
+static void *registrar_open(struct sip_context *context)
+{
+    struct sip_registrar *registrar = mem_zeroed(1, sizeof(*registrar));
+    registrar->context = context;
+    registrar->gauge = metric_gauge(
+        "sip_registrations", "Registered SIP contacts in the cluster, as this node sees it.");
+    context->registrar = registrar;
+    sip_bindings_open(registrar);
+    return registrar;
+}
+
+static void registrar_tick(void *state)
+{
+    const struct sip_registrar *registrar = state;
+    metric_set(registrar->gauge, (double)record_table_count(registrar->table));
+}
+
+static void registrar_close(void *state)
+{
+    sip_bindings_close(state);
+}
+
+static const struct sip_context_route registrar_routes[] = {
+    {SIPMSG_REGISTER, NULL, NULL, SIP_ADMIT_USER | SIP_ADMIT_TRUNK, registrar_register},
+    {.handle = NULL},
+};
+
+const struct sip_module sip_registrar_module = {.routes = registrar_routes,
+                                                .is_central_only = true,
+                                                .open = registrar_open,
+                                                .tick = registrar_tick,
+                                                .close = registrar_close,
+                                                .release = free};

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The SIP front end of a node: one thread with the sockets, the transactions and the modules of
+ * sip_modules.h. A witness has none, nor has a node with both SIP listeners disabled.
+ *
+ * Threads: the main thread, unless stated. */
+#pragma once
+
+#include "base/util/strbuf.h"
+#include "node/sip/core/sip_context.h"
+
+struct node_monitor;
+struct sip_server;
+
+/* Opens the listeners and starts the thread. Of context, the node, replica, cluster, admin and
+ * credentials are copied. On failure a sentence is added to why, and *ret_server must still be
+ * halted and freed. */
+int sip_server_open(const struct sip_context *context, struct sip_server **ret_server,
+                    struct strbuf *why);
+
+/* The workers are running. Until now, requests got 503. Both arguments are borrowed. */
+void sip_server_serve(struct sip_server *server, struct im *im, const char *domain);
+
+/* Registers the loop and the TLS contexts for supervision. */
+void sip_server_watch(struct sip_server *server, struct node_monitor *watch);
+
+/* Reads the certificate again. On failure the old one stays in force. */
+int sip_server_reload(struct sip_server *server, struct strbuf *why);
+
+/* The default listeners that could not be opened, as a sentence; "" if none. Any thread. */
+const char *sip_server_warning(const struct sip_server *server);
+
+/* Stops serving, and then calls closed on the loop home. The workers must run until then.
+ * Registrations and dialogs stay in the cluster, for the other nodes to adopt. */
+void sip_server_close(struct sip_server *server, struct loop *home, void (*closed)(void *arg),
+                      void *arg);
+
+/* Waits for the thread, closing first if necessary. NULL is allowed. */
+void sip_server_halt(struct sip_server *server);
+
+/* After the halt, once nothing posts to the loop any more. NULL is allowed. */
+void sip_server_free(struct sip_server *server);

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A SIP connection over TCP or TLS, accepted or opened by us.
+ *
+ * An accepted connection carries our requests only for the dialogs and bindings that were made
+ * over it. One that we opened is shared by all requests to that destination.
+ *
+ * An accepted connection must have a request admitted within limits.header_seconds, and each
+ * message must arrive within that time. A connection is closed when it has been idle for longer
+ * than sip.expires_max. */
+#pragma once
+
+#include "node/sip/transport/sip_transport.h"
+
+struct sip_connection;
+
+/* Embed it to learn that a connection ended while a response was expected on it. */
+struct sip_connection_waiter {
+    struct sip_connection_waiter *next, **where; /* where: NULL unless it waits */
+    void (*lost)(struct sip_connection_waiter *waiter, const char *why);
+};
+
+/* Whom to connect to. For TLS, see sip_client_request. */
+struct sip_connection_peer {
+    struct sip_hop hop;
+    const char *tls_name, *tls_ca;
+    uint32_t connect_ms;
+};
+
+void sip_connection_accept(struct sip_transport *transport, int fd,
+                           const struct sockaddr_storage *peer, enum sip_hop_transport over);
+
+/* The open connection that a hop names, or NULL. */
+struct sip_connection *sip_connection_find(const struct sip_transport *transport,
+                                           const struct sip_hop *hop);
+
+/* An existing or new connection to the peer; NULL at the connection limit. */
+struct sip_connection *sip_connection_to(struct sip_transport *transport,
+                                         const struct sip_connection_peer *peer);
+
+/* Output waits until the connection is made and its peer is verified. waiter may be NULL. */
+void sip_connection_write(struct sip_connection *connection, struct span bytes,
+                          struct sip_connection_waiter *waiter);
+
+/* Harmless if it does not wait. */
+void sip_connection_stop_waiting(struct sip_connection_waiter *waiter);
+
+/* NULL for TCP. */
+SSL *sip_connection_tls(struct sip_connection *connection);
+
+/* A request on it was admitted, so it may stay open. */
+void sip_connection_admit(struct sip_connection *connection, bool is_trunk);
+
+void sip_connection_close_all(struct sip_transport *transport);

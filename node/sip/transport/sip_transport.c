@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/transport/sip_transport.h"
+
+#include "admin/core/cluster_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/phone/phone_admission.h"
+#include "base/net/datagram.h"
+#include "base/net/listener.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/sip/transport/sip_connection.h"
+
+static void transport_datagram(struct span bytes, const struct sockaddr_storage *peer,
+                               void *arg)
+{
+    const struct sip_transport *t = arg;
+    struct sip_hop source = {.transport = SIP_HOP_UDP};
+    sip_hop_from_socket(&source, peer);
+    t->events.received(bytes, 0, &source, t->events.arg);
+}
+
+static void transport_datagram_refused(struct span bytes, void *arg)
+{
+    const struct sip_transport *t = arg;
+    t->events.refused(bytes, t->events.arg);
+}
+
+static void transport_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    sip_connection_accept(arg, fd, peer, SIP_HOP_TCP);
+}
+
+static void transport_accepted_tls(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    sip_connection_accept(arg, fd, peer, SIP_HOP_TLS);
+}
+
+static bool transport_is_wildcard(const char *address)
+{
+    return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
+}
+
+static int transport_bind(struct sip_transport *t, const struct node_config_listener *config,
+                          enum sip_hop_transport over, uint16_t *port)
+{
+    const struct datagram_events events = {transport_datagram, transport_datagram_refused, t};
+    struct loop *loop = t->context->loop;
+    int rc = over == SIP_HOP_UDP ? datagram_open(loop, config->address, *port, &events, &t->udp)
+                                 : listener_probe(config->address, *port);
+    if (rc == 0 && over != SIP_HOP_UDP)
+        rc =
+            listener_open(loop, config->address, *port, NULL,
+                          over == SIP_HOP_TLS ? transport_accepted_tls : transport_accepted_tcp,
+                          t, &t->listeners[over]);
+    if (rc == 0)
+        *port = over == SIP_HOP_UDP ? datagram_port(t->udp) : listener_port(t->listeners[over]);
+    return rc;
+}
+
+static int transport_listen(struct sip_transport *t, enum sip_hop_transport over,
+                            struct strbuf *warning, struct strbuf *why)
+{
+    const struct node_config *node = t->context->node;
+    const struct node_config_listener *config =
+        over == SIP_HOP_TLS ? &node->listeners.sips : &node->listeners.sip;
+    const char *key = over == SIP_HOP_TLS ? "sips" : "sip";
+    struct sip_hop self = {.port = (uint16_t)config->port};
+    const int rc = config->is_enabled ? transport_bind(t, config, over, &self.port) : 0;
+    sip_hop_set_address(&self,
+                        span_text(transport_is_wildcard(config->address) ? node->addresses[0]
+                                                                         : config->address));
+    sip_hop_format(&t->sent_by[over], &self);
+    if (rc == 0)
+        return 0;
+    struct strbuf *text = config->is_optional ? warning : why;
+    strbuf_printf(text, "%scannot listen on %s %s port %u (listeners.%s): %s",
+                  text->size ? "; " : "", config->address, over == SIP_HOP_UDP ? "UDP" : "TCP",
+                  (unsigned)config->port, key, err_name(rc));
+    if (!config->is_optional)
+        return rc;
+    log_warn("sip: cannot open a default port, starting without it", LOG_STR("listener", key),
+             LOG_STR("transport", sip_hop_transport_name(over)),
+             LOG_STR("address", config->address), LOG_U64("port", config->port), LOG_RC(rc));
+    return 0;
+}
+
+int sip_transport_open(struct sip_context *context, const struct sip_transport_events *events,
+                       struct sip_transport **ret_transport, struct strbuf *warning,
+                       struct strbuf *why)
+{
+    const struct node_config *node = context->node;
+    struct sip_transport *t = mem_zeroed(1, sizeof(*t));
+    const struct tlsctx_config client = {.cert_file = node->tls.cert,
+                                         .key_file = node->tls.key,
+                                         .session_id_context = "sip",
+                                         .side = TLSCTX_CLIENT};
+    struct tlsctx_config server = client;
+    server.side = TLSCTX_SERVER;
+    server.sni_directory = node->tls.sni_dir;
+    server.client_ca_file = node->tls.client_ca[0] ? node->tls.client_ca : NULL;
+    *ret_transport = t;
+    t->context = context;
+    t->events = *events;
+    t->admission = phone_admission_new(context->replica);
+    if (!transport_is_wildcard(node->listeners.sip.address))
+        t->source_address = node->listeners.sip.address;
+    entropy_fill(&t->last_number, sizeof(t->last_number));
+    t->connection_gauge = metric_gauge("sip_connections", "SIP connections over TCP and TLS.");
+    t->refused_connections = metric_counter("sip_connections_refused_total",
+                                            "SIP connections refused at a connection limit.");
+    int rc = tlsctx_new(&server, &t->server_tls, why);
+    if (rc == 0)
+        rc = tlsctx_new(&client, &t->client_tls, why);
+    for (int over = 0; over < SIP_HOP_TRANSPORTS && rc == 0; over++)
+        rc = transport_listen(t, (enum sip_hop_transport)over, warning, why);
+    return rc;
+}
+
+void sip_transport_close(struct sip_transport *transport)
+{
+    transport->is_closing = true;
+    datagram_close(transport->udp);
+    transport->udp = NULL;
+    for (size_t i = 0; i < SIP_HOP_TRANSPORTS; i++)
+        listener_close(transport->listeners[i]);
+    sip_connection_close_all(transport);
+}
+
+void sip_transport_free(struct sip_transport *transport)
+{
+    if (!transport)
+        return;
+    for (size_t i = 0; i < SIP_HOP_TRANSPORTS; i++)
+        strbuf_done(&transport->sent_by[i]);
+    hashmap_done(&transport->connections);
+    hashmap_done(&transport->outgoing);
+    hashmap_done(&transport->addresses);
+    phone_admission_free(transport->admission);
+    tlsctx_free(transport->server_tls);
+    tlsctx_free(transport->client_tls);
+    free(transport);
+}
+
+int sip_transport_send(struct sip_transport *transport, const struct sip_hop *hop,
+                       struct span bytes)
+{
+    if (hop->transport == SIP_HOP_UDP) {
+        struct sockaddr_storage peer;
+        sip_hop_to_socket(hop, &peer);
+        return transport->udp ? datagram_send(transport->udp, &peer, bytes) : ERR_CLOSED;
+    }
+    struct sip_connection *connection = sip_connection_find(transport, hop);
+    if (connection)
+        sip_connection_write(connection, bytes, NULL);
+    return connection ? 0 : ERR_CLOSED;
+}
+
+void sip_transport_add_via(const struct sip_transport *transport, struct strbuf *out,
+                           enum sip_hop_transport over)
+{
+    static const char *const starts[] = {"Via: SIP/2.0/UDP ", "Via: SIP/2.0/TCP ",
+                                         "Via: SIP/2.0/TLS "};
+    strbuf_add_text(out, starts[over]);
+    strbuf_add(out, strbuf_span(&transport->sent_by[over]));
+}
+
+void sip_transport_add_contact(const struct sip_transport *transport, struct strbuf *out,
+                               enum sip_hop_transport over, bool is_secure)
+{
+    static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n"};
+    const struct span host = span_text(transport->context->settings->sip_contact_host);
+    is_secure = is_secure && over == SIP_HOP_TLS;
+    strbuf_add_text(out, is_secure ? "Contact: <sips:" : "Contact: <sip:");
+    strbuf_add(out, host.size ? host : strbuf_span(&transport->sent_by[over]));
+    strbuf_add_text(out, ends[is_secure ? 0 : over]);
+}
