@@ -224,6 +224,12 @@ static int node_trace(struct admin_hooks_trace *ask, void *arg)
     return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->crew, ask) : ERR_CLOSED;
 }
 
+static int node_list_sip(struct sip_admin_query *query, void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? sip_server_list(node->sip, query) : ERR_CLOSED;
+}
+
 /* ---- Signals and certificates ------------------------------------------------------------ */
 
 static void node_reload_certificates(void *arg)
@@ -598,6 +604,7 @@ int presence_node_run(const struct node_config *config, const char *version)
                                       .write_piece = node_xep0227_write,
                                       .read_piece = node_xep0227_read,
                                       .trace = node_trace,
+                                      .list_sip = node_list_sip,
                                       .cluster_initialised = node_cluster_initialised};
     CLEANUP(strbuf_done) struct strbuf why = {0};
 

@@ -18,6 +18,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct arena;
+struct sip_admin_query;
 struct statedb_view;
 
 enum {
@@ -147,6 +148,8 @@ struct admin_hooks {
     int (*read_piece)(struct admin_hooks_restore *piece);
     /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*trace)(struct admin_hooks_trace *ask, void *arg);
+    /* Likewise (admin/sip/sip_admin.h); ERR_NOT_FOUND if the node has no SIP server. */
+    int (*list_sip)(struct sip_admin_query *query, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);
 };

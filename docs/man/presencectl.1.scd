@@ -128,6 +128,9 @@ client certificate whose OU names a role. _COMMAND_ *--help* lists a command's o
 *session end* _USER_[/_RESOURCE_] [--revoke] [--yes]
 	End a user's sessions. *--revoke* also revokes the user's FAST tokens.
 
+*sip registrations*|*subscriptions*|*publications* [_USER_]
+	List the cluster's registered SIP contacts, SIP subscriptions or published presence.
+
 # MESSAGES AND ROOMS
 
 *announce send* _TEXT_ [--subject _TEXT_] [--daily [--quiet] | --welcome]

@@ -6,6 +6,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/phone/phone_users.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
 #include "node/loop_call.h"
@@ -15,6 +16,7 @@
 #include "node/sip/core/sip_random.h"
 #include "node/sip/core/sip_requests.h"
 #include "node/sip/sip_modules.h"
+#include "node/sip/status/sip_listing.h"
 #include "node/sip/transport/sip_locator.h"
 #include "node/sip/transport/sip_transport.h"
 #include "proto/xml/xml_document.h"
@@ -85,6 +87,22 @@ static void sip_server_open_modules(void *arg)
     server->tick = (struct wheel_timer){.expired = sip_server_ticked, .arg = server};
     wheel_set(loop_wheel(context->loop), &server->tick,
               loop_now_ms(context->loop) + SERVER_TICK_MS);
+}
+
+static void sip_server_refuse_query(struct message *self)
+{
+    sip_admin_answer((struct sip_admin_query *)self, ERR_CLOSED);
+}
+
+static void sip_server_queried(struct message *self, void *owner)
+{
+    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    struct sip_server *server = query->taker;
+    (void)owner;
+    if (wheel_is_set(&server->tick)) /* the modules are open */
+        sip_listing_run(&server->context, query);
+    else
+        sip_server_refuse_query(self);
 }
 
 static void sip_server_hub_closed(void *arg)
@@ -180,6 +198,16 @@ int sip_server_reload(struct sip_server *server, struct strbuf *why)
 const char *sip_server_warning(const struct sip_server *server)
 {
     return strbuf_span(&server->warning).ptr;
+}
+
+int sip_server_list(struct sip_server *server, struct sip_admin_query *query)
+{
+    if (!server->context.loop || server->context.node->kind != NODE_CONFIG_CENTRAL)
+        return ERR_NOT_FOUND;
+    query->message =
+        (struct message){.deliver = sip_server_queried, .discard = sip_server_refuse_query};
+    query->taker = server;
+    return loop_post(server->context.loop, &query->message);
 }
 
 void sip_server_close(struct sip_server *server, struct loop *home, void (*closed)(void *arg),

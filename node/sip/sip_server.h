@@ -9,6 +9,7 @@
 #include "node/sip/core/sip_context.h"
 
 struct node_monitor;
+struct sip_admin_query;
 struct sip_server;
 
 /* Opens the listeners and starts the thread. Of context, the node, replica, cluster, admin and
@@ -28,6 +29,9 @@ int sip_server_reload(struct sip_server *server, struct strbuf *why);
 
 /* The default listeners that could not be opened, as a sentence; "" if none. Any thread. */
 const char *sip_server_warning(const struct sip_server *server);
+
+/* Takes a query of the admin API (admin_hooks.h). Any thread, after sip_server_serve(). */
+int sip_server_list(struct sip_server *server, struct sip_admin_query *query);
 
 /* Stops serving, and then calls closed on the loop home. The workers must run until then.
  * Registrations and dialogs stay in the cluster, for the other nodes to adopt. */

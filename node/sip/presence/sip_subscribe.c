@@ -197,6 +197,7 @@ static void *subscribe_open(struct sip_context *context)
 {
     struct sip_notifier *notifier = mem_zeroed(1, sizeof(*notifier));
     notifier->context = context;
+    context->notifier = notifier;
     sip_package_open(notifier);
     sip_notify_open(notifier);
     sip_subscription_open_table(notifier);

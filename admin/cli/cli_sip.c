@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/sip.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.SipService/"
+
+enum sip_column {
+    SIP_COLUMN_END,
+    SIP_COLUMN_USER,
+    SIP_COLUMN_WATCHER,
+    SIP_COLUMN_EVENT,
+    SIP_COLUMN_STATE,
+    SIP_COLUMN_CONTACT,
+    SIP_COLUMN_SOURCE,
+    SIP_COLUMN_TRANSPORT,
+    SIP_COLUMN_EXPIRES,
+    SIP_COLUMN_NODE,
+    SIP_COLUMN_AGENT,
+    SIP_COLUMNS,
+};
+
+/* The last wide_count columns appear only with -o wide. */
+static int sip_print_list(struct cli_command *command, const char *method,
+                          const enum sip_column *columns, size_t wide_count)
+{
+    static const char *const titles[SIP_COLUMNS] = {
+        "",       "USER",      "WATCHER",  "EVENT", "STATE",     "CONTACT",
+        "SOURCE", "TRANSPORT", ">EXPIRES", "NODE",  "USER-AGENT"};
+    Presenced__Admin__V1__ListSipRequest request = PRESENCED__ADMIN__V1__LIST_SIP_REQUEST__INIT;
+    const char *cells[SIP_COLUMNS];
+    char room[CLI_OUTPUT_CELL];
+    int exit_code = CLI_EXIT_OK;
+    size_t count = 0;
+    if (command->arg_count > 0)
+        request.user = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__SipRecordList *list =
+        cli_command_call(command, method, &request.base,
+                         &presenced__admin__v1__sip_record_list__descriptor, &exit_code);
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    for (; columns[count] != SIP_COLUMN_END; count++)
+        cells[count] = titles[columns[count]];
+    struct cli_table *table =
+        cli_output_table(cells, command->format == CLI_WIDE ? count : count - wide_count);
+    for (size_t i = 0; i < list->n_records; i++) {
+        const Presenced__Admin__V1__SipRecord *r = list->records[i];
+        const char *expires = cli_output_duration(room, r->expires_seconds);
+        const char *values[SIP_COLUMNS] = {"",       r->user,    r->watcher,   r->event,
+                                           r->state, r->contact, r->source,    r->transport,
+                                           expires,  r->node,    r->user_agent};
+        for (size_t k = 0; k < count; k++)
+            cells[k] = values[columns[k]];
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    if (list->total > list->n_records)
+        cli_output_error("name a user", "only %zu of %llu are shown", list->n_records,
+                         (unsigned long long)list->total);
+    return CLI_EXIT_OK;
+}
+
+static int sip_run_registrations(struct cli_command *command)
+{
+    static const enum sip_column columns[] = {
+        SIP_COLUMN_USER, SIP_COLUMN_CONTACT, SIP_COLUMN_TRANSPORT, SIP_COLUMN_EXPIRES,
+        SIP_COLUMN_NODE, SIP_COLUMN_SOURCE,  SIP_COLUMN_AGENT,     SIP_COLUMN_END};
+    return sip_print_list(command, SERVICE "ListRegistrations", columns, 2);
+}
+
+static int sip_run_subscriptions(struct cli_command *command)
+{
+    static const enum sip_column columns[] = {
+        SIP_COLUMN_USER,    SIP_COLUMN_WATCHER, SIP_COLUMN_EVENT,     SIP_COLUMN_STATE,
+        SIP_COLUMN_EXPIRES, SIP_COLUMN_NODE,    SIP_COLUMN_TRANSPORT, SIP_COLUMN_SOURCE,
+        SIP_COLUMN_CONTACT, SIP_COLUMN_END};
+    return sip_print_list(command, SERVICE "ListSubscriptions", columns, 3);
+}
+
+static int sip_run_publications(struct cli_command *command)
+{
+    static const enum sip_column columns[] = {SIP_COLUMN_USER,  SIP_COLUMN_SOURCE,
+                                              SIP_COLUMN_STATE, SIP_COLUMN_EXPIRES,
+                                              SIP_COLUMN_NODE,  SIP_COLUMN_END};
+    return sip_print_list(command, SERVICE "ListPublications", columns, 0);
+}
+
+static const struct cli_verb sip_verbs[] = {
+    {"sip", "registrations", "[USER]", "List the registered SIP contacts.", .args_max = 1,
+     .run = sip_run_registrations},
+    {"sip", "subscriptions", "[USER]", "List the SIP subscriptions to or of users.",
+     .args_max = 1, .run = sip_run_subscriptions},
+    {"sip", "publications", "[USER]",
+     "List the presence that clients and phones have published.", .args_max = 1,
+     .run = sip_run_publications},
+};
+
+const struct cli_verb_table cli_sip_verbs = CLI_VERBS(sip_verbs);
