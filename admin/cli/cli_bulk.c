@@ -161,6 +161,8 @@ static const struct cli_verb bulkcli_verbs[] = {
      .run = cli_upload_users, .flags = bulkcli_upload_flags},
     {"bulk", "sip-credentials", "FILE", "Set the SIP passwords of users from a CSV file.", 0, 1,
      1, .run = cli_upload_sip_credentials, .flags = bulkcli_upload_flags + 1},
+    {"bulk", "import-lines", "FILE", "Add or update lines from a CSV file.", 0, 1, 1,
+     .run = cli_upload_lines, .flags = bulkcli_upload_flags + 1},
     {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
      .run = cli_upload_contacts, .flags = bulkcli_upload_flags + 1},
     {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,

@@ -5,6 +5,7 @@
 #include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_export.h"
 #include "admin/bulk/bulk_insert.h"
+#include "admin/bulk/bulk_lines.h"
 #include "admin/bulk/bulk_update.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/node_config.h"
@@ -24,7 +25,7 @@ enum {
 
 static const struct job_type *const job_types[] = {
     &bulk_update_type,      &bulk_insert_type, &bulk_contacts_type,
-    &bulk_credentials_type, &ldapsync_type,
+    &bulk_credentials_type, &bulk_lines_type,  &ldapsync_type,
 };
 
 struct job_scheduler {
@@ -128,6 +129,8 @@ static const struct rpc_method job_methods[] = {
                  bulk_insert_submit),
     ADMIN_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
                  bulk_credentials_submit),
+    ADMIN_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
+                 bulk_lines_submit),
     ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
                  bulk_contacts_submit),
     ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,

@@ -143,13 +143,20 @@ Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
                               const Presenced__Admin__V1__EndUser *former,
                               Presenced__Admin__V1__EndUser *user)
 {
+    return job_run_edit_object(run, item, &kinds_directory_user, former, user);
+}
+
+Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
+                                     const struct object_kind *kind, const void *former,
+                                     void *object)
+{
     CLEANUP(object_batch_done) struct object_batch discarded = {0};
     struct object_edit edit = {.view = run->view,
                                .arena = &run->scratch,
                                .batch = run->job->dry_run ? &discarded : &run->batch,
-                               .kind = &kinds_directory_user,
+                               .kind = kind,
                                .former = former,
-                               .object = user,
+                               .object = object,
                                .role = RPC_ROLE_ADMIN};
     const size_t position = run->batch.count;
     run->change_count++;
@@ -158,7 +165,7 @@ Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
         return NULL;
     }
     if (run->job->dry_run) {
-        job_report_preview(run, item, former, user);
+        job_report_preview(run, item, former, object);
         return NULL;
     }
     edit.op->is_required = false;

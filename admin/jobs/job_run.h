@@ -81,6 +81,11 @@ Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
                               const Presenced__Admin__V1__EndUser *former,
                               Presenced__Admin__V1__EndUser *user);
 
+/* The same for an object of any kind, in a job that has no dry run. */
+Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
+                                     const struct object_kind *kind, const void *former,
+                                     void *object);
+
 /* Stages another command. A refusal is reported as an error, or without a counter as a warning.
  */
 void job_run_send(struct job_run *run, struct job_item item, const Store__Command *command);

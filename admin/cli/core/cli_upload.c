@@ -53,6 +53,14 @@ static const struct upload_column upload_credential_columns[] = {
      {"DIGEST CREDENTIALS", "sip password", .is_required = true, .is_verbatim = true}},
 };
 
+static const struct upload_column upload_line_columns[] = {
+    {"name", {"DIRECTORY NUMBER", "line|extension|pattern", .is_required = true}},
+    {"users", {"USER ID", .aliases = "user|users"}},
+    {"devices", {"DEVICE NAME", .aliases = "device|devices|mac address"}},
+    {"gateway", {"PRESENCE GATEWAY", .aliases = "gateway"}},
+    {"description", {.name = "DESCRIPTION"}},
+};
+
 static const struct upload_column upload_contact_columns[] = {
     {"user_id", {"User ID", "user|user jid", .is_required = true}},
     {"user_domain", {.name = "User Domain"}},
@@ -173,6 +181,16 @@ int cli_upload_sip_credentials(struct cli_command *command)
                        .columns = upload_credential_columns,
                        .column_count = sizeof(upload_credential_columns) /
                                        sizeof(upload_credential_columns[0])};
+    return upload_run(&u);
+}
+
+int cli_upload_lines(struct cli_command *command)
+{
+    struct upload u = {.command = command,
+                       .path = "/presenced.admin.v1.BulkService/ImportLines",
+                       .columns = upload_line_columns,
+                       .column_count =
+                           sizeof(upload_line_columns) / sizeof(upload_line_columns[0])};
     return upload_run(&u);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl bulk insert, sip-credentials and import-contacts: Cisco's CSV layouts, uploaded
+/* The verbs of presencectl bulk that read a CSV file, which is uploaded
  * as a job. All return an exit code. */
 #pragma once
 
@@ -7,4 +7,5 @@
 
 int cli_upload_users(struct cli_command *command);
 int cli_upload_sip_credentials(struct cli_command *command);
+int cli_upload_lines(struct cli_command *command);
 int cli_upload_contacts(struct cli_command *command);

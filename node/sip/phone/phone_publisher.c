@@ -204,6 +204,8 @@ static void publisher_accepted(struct published_user *user, const struct sipmsg 
 
     free(user->etag);
     user->etag = response->etag.size ? mem_text(response->etag.ptr, response->etag.size) : NULL;
+    if (user->sent_flags == PHONE_PUBLISHER_REMOVE)
+        free(STEAL(user->etag));
     user->etag_epoch = user->sent_epoch;
     user->accepted_flags = user->sent_flags;
     user->retry_ms = 0;
@@ -291,13 +293,14 @@ static void publisher_send(struct phone_publisher *p, struct published_user *use
     CLEANUP(strbuf_done) struct strbuf uri = {0}, headers = {0}, body = {0};
     const struct phone_publisher_destination *destination = publisher_destination(p);
     const bool has_etag = published_user_has_etag(user);
+    const bool is_removal = user->flags == PHONE_PUBLISHER_REMOVE;
 
     phone_document_user_uri(&uri, user->id, destination->host);
     sip_text_add_header(&headers, "Event", SPAN("presence"));
-    sip_text_add_number(&headers, "Expires", p->config.expires);
+    sip_text_add_number(&headers, "Expires", is_removal ? 0 : p->config.expires);
     if (has_etag)
         sip_text_add_header(&headers, "SIP-If-Match", span_text(user->etag));
-    if (!has_etag || user->flags != user->accepted_flags)
+    if (!is_removal && (!has_etag || user->flags != user->accepted_flags))
         phone_document_pidf(&body, strbuf_span(&uri), user->flags);
     const struct sip_client_request request = {.method = SIPMSG_PUBLISH,
                                                .uri = strbuf_span(&uri),
@@ -326,7 +329,8 @@ static void publisher_pump(struct phone_publisher *p)
         if (!p->queue)
             p->queue_end = &p->queue;
         user->is_queued = false;
-        if (user->is_forgotten)
+        if (user->is_forgotten ||
+            (user->flags == PHONE_PUBLISHER_REMOVE && !published_user_has_etag(user)))
             published_user_remove(user);
         else
             publisher_send(p, user);

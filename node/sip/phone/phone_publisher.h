@@ -11,6 +11,9 @@
 
 struct phone_publisher;
 
+/* In place of flags: removes the publication. */
+#define PHONE_PUBLISHER_REMOVE UINT32_MAX
+
 struct phone_publisher_destination {
     const char *host; /* of the users' URIs */
     const char *next_hop;

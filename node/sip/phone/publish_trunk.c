@@ -129,9 +129,9 @@ static void trunk_all_changed(void *arg)
 
     if (object_store_find(trunk_view(trunk), &kinds_phone_trunk, "is_publish_trunk",
                           SPAN("true"), &arena, &object) != 1) {
-        if (trunk->publisher) { /* no user may stay on the phone */
+        if (trunk->publisher) { /* back-end subscriptions may still carry the state */
             phone_publisher_begin_sweep(trunk->publisher);
-            phone_publisher_sweep(trunk->publisher, PHONE_STATE_UNREGISTERED);
+            phone_publisher_sweep(trunk->publisher, PHONE_PUBLISHER_REMOVE);
         }
         trunk->version = 0;
         return;
