@@ -152,8 +152,11 @@ step_telephony() {
     sync_users t1 phone-users
     wait_until has_token_keys n1
     wait_until has_token_keys t1
+    run_on t1 bulk update --where ldap_directory=corporate --publish-phone-presence
+    put t1 line 1001 --user erin --device SEP000000001001
+    put t1 line 1002 --user frank --device SEP000000001002
     put n1 telephony t1 --address "$(address_of t1)" --ca-certificate "$pki/ca.pem" \
-        --axl-user axl --axl-password-stdin
+        --axl-user axl --axl-password-stdin --phone-presence
     run_on n1 telephony sync t1
 
     write_dns
@@ -161,7 +164,23 @@ step_telephony() {
     start_process dns
     run_on n1 setting set dns.servers "$(dns_server)"
     run_on t1 setting set dns.servers "$(dns_server)"
-    finish "t1 with UDS and OAuth, keys synced, DNS $(dns_server)"
+    finish "t1 with UDS, OAuth and phones, DNS $(dns_server)"
+}
+
+call() { # USER on|off
+    local line_state
+    case ${2:-} in
+    on) line_state=busy ;;
+    off) line_state=idle ;;
+    *) die "usage: ./deploy/demo call USER on|off (erin and frank have phones)" ;;
+    esac
+    is_known t1 || die "phones need the telephony cluster: ./deploy/demo up"
+    pid_of t1 >/dev/null || die "t1 is not running: ./deploy/demo start t1"
+    ctl_on t1 line state "$1" $line_state
+    local sessions
+    if sessions=$(ctl session list "$1" -o json 2>/dev/null) && [[ $sessions != *'"resource"'* ]]; then
+        echo "$1 is signed out, so contacts do not see the phone's state until $1 signs in"
+    fi
 }
 
 login() { # USER

@@ -195,6 +195,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 	An object that another one refers to is not removed.
 
 The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
+*gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*,
 *oauthclient*, *ldap* and *ldapfilter*. *ldapauth* and *ldapsystem* exist once, and have only *show*
 and *update*.
 
@@ -207,11 +208,25 @@ and *update*.
 *bulk insert*|*import-contacts*|*export-contacts* _FILE_
 	Users and contact lists in the CSV layouts of Cisco's Bulk Administration Tool.
 
+*bulk sip-credentials*|*import-lines* _FILE_
+	Set users' SIP passwords, or add and update lines, from a CSV file.
+
 *job list*, *job show*|*wait*|*cancel* _JOB_
 	LDAP syncs and bulk jobs, with their errors by line.
 
 *telephony sync* _NAME_
 	Fetch the token keys of a telephony cluster now; exit status 4 unless it is synchronized.
+
+*telephony add*|*update* _NAME_ --phone-presence
+	Also add its presence gateway, incoming ACL and TLS peer subject here, and its publish trunk
+	there.
+
+*telephony readdress* _NAME_ _ADDRESS_
+	Change the address of a telephony cluster together with its gateway, ACL and TLS peer subject.
+
+*line state* _LINE_ idle|ringing|busy|unregistered, *line dnd* _LINE_ on|off
+	On a telephony cluster: set the call state or Do Not Disturb of a line. _LINE_ may be a user
+	or a device.
 
 *oauth keys*, *oauth rotate* [--revoke], *oauth revoke* _USER_ [--client _CLIENT_]
 	List the token keys, make new ones, or revoke a user's tokens.

@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect
 from server import PORTS, ROOT
+from sip import Agent
 from wire import CLIENT, Wire
 
 
@@ -43,8 +44,8 @@ def environment():
     return dict(re.findall(r"export (\w+)=(\S*)", demo("env")))
 
 
-def sign_in(user, address="127.0.1.1"):
-    wire = Wire(DemoServer(address), is_direct=True, domain="demo.example")
+def sign_in(user, address="127.0.1.1", domain="demo.example"):
+    wire = Wire(DemoServer(address), is_direct=True, domain=domain)
     wire.login(user, "demo")
     wire.bind()
     wire.send("<presence/>")
@@ -131,6 +132,20 @@ def walk():
         expect(step in text, step, text)
     expect("succeeded: frank@eu.demo.example" in demo("login", "frank@eu.demo.example"), "frank")
     expect("no cluster is the home of mallory" in demo("login", "mallory", code=1), "mallory")
+
+    expect("signed out" in demo("call", "erin", "on"), "no word about the hidden state")
+    frank = sign_in("frank", domain="eu.demo.example")
+    erin = sign_in("erin", domain="corp.demo.example")
+    phone = frank.until(lambda e: e.findtext(CLIENT + "status") == "On the phone").get("from")
+    expect(phone.startswith("erin@corp.demo.example"), phone)
+    expect("signed out" not in demo("call", "erin", "off"), "erin is signed in")
+    frank.until(lambda e: e.get("from") == phone and e.find(CLIENT + "status") is None)
+    erin.leave()
+    frank.leave()
+    expect("no line" in demo("call", "alice", "on", code=1), "alice has a phone")
+    with Agent(DemoServer(), "alice@demo.example", password="demo", address="127.0.0.1") as agent:
+        agent.request("REGISTER", "sip:demo.example", {"To": "<sip:alice@demo.example>"}, status=200)
+        expect(agent.challenge, "127.0.0.1 is a trusted trunk")
 
     chat = Chat("alice")
     chat.wait("logged in at n1")
