@@ -15,12 +15,5 @@ bool phone_setup_check_order(struct object_edit *edit);
  * dropped. */
 bool phone_setup_stage(struct object_edit *edit);
 
-/* Creates or updates the publish trunk to this cluster's nodes, by AXL. done gets one sentence
- * for the administrator; it is called exactly once. The call's arena holds the work. */
-typedef void (*phone_setup_done_fn)(const char *notice, void *arg);
-void phone_setup_remote_trunk(struct rpc_call *call,
-                              const Presenced__Admin__V1__TelephonyCluster *cluster,
-                              phone_setup_done_fn done, void *arg);
-
 /* PhonePresenceService/Readdress. */
 void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *request);

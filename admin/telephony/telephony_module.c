@@ -7,6 +7,7 @@
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/object/object_rpc.h"
+#include "admin/phone/phone_remote_trunk.h"
 #include "admin/phone/phone_setup.h"
 #include "admin/telephony/service_profile.h"
 #include "admin/telephony/telephony_audit.h"
@@ -91,7 +92,7 @@ static void telephony_synced(const struct object_error *error, void *arg)
         strbuf_printf(&notice, "%s%s%s", now->status, now->reason[0] ? ": " : "", now->reason);
     edit->notice = arena_text(edit->arena, strbuf_span(&notice));
     if (c->has_phone_presence)
-        phone_setup_remote_trunk(c->call, asked, telephony_trunk_set_up, c);
+        phone_remote_trunk_set_up(c->call, asked, telephony_trunk_set_up, c);
     else
         object_rpc_reply(c->call, edit);
 }

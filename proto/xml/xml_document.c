@@ -146,10 +146,10 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
         *ret_error = "the document is too large";
         return ERR_TOO_BIG;
     }
-    struct document_parser p = {
-        .expat = parser ? parser->expat : XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR),
-        .arena = arena,
-        .depth_max = depth_max};
+    struct document_parser p = {.expat = parser ? parser->expat
+                                                : XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR),
+                                .arena = arena,
+                                .depth_max = depth_max};
     if (!p.expat)
         abort();
     if (parser)

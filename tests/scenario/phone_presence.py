@@ -276,9 +276,10 @@ def t19_phone_state_needs_the_flag_and_a_signed_in_user():
             watcher.sees("erin", "On the phone")
         watcher.sees("erin", "offline")
         set_line("erin", "idle")
-        telephony().ctl("enduser", "update", "frank", "--publish-phone-presence=false", "--im-enabled")
+        update = functools.partial(telephony().ctl, "enduser", "update", "frank")
+        update("--publish-phone-presence=false", "--im-enabled")
         watcher.sees("frank", "available")
-        telephony().ctl("enduser", "update", "frank", "--publish-phone-presence", "--im-enabled=false")
+        update("--publish-phone-presence", "--im-enabled=false")
         watcher.sees("frank", "On the phone")
         set_line(1002, "idle")
         watcher.sees("frank", "available")
@@ -504,6 +505,31 @@ def phone_state_survives_failures():
         node.wait_clients()
     with Watcher() as watcher, online("frank"):
         watcher.sees("frank", "On the phone")
+
+
+@case
+def a_new_telephony_leader_publishes():
+    cluster, first = site()
+    others = [
+        started.enter_context(contextlib.closing(Telephony(name, pki=first.pki)))
+        for name in ("t2", "t3")
+    ]
+    for node in others:
+        node.join(first)
+        central().insist("acl", "add", node.address)
+    sources = (f"--other-address={node.address}" for node in others)
+    central().ctl("gateway", "update", "t1", "--subscribe=false", "--transport=udp", *sources)
+    point_trunk("udp", *cluster.nodes)
+    nodes = Cluster(0)
+    nodes.nodes = [first, *others]
+    nodes.wait_well()
+    wait_for("three voters", lambda: " standby " not in first.ctl("cluster", "status").stdout, 60)
+    with Watcher() as watcher, online("frank"):
+        others[0].insist("line", "state", "frank", "busy")
+        watcher.sees("frank", "On the phone")
+        nodes.leader().kill()
+        nodes.leader().insist("line", "state", "frank", "idle")
+        watcher.sees("frank", "available")
 
 
 if __name__ == "__main__":

@@ -5,9 +5,9 @@
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
 
-int body_xml_parse(struct xml_document_parser *parser, struct span body, const char *name,
-                   const char *ns, struct arena *arena, struct xml_node **ret_root,
-                   const char **ret_error)
+int body_xml_root(struct xml_document_parser *parser, struct span body, const char *name,
+                  const char *ns, struct arena *arena, struct xml_node **ret_root,
+                  const char **ret_error)
 {
     CLEANUP(strbuf_done) struct strbuf error = {0};
 

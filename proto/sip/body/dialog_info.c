@@ -28,8 +28,8 @@ int dialog_info_parse(struct xml_document_parser *parser, struct span body, stru
     struct xml_node *root = NULL;
 
     *ret_info = (struct dialog_info){.entity = SPAN("")};
-    const int rc = body_xml_parse(parser, body, "dialog-info", DIALOG_INFO_NS, arena, &root,
-                                  &ret_info->error);
+    const int rc = body_xml_root(parser, body, "dialog-info", DIALOG_INFO_NS, arena, &root,
+                                 &ret_info->error);
     if (rc < 0)
         return rc;
     const struct xml_node *first = xml_node_child(root, "dialog", DIALOG_INFO_NS);

@@ -8,7 +8,7 @@ int iscomposing_parse(struct xml_document_parser *parser, struct span body, stru
 {
     struct xml_node *root = NULL;
     const int rc =
-        body_xml_parse(parser, body, "isComposing", ISCOMPOSING_NS, arena, &root, ret_error);
+        body_xml_root(parser, body, "isComposing", ISCOMPOSING_NS, arena, &root, ret_error);
     if (rc < 0)
         return rc;
     const struct xml_node *state = xml_node_child(root, "state", ISCOMPOSING_NS);

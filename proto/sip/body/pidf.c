@@ -98,9 +98,15 @@ static bool pidf_is(const struct xml_node *element, const char *name, uint32_t s
     return span_is(element->name, name) && (pidf_lookup(pidf_spaces, element->ns) & spaces);
 }
 
-#define PIDF_CHILDREN(child, parent)                                                           \
-    for (const struct xml_node *child = xml_node_child(parent, NULL, NULL); child;             \
-         (child) = xml_node_next(child, NULL, NULL))
+static const struct xml_node *pidf_first(const struct xml_node *parent)
+{
+    return xml_node_child(parent, NULL, NULL);
+}
+
+static const struct xml_node *pidf_next(const struct xml_node *element)
+{
+    return xml_node_next(element, NULL, NULL);
+}
 
 /* ---- Values ----------------------------------------------------------------------------- */
 
@@ -143,8 +149,8 @@ static void pidf_read_note(const struct xml_node *note, struct presence_state_tu
 
 static void pidf_read_activities(const struct xml_node *activities, struct pidf_part *part)
 {
-    PIDF_CHILDREN(child, activities)
-    {
+    for (const struct xml_node *child = pidf_first(activities); child;
+         child = pidf_next(child)) {
         if (pidf_lookup(pidf_spaces, child->ns) != SPACE_RPID)
             continue;
         if (span_is(child->name, "note") || span_is(child->name, "other"))
@@ -160,8 +166,7 @@ static void pidf_read_activities(const struct xml_node *activities, struct pidf_
 
 static void pidf_read_capabilities(const struct xml_node *servcaps, struct pidf_part *part)
 {
-    PIDF_CHILDREN(child, servcaps)
-    {
+    for (const struct xml_node *child = pidf_first(servcaps); child; child = pidf_next(child)) {
         const struct span value = body_xml_text(child);
         if (pidf_lookup(pidf_spaces, child->ns) == SPACE_CAPS &&
             (span_is(value, "true") || span_is(value, "1")))
@@ -207,14 +212,13 @@ static void pidf_read_element(const struct xml_node *element, struct pidf_part *
 
 static void pidf_read_part(const struct xml_node *element, struct pidf_part *part)
 {
-    PIDF_CHILDREN(child, element)
-    {
+    for (const struct xml_node *child = pidf_first(element); child; child = pidf_next(child)) {
         if (!pidf_is(child, "status", SPACE_PIDF | SPACE_MODEL | SPACE_RPID)) {
             pidf_read_element(child, part);
             continue;
         }
-        PIDF_CHILDREN(inner, child)
-        {
+        for (const struct xml_node *inner = pidf_first(child); inner;
+             inner = pidf_next(inner)) {
             pidf_read_element(inner, part);
         }
     }
@@ -262,11 +266,10 @@ int pidf_parse(struct xml_document_parser *parser, struct span body, struct aren
 
     *ret_document = (struct pidf_document){.entity = SPAN("")};
     const int rc =
-        body_xml_parse(parser, body, "presence", PIDF_NS, arena, &root, &ret_document->error);
+        body_xml_root(parser, body, "presence", PIDF_NS, arena, &root, &ret_document->error);
     if (rc < 0)
         return rc;
-    PIDF_CHILDREN(child, root)
-    {
+    for (const struct xml_node *child = pidf_first(root); child; child = pidf_next(child)) {
         if (pidf_is(child, "tuple", SPACE_PIDF) && count < PRESENCE_STATE_TUPLES_MAX) {
             parts[count] = (struct pidf_part){.tuple.id = pidf_tuple_id(child)};
             pidf_read_part(child, &parts[count++]);

@@ -31,8 +31,8 @@ int resource_lists_parse(struct xml_document_parser *parser, struct span body,
     size_t depth = 0;
 
     *ret_lists = (struct resource_lists){0};
-    int rc = body_xml_parse(parser, body, "resource-lists", RESOURCE_LISTS_NS, arena, &root,
-                            &ret_lists->error);
+    int rc = body_xml_root(parser, body, "resource-lists", RESOURCE_LISTS_NS, arena, &root,
+                           &ret_lists->error);
     if (rc < 0)
         return rc;
     ret_lists->entries =

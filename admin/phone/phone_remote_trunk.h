@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Creates or updates, by AXL, a telephony cluster's publish trunk to the nodes of this cluster.
+ * Threads: the admin loop. */
+#pragma once
+
+#include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_call.h"
+
+/* notice: one sentence for the administrator, borrowed. */
+typedef void (*phone_remote_trunk_done_fn)(const char *notice, void *arg);
+
+/* done is called exactly once, possibly before this returns. The call's arena holds the work.
+ */
+void phone_remote_trunk_set_up(struct rpc_call *call,
+                               const Presenced__Admin__V1__TelephonyCluster *cluster,
+                               phone_remote_trunk_done_fn done, void *arg);
