@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "admin/core/admin_api.h"
+#include "admin/http/rest_call.h"
+#include "admin/http/rest_openapi.h"
 #include "admin/system/admin_health.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
@@ -76,7 +78,8 @@ static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
 {
     const struct httpmsg *m = &x->request;
     if (!span_is(m->method, "GET") && !span_is(m->method, "HEAD"))
-        httpmsg_answer(x, 405, "text/plain", SPAN("GET only\n"));
+        httpmsg_answer(x, 405, "text/plain",
+                       SPAN("this path takes only GET; the API is under /v1/\n"));
     else if (span_is(m->path, "/livez"))
         httpmsg_answer(x, 200, "text/plain", SPAN("ok\n"));
     else if (span_is(m->path, "/readyz") || span_is(m->path, "/healthz"))
@@ -85,8 +88,16 @@ static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
         conn_answer_health(conn, x, span_from(m->path, sizeof("/readyz/") - 1));
     else if (span_is(m->path, "/metrics"))
         conn_answer_metrics(conn, x);
+    else if (span_is(m->path, "/openapi.json"))
+        rest_openapi_answer(x, conn->home->host->table, &conn->home->openapi);
     else
         httpmsg_answer(x, 404, "text/plain", SPAN("not found\n"));
+}
+
+static bool conn_is_grpc(const struct httpmsg *m)
+{
+    return !rest_call_has_path(m) &&
+           span_has_prefix(httpmsg_find(m, "content-type"), SPAN("application/grpc"));
 }
 
 static void conn_requested(struct http_exchange *x, void *arg)
@@ -94,16 +105,36 @@ static void conn_requested(struct http_exchange *x, void *arg)
     struct admin_conn *conn = arg;
     conn->had_request = true;
     x->user = NULL;
-    if (span_has_prefix(httpmsg_find(&x->request, "content-type"), SPAN("application/grpc")))
+    if (conn_is_grpc(&x->request))
         rpc_call_begin(conn->home->host, &conn->caller, x);
+    else if (rest_call_has_path(&x->request))
+        rest_call_begin(conn->home->host, &conn->caller, x);
     else
         conn_answer_plain(conn, x);
+}
+
+static bool conn_request_opened(struct http_exchange *x, void *arg)
+{
+    struct admin_conn *conn = arg;
+    const bool is_stream = x->version == 20 && conn_is_grpc(&x->request) &&
+                           rpc_call_open(conn->home->host, &conn->caller, x);
+    conn->had_request = conn->had_request || is_stream;
+    return is_stream;
+}
+
+static void conn_request_received(struct http_exchange *x, struct span bytes, void *arg)
+{
+    (void)arg;
+    rpc_call_received(x, bytes);
 }
 
 static void conn_cancelled(struct http_exchange *x, void *arg)
 {
     (void)arg;
-    rpc_call_cancelled(x);
+    if (rest_call_has_path(&x->request))
+        rest_call_cancelled(x);
+    else
+        rpc_call_cancelled(x);
 }
 
 /* ---- The stream ----------------------------------------------------------------------- */
@@ -117,6 +148,8 @@ static void conn_wrote(void *arg)
 static void conn_start_http(struct admin_conn *conn, struct span alpn)
 {
     const struct httpmsg_events events = {.requested = conn_requested,
+                                          .opened = conn_request_opened,
+                                          .received = conn_request_received,
                                           .cancelled = conn_cancelled,
                                           .wrote = conn_wrote,
                                           .arg = conn};

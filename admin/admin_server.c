@@ -365,6 +365,7 @@ void admin_server_free(struct admin_server *s)
     admin_metrics_free(s->metrics);
     tlsctx_free(s->tls);
     loop_free(s->loop);
+    strbuf_done(&s->home.openapi);
     free(s->totals);
     arena_done(&s->methods);
     free(s);

@@ -16,7 +16,22 @@ foreach(file ${proto_files})
         DEPENDS ${proto_root}/${file} WORKING_DIRECTORY ${proto_root} VERBATIM)
     list(APPEND proto_sources ${proto_out}/${stem}.c)
 endforeach()
-add_library(protos STATIC ${proto_sources})
+
+# The admin API's HTTP routes, OpenAPI document and descriptors (proto/rpc/rpc_api.h).
+find_program(PROTOC protoc REQUIRED)
+set(api_files ${proto_files})
+list(FILTER api_files INCLUDE REGEX "^(presenced/admin|grpc/health)/")
+list(TRANSFORM api_files PREPEND ${proto_root}/ OUTPUT_VARIABLE api_paths)
+set(api_script ${PROJECT_SOURCE_DIR}/deploy/cmake/api_tables.py)
+add_custom_command(
+    OUTPUT ${proto_out}/api_tables.c
+    COMMAND ${PROTOC} --descriptor_set_out=${proto_out}/api.pb --include_imports
+            --include_source_info -I${proto_root} -I/usr/include ${api_files}
+    COMMAND /usr/bin/python3 -B ${api_script} ${proto_out}/api.pb ${proto_out}/api_tables.c
+    DEPENDS ${api_paths} ${api_script} WORKING_DIRECTORY ${proto_root} VERBATIM)
+
+add_library(protos STATIC ${proto_sources} ${proto_out}/api_tables.c)
+target_include_directories(protos PRIVATE ${PROJECT_SOURCE_DIR})
 target_include_directories(protos SYSTEM PUBLIC ${proto_out})
 target_link_libraries(protos PUBLIC PkgConfig::PROTOBUF_C)
 target_compile_options(protos PRIVATE -w)

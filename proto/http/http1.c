@@ -37,6 +37,7 @@ struct http1 {
     bool is_value; /* the last of name and value to grow */
     int answer_status;
     bool is_streamed; /* its head is out already, with the length that the handler named */
+    bool is_chunked;  /* the same without a length: the handler asked for chunks */
     struct strbuf answer_head, answer_body;
 };
 
@@ -209,17 +210,19 @@ static void http1_head(struct http_exchange *x, int status, const struct httpmsg
     struct http1 *h = http1_of(x);
     struct span length = SPAN_NONE;
     h->answer_status = status;
+    h->is_chunked = false;
     for (size_t i = 0; i < count; i++) {
         if (span_is(fields[i].name, "content-length")) {
             length = fields[i].value;
             continue;
         }
+        h->is_chunked = h->is_chunked || span_is(fields[i].name, "transfer-encoding");
         strbuf_add(&h->answer_head, fields[i].name);
         strbuf_add(&h->answer_head, SPAN(": "));
         strbuf_add(&h->answer_head, fields[i].value);
         strbuf_add(&h->answer_head, SPAN("\r\n"));
     }
-    h->is_streamed = length.size > 0;
+    h->is_streamed = length.size > 0 || h->is_chunked;
     if (h->is_streamed)
         http1_write_head(h, length);
 }
@@ -227,10 +230,17 @@ static void http1_head(struct http_exchange *x, int status, const struct httpmsg
 static void http1_body(struct http_exchange *x, struct span bytes)
 {
     struct http1 *h = http1_of(x);
-    if (!h->is_streamed)
+    if (!h->is_streamed) {
         strbuf_add(&h->answer_body, bytes);
-    else if (!span_is(x->request.method, "HEAD"))
+    } else if (h->is_chunked && bytes.size) {
+        strbuf_printf(&h->out, "%zx\r\n", bytes.size);
         strbuf_add(&h->out, bytes);
+        strbuf_add(&h->out, SPAN("\r\n"));
+        if (!h->is_receiving)
+            h->events.wrote(h->events.arg);
+    } else if (!span_is(x->request.method, "HEAD")) {
+        strbuf_add(&h->out, bytes);
+    }
 }
 
 /* Returns what follows the answer. */
@@ -243,6 +253,8 @@ static enum http1_phase http1_write_answer(struct http1 *h)
         http1_write_head(h, span_text(length));
     if (length[0] && !span_is(h->exchange.request.method, "HEAD"))
         strbuf_add(&h->out, strbuf_span(&h->answer_body));
+    if (h->is_chunked)
+        strbuf_add(&h->out, SPAN("0\r\n\r\n"));
     if (h->answer_status == 101)
         return PHASE_SWITCHED;
     return h->is_keep_alive ? PHASE_HEAD : PHASE_DONE;

@@ -11,7 +11,8 @@
  * answers 101 ignores upgrades.
  *
  * If the handler sets Content-Length, the response is streamed and the handler must have the
- * output fetched; other responses are buffered first. */
+ * output fetched. With `transfer-encoding: chunked` each part is sent at once. Other responses
+ * are buffered first. */
 #pragma once
 
 #include <stdbool.h>

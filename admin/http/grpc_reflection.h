@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* gRPC server reflection, v1 and v1alpha, for the services of rpc_api.h.
+ * Threads: the admin loop. */
+#pragma once
+
+#include "admin/admin_module.h"
+
+extern const struct admin_module grpc_reflection_module;

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/http/rest_call.h"
+
+#include <stdlib.h>
+
+#include "admin/http/rest_request.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/mem.h"
+#include "proto/rpc/object/object_kind.h"
+#include "proto/rpc/rpc_json.h"
+#include "proto/rpc/rpc_json_input.h"
+#include "proto/rpc/rpc_message.h"
+
+/* rpc_call_begin() reads the request before the handler runs, and nothing of it afterwards, so
+ * the call may be freed by an answer from within it. */
+struct rest_call {
+    struct http_exchange inner; /* first: what the gRPC layer sees */
+    struct http_exchange *outer;
+    const struct rpc_method *method;
+    struct rest_request request;
+    json_t *answer; /* of a unary method */
+    bool is_events; /* server-sent events */
+};
+
+static void rest_call_free(struct rest_call *c)
+{
+    httpmsg_done(&c->inner.request);
+    rest_request_done(&c->request);
+    json_decref(c->answer);
+    free(c);
+}
+
+/* ---- Answers ---------------------------------------------------------------------------- */
+
+/* An empty secret would clear the stored one if the client sent the object back. */
+static void rest_call_omit_secrets(json_t *object, const struct object_kind *kind)
+{
+    for (void *at = json_object_iter(object), *next = NULL; at; at = next) {
+        const char *key = json_object_iter_key(at);
+        const struct object_field *rules = object_kind_field(
+            kind, span_text(rpc_json_input_field(kind->type, span_text(key))->name));
+        next = json_object_iter_next(object, at);
+        if (rules && (rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD | OBJECT_INPUT_ONLY)))
+            (void)json_object_del(object, key);
+    }
+}
+
+static json_t *rest_call_document(const struct rest_call *c, struct span bytes)
+{
+    const ProtobufCMessageDescriptor *type = c->method->out;
+    ProtobufCMessage *message =
+        protobuf_c_message_unpack(type, NULL, bytes.size, (const uint8_t *)bytes.ptr);
+    if (!message)
+        abort(); /* this process has just packed it */
+    json_t *document = rpc_json_of(message), *list = json_object_get(document, "objects");
+    protobuf_c_message_free_unpacked(message, NULL);
+    const struct object_kind *kind =
+        rest_request_kind(list ? type->fields[0].descriptor : type);
+    if (kind && !list)
+        rest_call_omit_secrets(document, kind);
+    for (size_t i = 0; kind && i < json_array_size(list); i++)
+        rest_call_omit_secrets(json_array_get(list, i), kind);
+    return document;
+}
+
+/* Cuts a page out of the first list. The token is a position. */
+static void rest_call_slice(const struct rest_request *r, json_t *document)
+{
+    void *at = json_object_iter(document);
+    while (at && !json_is_array(json_object_iter_value(at)))
+        at = json_object_iter_next(document, at);
+    const json_t *all = json_object_iter_value(at);
+    json_t *page = json_array();
+    size_t next = r->page_start;
+    for (;
+         next < json_array_size(all) && (!r->page_size || next - r->page_start < r->page_size);
+         next++)
+        (void)json_array_append(page, json_array_get(all, next));
+    json_t *token = next < json_array_size(all) ? json_sprintf("%zu", next) : json_string("");
+    (void)json_object_iter_set_new(document, at, page);
+    (void)json_object_set_new(document, "nextPageToken", token);
+}
+
+/* event: the name of a server-sent event, or NULL. */
+static void rest_call_stream(struct rest_call *c, const json_t *document, const char *event)
+{
+    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+    CLEANUP(strbuf_done) struct strbuf line = {0};
+    const char *id = json_string_value(json_object_get(document, "eventId"));
+    const struct httpmsg_field fields[] = {
+        {SPAN("content-type"),
+         span_text(c->is_events ? "text/event-stream" : "application/x-ndjson")},
+        {SPAN("cache-control"), SPAN("no-store")},
+        {SPAN("transfer-encoding"), SPAN("chunked")}};
+    if (!c->outer->is_head_sent)
+        httpmsg_head(c->outer, 200, fields, c->outer->version == 11 ? 3 : 2);
+    if (c->is_events && event)
+        strbuf_printf(&line, "event: %s\n", event);
+    if (c->is_events && id && id[0] && !strpbrk(id, "\r\n"))
+        strbuf_printf(&line, "id: %s\n", id);
+    strbuf_printf(&line, c->is_events ? "data: %s\n\n" : "%s\n", text);
+    httpmsg_body(c->outer, strbuf_span(&line));
+}
+
+static void rest_call_head(struct http_exchange *x, int status,
+                           const struct httpmsg_field *fields, size_t count)
+{
+    (void)x, (void)status, (void)fields, (void)count;
+}
+
+/* rpc_call_send() writes one whole frame. */
+static void rest_call_body(struct http_exchange *x, struct span frame)
+{
+    struct rest_call *c = (struct rest_call *)x;
+    json_t *document = rest_call_document(c, span_from(frame, RPC_FRAME_PREFIX_SIZE));
+    if (c->method->kind == RPC_KIND_UNARY) {
+        c->answer = document;
+        return;
+    }
+    rest_call_stream(c, document, NULL);
+    json_decref(document);
+}
+
+static void rest_call_succeed(struct rest_call *c)
+{
+    CLEANUP(strbuf_done) struct strbuf version = {0};
+    const char *text = json_string_value(json_object_get(c->answer, "version"));
+    const bool has_version = text && rest_request_kind(c->method->out);
+    if (c->request.route->is_sliced)
+        rest_call_slice(&c->request, c->answer);
+    strbuf_printf(&version, "\"%s\"", has_version ? text : "");
+    const struct httpmsg_field etag = {SPAN("etag"), strbuf_span(&version)};
+    rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
+}
+
+static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+                          size_t count)
+{
+    struct rest_call *c = (struct rest_call *)x;
+    CLEANUP(strbuf_done) struct strbuf detail = {0}, hint = {0};
+    uint32_t code = RPC_STATUS_UNKNOWN;
+    for (size_t i = 0; i < count; i++) {
+        if (span_is(trailers[i].name, "grpc-status"))
+            (void)decimal_u32(trailers[i].value, &code);
+        else
+            rpc_status_unescape(span_is(trailers[i].name, "grpc-message") ? &detail : &hint,
+                                trailers[i].value);
+    }
+    const struct rest_problem problem = {
+        .code = (enum rpc_status)code, .detail = strbuf_span(&detail).ptr, .hint = hint.data};
+    c->outer->user = NULL;
+    if (c->outer->is_head_sent) {
+        json_t *error = json_pack("{so}", "error", rest_problem_document(&problem));
+        if (code != RPC_STATUS_OK)
+            rest_call_stream(c, error, "problem");
+        json_decref(error);
+        httpmsg_end(c->outer, NULL, 0);
+    } else if (code != RPC_STATUS_OK) {
+        rest_problem_answer(c->outer, &problem);
+    } else if (c->answer) {
+        rest_call_succeed(c);
+    } else { /* a stream without messages */
+        httpmsg_answer(c->outer, 200, "application/x-ndjson", SPAN(""));
+    }
+    rest_call_free(c);
+}
+
+static void rest_call_reset(struct http_exchange *x)
+{
+    rest_call_end(x, NULL, 0);
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+bool rest_call_has_path(const struct httpmsg *m)
+{
+    return span_has_prefix(m->path, SPAN("/v1/"));
+}
+
+/* A browser adds its certificate or cookie to another site's request too. */
+static bool rest_call_is_cross_site(const struct httpmsg *m)
+{
+    const struct span origin = httpmsg_find(m, "origin"),
+                      site = httpmsg_find(m, "sec-fetch-site");
+    struct span host = httpmsg_find(m, ":authority");
+    if (site.size)
+        return !span_is(site, "same-origin") && !span_is(site, "none");
+    host = host.size ? host : httpmsg_find(m, "host");
+    return origin.size && !span_equal(span_from(origin, span_index(origin, ':') + 3), host);
+}
+
+static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
+                              const struct rpc_caller *caller)
+{
+    const struct httpmsg *m = &c->outer->request;
+    struct rest_request *r = &c->request;
+    if (rest_call_is_cross_site(m)) {
+        r->problem = (struct rest_problem){.code = RPC_STATUS_PERMISSION_DENIED,
+                                           .detail = "requests from other sites are refused"};
+        return false;
+    }
+    if (!rest_request_route(r, m))
+        return false;
+    c->method = rpc_table_find(host->table, span_text(r->route->method));
+    if (!c->method || (c->method->kind != RPC_KIND_UNARY &&
+                       (span_is(m->method, "HEAD") || c->outer->version == 10))) {
+        r->problem = (struct rest_problem){
+            .code = RPC_STATUS_FAILED_PRECONDITION,
+            .detail = c->method ? "a stream needs GET, and HTTP/1.1 or later"
+                                : "this node does not serve that method"};
+        return false;
+    }
+    /* The gRPC layer refuses a caller without the role, whatever the request says. */
+    return caller->role < c->method->role || rest_request_read(r, m, c->method);
+}
+
+void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
+                     struct http_exchange *x)
+{
+    static const struct http_exchange_ops ops = {.head = rest_call_head,
+                                                 .body = rest_call_body,
+                                                 .end = rest_call_end,
+                                                 .reset = rest_call_reset};
+    static const char *const passed[] = {"presenced-consistent", "last-event-id",
+                                         "grpc-timeout"};
+    const struct span accept = httpmsg_find(&x->request, "accept");
+    struct rest_call *c = mem_zeroed(1, sizeof(*c));
+    struct httpmsg *m = &c->inner.request;
+    c->inner = (struct http_exchange){.ops = &ops, .version = 20};
+    c->outer = x;
+    c->is_events = accept.size && memmem(accept.ptr, accept.size, "text/event-stream", 17);
+    if (!rest_call_prepare(c, host, caller)) {
+        rest_problem_answer(x, &c->request.problem);
+        rest_call_free(c);
+        return;
+    }
+    m->method = SPAN("POST");
+    (void)httpmsg_set_target(m, span_text(c->method->path));
+    (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
+    (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
+    if (c->request.is_consistent)
+        (void)httpmsg_add(m, SPAN("presenced-consistent"), SPAN("1"));
+    for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+        if (httpmsg_find(&x->request, passed[i]).size)
+            (void)httpmsg_add(m, span_text(passed[i]), httpmsg_find(&x->request, passed[i]));
+    strbuf_add_byte(&m->body, 0);
+    strbuf_add_u32be(&m->body, (uint32_t)c->request.message.size);
+    strbuf_add(&m->body, strbuf_span(&c->request.message));
+    x->user = c;
+    rpc_call_begin(host, caller, &c->inner);
+}
+
+void rest_call_cancelled(struct http_exchange *x)
+{
+    struct rest_call *c = STEAL(x->user);
+    if (!c)
+        return;
+    rpc_call_cancelled(&c->inner);
+    rest_call_free(c);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Serves the routes under /v1/ by calling their gRPC methods in process, so roles, limits and
+ * the audit trail are the same for both.
+ *
+ * A streaming method answers with one JSON document a line, or with server-sent events if the
+ * client accepts text/event-stream.
+ *
+ * Threads: the admin loop. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "proto/rpc/rpc_call.h"
+
+bool rest_call_has_path(const struct httpmsg *m);
+
+/* The answer may be there when this returns. */
+void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
+                     struct http_exchange *x);
+
+/* From httpmsg_events.cancelled. */
+void rest_call_cancelled(struct http_exchange *x);

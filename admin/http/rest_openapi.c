@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/http/rest_openapi.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "proto/rpc/object/object_kind.h"
+#include "proto/rpc/rpc_api.h"
+#include "proto/rpc/rpc_json_input.h"
+
+static void rest_openapi_set(json_t *object, const char *key, json_t *value)
+{
+    (void)json_object_set_new(object, key, value);
+}
+
+static void rest_openapi_add_roles(json_t *paths, const struct rpc_table *table)
+{
+    for (void *at = json_object_iter(paths); at; at = json_object_iter_next(paths, at)) {
+        json_t *verbs = json_object_iter_value(at);
+        for (void *v = json_object_iter(verbs); v; v = json_object_iter_next(verbs, v)) {
+            json_t *operation = json_object_iter_value(v);
+            const struct rpc_method *method = rpc_table_find(
+                table,
+                span_text(json_string_value(json_object_get(operation, "x-grpc-method"))));
+            if (method)
+                rest_openapi_set(operation, "x-role",
+                                 json_string(rpc_table_role_name(method->role)));
+            if (method && method->role == RPC_ROLE_ANYONE)
+                rest_openapi_set(operation, "security", json_array());
+        }
+    }
+}
+
+/* "/v1/domains": the route of List, or of a singleton's Get. */
+static json_t *rest_openapi_collection(const struct object_kind *kind)
+{
+    CLEANUP(strbuf_done) struct strbuf method = {0};
+    strbuf_printf(&method, "/presenced.admin.v1.%s/%s", kind->service,
+                  kind->list ? "List" : "Get");
+    for (size_t i = 0; i < rpc_api.route_count; i++)
+        if (strcmp(rpc_api.routes[i].method, method.data) == 0)
+            return json_string(rpc_api.routes[i].path);
+    return json_null();
+}
+
+static json_t *rest_openapi_choices(const struct object_field *field)
+{
+    json_t *choices = json_array();
+    for (struct span rest = span_text(field->choices); rest.size;) {
+        const struct span choice = span_first(rest, span_index(rest, '|'));
+        (void)json_array_append_new(choices, json_stringn(choice.ptr, choice.size));
+        rest = span_from(rest, choice.size + 1);
+    }
+    return choices;
+}
+
+static json_t *rest_openapi_default(const struct object_field *field, ProtobufCType type)
+{
+    if (type == PROTOBUF_C_TYPE_BOOL)
+        return json_boolean(strcmp(field->fallback, "true") == 0);
+    return type == PROTOBUF_C_TYPE_UINT32 ? json_integer(strtoll(field->fallback, NULL, 10))
+                                          : json_string(field->fallback);
+}
+
+/* Limits are extensions, because a response has empty values for what is not set. */
+static void rest_openapi_add_rules(json_t *schema, const struct object_field *field,
+                                   const ProtobufCFieldDescriptor *descriptor)
+{
+    static const struct {
+        unsigned flags;
+        const char *key;
+    } marks[] = {{OBJECT_REQUIRED, "x-required"},
+                 {OBJECT_SECRET | OBJECT_PASSWORD, "x-secret"},
+                 {OBJECT_SECRET | OBJECT_PASSWORD | OBJECT_INPUT_ONLY, "writeOnly"},
+                 {OBJECT_READ_ONLY, "readOnly"},
+                 {OBJECT_CREATE_ONLY, "x-create-only"},
+                 {OBJECT_COLUMN, "x-column"},
+                 {OBJECT_FILE, "x-multiline"},
+                 {OBJECT_TIME, "x-time"}};
+    const struct object_kind *other = field->refers ? object_kind_by_id(field->refers) : NULL;
+    const bool is_list = descriptor->label == PROTOBUF_C_LABEL_REPEATED;
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+        if (field->flags & marks[i].flags)
+            rest_openapi_set(schema, marks[i].key, json_true());
+    if (field->help)
+        rest_openapi_set(schema, "description", json_string(field->help));
+    if (field->choices)
+        rest_openapi_set(schema, "x-choices", rest_openapi_choices(field));
+    if (field->fallback) {
+        json_t *value = rest_openapi_default(field, descriptor->type);
+        rest_openapi_set(schema, "default", is_list ? json_pack("[o]", value) : value);
+    }
+    if (field->min)
+        rest_openapi_set(schema, "x-min", json_integer((json_int_t)field->min));
+    if (field->max)
+        rest_openapi_set(schema, "x-max", json_integer((json_int_t)field->max));
+    if (other && other->noun)
+        rest_openapi_set(schema, "x-refers", rest_openapi_collection(other));
+}
+
+static void rest_openapi_add_kind(json_t *schema, const struct object_kind *kind)
+{
+    json_t *properties = json_object_get(schema, "properties");
+    rest_openapi_set(schema, "x-kind",
+                     json_pack("{ss ss so sb}", "noun", kind->noun, "title", kind->title,
+                               "path", rest_openapi_collection(kind), "singleton",
+                               object_kind_is_singleton(kind)));
+    for (void *at = json_object_iter(properties); at;
+         at = json_object_iter_next(properties, at)) {
+        const ProtobufCFieldDescriptor *descriptor =
+            rpc_json_input_field(kind->type, span_text(json_object_iter_key(at)));
+        const struct object_field *field = object_kind_field(kind, span_text(descriptor->name));
+        if (field)
+            rest_openapi_add_rules(json_object_iter_value(at), field, descriptor);
+        else if (descriptor->id == 2 || descriptor->id == 4) /* uuid and notice */
+            rest_openapi_set(json_object_iter_value(at), "readOnly", json_true());
+    }
+}
+
+void rest_openapi_answer(struct http_exchange *x, const struct rpc_table *table,
+                         struct strbuf *cache)
+{
+    if (cache->size == 0) {
+        json_t *document = json_loadb(rpc_api.openapi.ptr, rpc_api.openapi.size, 0, NULL);
+        json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
+        rest_openapi_add_roles(json_object_get(document, "paths"), table);
+        for (size_t n = 0; object_kind_at(n); n++)
+            if (object_kind_at(n)->noun)
+                rest_openapi_add_kind(
+                    json_object_get(schemas, object_kind_at(n)->type->short_name),
+                    object_kind_at(n));
+        CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+        strbuf_printf(cache, "%s\n", text);
+        json_decref(document);
+    }
+    httpmsg_answer(x, 200, "application/json", strbuf_span(cache));
+}
