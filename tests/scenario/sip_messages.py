@@ -1,0 +1,137 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Messages and subscription requests between SIP and XMPP users."""
+import functools
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect
+from server import DOMAIN, Cluster
+from sip import Agent, set_password
+from wire import CLIENT, show, signed_in
+
+COMPOSING = "{http://jabber.org/protocol/chatstates}composing"
+IS_COMPOSING = "application/im-iscomposing+xml"
+clusters, numbers = [], iter(range(100))
+
+
+@functools.cache
+def nodes():
+    clusters.append(Cluster(3))
+    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(7)))
+    return clusters[0].nodes
+
+
+def pair():
+    """A SIP user on one node, and an XMPP user who is signed in on another."""
+    number = next(numbers)
+    set_password(nodes()[0], f"s{number}")
+    clusters[0].wait_well()
+    return Agent(nodes()[0], f"s{number}"), signed_in(nodes()[1], f"x{number}"), f"x{number}"
+
+
+def jid(agent):
+    return f"{agent.user}@{DOMAIN}"
+
+
+def text_of(request):
+    return request.body if isinstance(request.body, str) else request.body.decode()
+
+
+@case
+def text_crosses_both_ways_and_is_archived():
+    agent, wire, other = pair()
+    agent.register()
+    text = "</body> & 안녕"
+    agent.message(other, text, {"Subject": "Lunch", "Content-Language": "ko", "Call-ID": "a@b"}, 200)
+    got = wire.wait_message(text)
+    expect(got.get("from") == jid(agent) and got.findtext(CLIENT + "subject") == "Lunch" and
+           got.get("{http://www.w3.org/XML/1998/namespace}lang") == "ko", show(got))
+    wire.message(jid(agent), "yes", extra="<thread>a@b</thread><subject>A&#13;&#10;Via: x</subject>")
+    reply = agent.receive("MESSAGE")
+    expect(text_of(reply) == "yes" and reply["Call-ID"] == "a@b" and f"<sip:{other}@" in reply["From"]
+           and len(reply.all("Via")) == 1 and not reply["Date"], reply)
+    expect(len(wire.archive(jid(agent))) == 2, "the archive does not have both")
+
+
+@case
+def typing_crosses_both_ways():
+    agent, wire, other = pair()
+    agent.register()
+    wire.message(jid(agent), "first")  # once it has arrived, every node knows the registration
+    agent.receive("MESSAGE")
+    agent.message(other, "<isComposing xmlns='urn:ietf:params:xml:ns:im-iscomposing'><state>active"
+                  "</state></isComposing>", {"Content-Type": IS_COMPOSING}, 200)
+    wire.until(lambda e: e.find(COMPOSING) is not None)
+    wire.send(f"<message type='chat' to='{jid(agent)}'><composing xmlns='{COMPOSING[1:-10]}'/></message>")
+    typing = agent.receive("MESSAGE")
+    expect(typing["Content-Type"] == IS_COMPOSING and ">active<" in text_of(typing), typing)
+
+
+@case
+def offline_messages_wait_for_a_client_that_takes_them():
+    agent, wire, other = pair()
+    wire.message(jid(agent), "one")
+    wire.message(jid(agent), "two")
+    with Agent(nodes()[0], agent.user) as phone:
+        phone.status_for = lambda request: 405
+        phone.register()
+        phone.receive("MESSAGE")
+    agent.register()
+    first, second = agent.receive("MESSAGE"), agent.receive("MESSAGE")
+    expect([text_of(first), text_of(second)] == ["one", "two"] and first["Date"], first, second)
+    wire.leave()
+    cases.wait_for("202", lambda: agent.message(other, "later").status == 202)
+    wire = signed_in(nodes()[2], other, has_presence=False)
+    wire.send("<presence/>")
+    wire.wait_message("later")
+
+
+@case
+def refusals_reach_the_sender():
+    agent, wire, other = pair()
+    agent.status_for = lambda request: 403 if text_of(request) == "no" else 200
+    agent.register()
+    wire.message(jid(agent), "no")
+    wire.message(jid(agent), "next")
+    agent.receive("MESSAGE", lambda request: text_of(request) == "next")
+    expect("forbidden" in show(wire.until(lambda e: e.get("type") == "error")), "another error")
+    agent.message("nobody", "x", status=404)
+    agent.message("sip:a@elsewhere.test", "x", status=404)
+    agent.message(other, "", status=400)
+    agent.message(other, "<b/>", {"Content-Type": "text/html"}, 415)
+    agent.message(other, "x", {"Content-Type": "text/plain;charset=koi8-r"}, 415)
+    wire.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{jid(agent)}'/></block>", "set")
+    agent.message(other, "x", status=480)
+
+
+@case
+def the_sip_client_answers_a_subscription_request():
+    for status, answer in ((200, "subscribed"), (603, "unsubscribed")):
+        agent, wire, _ = pair()
+        agent.status_for = lambda request: None
+        wire.send(f"<presence type='subscribe' to='{jid(agent)}'/>")
+        agent.register()
+        asked = agent.receive("SUBSCRIBE")
+        agent.answer(asked, status, {"Expires": 600, "Contact": agent.contact})
+        if status == 200:
+            agent.request("NOTIFY", asked["Contact"].strip("<>"), {
+                "From": asked["To"] + ";tag=ua", "To": asked["From"], "Call-ID": asked["Call-ID"],
+                "Event": "presence", "Subscription-State": "active;expires=600",
+                "Contact": agent.contact}, status=200)
+        wire.until(lambda e, answer=answer: e.get("type") == answer)
+
+
+@case
+def another_node_delivers_after_a_failure():
+    agent, wire, _ = pair()
+    agent.register()
+    nodes()[0].kill()
+    wire.message(jid(agent), "still there")
+    expect(text_of(agent.receive("MESSAGE", limit_s=60)) == "still there", "another text")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(lambda: [cluster.close() for cluster in clusters]))
