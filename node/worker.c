@@ -22,6 +22,7 @@
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"
 #include "node/loop_call.h"
+#include "node/peering/peering_service.h"
 #include "node/xmpp/component.h"
 #include "replication/replica.h"
 
@@ -38,6 +39,7 @@ struct worker {
     struct fast_token *tokens;
     struct c2s_service *c2s;
     struct component_service *components;
+    struct peering_service *peering;
     struct redirect signpost;
     struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
     struct hashmap guests;                   /* address bytes -> struct worker_guest */
@@ -265,6 +267,8 @@ static void worker_opened(void *arg)
     w->components = component_service_open(
         &(struct component_config){.loop = w->config.loop, .im = w->config.im}, &c2s.limits);
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
+    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
+        w->peering = peering_service_open(w->config.im, w->config.index, node);
     const struct node_config_listener *const wheres[C2S_DOORS + 1] = {
         [C2S_DOOR_STARTTLS] = &node->listeners.xmpp,
         [C2S_DOOR_TLS] = &node->listeners.xmpps,
@@ -314,7 +318,9 @@ static void worker_closing(void *arg)
     struct worker *w = arg;
     if (w->parts || !w->c2s)
         return; /* told before */
-    w->parts = 3;
+    w->parts = w->peering ? 4 : 3;
+    if (w->peering)
+        peering_service_close(w->peering, worker_part_closed, w);
     for (int i = 0; i <= C2S_DOORS; i++)
         listener_close(w->ports[i].listener);
     im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);
@@ -343,6 +349,7 @@ void worker_free(struct worker *w)
         return;
     credentials_desk_free(w->desk);
     fast_token_free(w->tokens);
+    peering_service_free(w->peering);
     hashmap_done(&w->guests);
     free(w);
 }

@@ -179,6 +179,16 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
                   "uds.require_authentication", "false",
                   "Whether the UDS user search needs a login."),
+    SETTINGS_DURATION(struct cluster_settings, peering_outage_ms, "peering.outage_after", "15s",
+                      "3s", "1m",
+                      "Silence after which the users of a peer cluster are shown as "
+                      "unavailable; use the same value in all peers."),
+    SETTINGS_DURATION(
+        struct cluster_settings, peering_expiry_ms, "peering.expiry", "1d", "1s", "30d",
+        "How long a message waits for an unreachable peer cluster before it bounces."),
+    SETTINGS_U32(struct cluster_settings, peering_queue_max, "peering.queue_max", "100000",
+                 "10", "10000000",
+                 "Maximum items queued for one peer cluster; above it, messages bounce."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "

@@ -114,6 +114,8 @@ struct cluster_settings {
     uint32_t im_address_scheme; /* 0: user-id, 1: directory-uri */
     bool oauth_enabled;
     bool uds_requires_authentication;
+    uint64_t peering_outage_ms, peering_expiry_ms;
+    uint32_t peering_queue_max;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
     uint64_t sip_expires_min_ms, sip_expires_max_ms;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "admin/core/node_yaml.h"
+#include "admin/peering/peer_info.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -73,6 +74,11 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
+    LISTENER_KEYS(peering, "true", "7400", "peer clusters, once peering is set up",
+                  LISTENER_FIRST),
+    SETTINGS_TEXT(struct node_config, peering.advertise, "peering.advertise", "",
+                  "HOST[:PORT] at which peer clusters reach this node, if that is not the "
+                  "listener's address."),
     SETTINGS_CHOICE(struct node_config, log.level, "log.level", "info", levels,
                     "Minimum log level."),
     SETTINGS_CHOICE(struct node_config, log.format, "log.format", "auto", formats,
@@ -141,6 +147,10 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         return "is not a valid node name: use up to 63 of a-z, 0-9 and '-'";
     if (strcmp(key, "domain") == 0 && address_domain(span_text(value), &part, &domain) < 0)
         return "is not a domain";
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (strcmp(key, "peering.advertise") == 0 && value[0] &&
+        !peer_info_parse_address(value, &arena))
+        return "is not HOST, HOST:PORT or [IPV6]:PORT";
     if (size > 8 && strcmp(key + size - 8, ".address") == 0 && !is_ip_address(value))
         return "is not an IP address";
     if (span_has_prefix(span_text(key), SPAN("listeners.services.")))
@@ -161,6 +171,7 @@ static void config_apply_kind(struct node_config *config)
         return;
     config->listeners.xmpp.is_enabled = config->listeners.xmpps.is_enabled = false;
     config->listeners.web.is_enabled = config->listeners.component.is_enabled = false;
+    config->listeners.peering.is_enabled = false;
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;
     if (config->limits.workers == 0)
         config->limits.workers = 1;
@@ -175,10 +186,10 @@ static void config_default_path(char *path, const char *above, const char *name)
 static void config_complete(struct node_config *config)
 {
     struct node_config_listener *public[] = {
-        &config->listeners.xmpp,         &config->listeners.xmpps,
-        &config->listeners.web,          &config->listeners.link,
-        &config->listeners.services,     &config->listeners.profiles,
-        &config->listeners.profiles_http};
+        &config->listeners.xmpp,          &config->listeners.xmpps,
+        &config->listeners.web,           &config->listeners.link,
+        &config->listeners.services,      &config->listeners.profiles,
+        &config->listeners.profiles_http, &config->listeners.peering};
     config_apply_kind(config);
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);

@@ -71,6 +71,7 @@ struct node_config {
         struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
         struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
         struct node_config_listener profiles_http; /* the same without TLS: 6970; off */
+        struct node_config_listener peering;       /* peer clusters, 7400; first of addresses */
         struct node_config_listener sip;           /* UDP and TCP, 5060; address as xmpp */
         struct node_config_listener sips;          /* TLS, 5061; address as xmpp */
     } listeners;
@@ -88,6 +89,9 @@ struct node_config {
     struct {
         bool is_enabled; /* admin_probe.h */
     } probe;
+    struct {
+        char advertise[NODE_CONFIG_DOMAIN_SIZE]; /* optional: HOST[:PORT] */
+    } peering;
 };
 
 /* Reads a file. Returns 0 and a configuration to free with node_config_free(); or ERR_INVALID

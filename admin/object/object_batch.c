@@ -185,6 +185,10 @@ static bool batch_explain_refusal(const struct object_kind *kind, const char *na
         return object_value_fail(error, RPC_STATUS_FAILED_PRECONDITION, hint,
                                  "%s %.150s is in use by %s %.150s", kind->title, name, title,
                                  refusal->key);
+    case STORE__OBJECT_REFUSAL__REASON__HOMED_AT_PEER:
+        return object_value_fail(
+            error, RPC_STATUS_ALREADY_EXISTS, "run presencectl user move there",
+            "peer cluster %.64s is already home to %.150s", refusal->key, name);
     default:
         (void)snprintf(hint, sizeof(hint), "presencectl domain add %.150s", refusal->key);
         return object_value_fail(error, RPC_STATUS_FAILED_PRECONDITION, hint,

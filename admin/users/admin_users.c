@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 enum { PAGE_SIZE_STANDARD = 100, PAGE_SIZE_MAX = 1000 };
@@ -191,6 +192,18 @@ Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
     return row;
 }
 
+/* Fails the call if a peer cluster is home to the user. */
+static bool user_fail_if_remote(struct rpc_call *call, const char *user)
+{
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const Store__PeerRow *peer =
+        read_peer(view, read_peer_home(view, span_text(user)), &call->arena);
+    if (peer)
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "run presencectl user move there",
+                      "peer cluster %s is already home to %s", peer->name, user);
+    return peer != NULL;
+}
+
 static void user_changed(struct rpc_call *call, const Store__Result *result)
 {
     const struct user_change *change = call->user;
@@ -205,8 +218,9 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                       change->name);
         return;
     case STORE__RESULT__OUTCOME__REFUSED:
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "the store refused it: %s",
-                      result->reason);
+        if (!user_fail_if_remote(call, change->name))
+            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                          "the store refused it: %s", result->reason);
         return;
     case STORE__RESULT__OUTCOME__STALE:
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again in a moment",

@@ -9,6 +9,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/sync/session_mirror.h"
@@ -77,6 +78,7 @@ static void im_worker_closed(struct message *m, void *owner)
     hashmap_done(&w->rooms);
     remote_domain_stop(w);
     remote_presence_done(w);
+    remote_peer_done(w);
     room_catchup_log_done(&w->absences);
     live_send_done(&w->outlet);
     live_receive_done(&w->inlet);

@@ -121,11 +121,17 @@ static void h2_consumed(struct http_exchange *x, size_t size)
     h2_session_wrote(t->session);
 }
 
+static size_t h2_queued(struct http_exchange *x)
+{
+    return h2_transfer_queued(&h2_stream_of(x)->output);
+}
+
 static const struct http_exchange_ops h2_ops = {.head = h2_head,
                                                 .body = h2_body,
                                                 .end = h2_end,
                                                 .reset = h2_reset,
-                                                .consumed = h2_consumed};
+                                                .consumed = h2_consumed,
+                                                .queued = h2_queued};
 
 /* ---- What nghttp2 tells --------------------------------------------------------------- */
 

@@ -176,6 +176,11 @@ void httpmsg_consumed(struct http_exchange *x, size_t size)
         x->ops->consumed(x, size);
 }
 
+size_t httpmsg_queued(struct http_exchange *x)
+{
+    return x->ops->queued ? x->ops->queued(x) : 0;
+}
+
 void httpmsg_answer(struct http_exchange *x, int status, const char *content_type,
                     struct span body)
 {

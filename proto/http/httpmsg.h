@@ -72,6 +72,7 @@ struct http_exchange_ops {
     void (*end)(struct http_exchange *x, const struct httpmsg_field *trailers, size_t count);
     void (*reset)(struct http_exchange *x);
     void (*consumed)(struct http_exchange *x, size_t size); /* may be NULL */
+    size_t (*queued)(struct http_exchange *x);              /* may be NULL */
 };
 
 struct http_exchange {
@@ -114,6 +115,9 @@ void httpmsg_abort(struct http_exchange *x);
 
 /* Releases size bytes delivered by received(), so the peer may send as many more. */
 void httpmsg_consumed(struct http_exchange *x, size_t size);
+
+/* HTTP/2: bytes of the answer that wait because the client does not read. */
+size_t httpmsg_queued(struct http_exchange *x);
 
 /* A whole answer at once. */
 void httpmsg_answer(struct http_exchange *x, int status, const char *content_type,

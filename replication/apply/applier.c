@@ -17,6 +17,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
@@ -226,6 +227,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_TEAM_CHANGE:
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
+    case STORE__COMMAND__BODY_PEER_CHANGE:
     case _STORE__COMMAND__BODY__CASE_IS_INT_SIZE:
         break;
     }
@@ -320,6 +322,9 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
         return;
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
         apply_ticket_put(a, c->ticket_key_put);
+        return;
+    case STORE__COMMAND__BODY_PEER_CHANGE:
+        apply_peer_change(a, c->peer_change);
         return;
     case STORE__COMMAND__BODY_STATE_VERDICT: /* commit_batch.c compares */
         return;

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/read/read_peer.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
@@ -395,12 +396,32 @@ struct span apply_default_domain(struct apply *a)
     return a->domain;
 }
 
-bool apply_is_local(struct apply *a, struct span address)
+Store__PeerListRow *apply_peers(struct apply *a)
+{
+    if (a->peers)
+        return a->peers;
+    read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
+    a->peers = apply_get(a, KEYSPACE_MENTIONS, &store__peer_list_row__descriptor);
+    if (!a->peers) {
+        a->peers = arena_zeroed(a->arena, sizeof(*a->peers));
+        store__peer_list_row__init(a->peers);
+    }
+    return a->peers;
+}
+
+uint64_t apply_peer_of(struct apply *a, struct span address)
+{
+    return apply_peers(a)->n_ids > 0 ? routing_peer(a->view, apply_default_domain(a), address)
+                                     : 0;
+}
+
+bool apply_serves(struct apply *a, struct span address)
 {
     const struct span domain = routing_domain(address);
 
     /* The domain of a session's user is served; most commands need no read. */
-    if (a->session && span_equal(domain, routing_domain(span_text(a->session->user))))
+    if (a->session && !a->peer &&
+        span_equal(domain, routing_domain(span_text(a->session->user))))
         return true;
     const int rc = routing_serves(a->view, apply_default_domain(a), domain);
     if (rc < 0)
@@ -408,9 +429,16 @@ bool apply_is_local(struct apply *a, struct span address)
     return rc == 1;
 }
 
+bool apply_is_local(struct apply *a, struct span address)
+{
+    return apply_serves(a, address) && !apply_peer_of(a, address);
+}
+
 enum routing apply_realm(struct apply *a, struct span address)
 {
-    if (apply_is_local(a, address))
+    if (apply_peer_of(a, address))
+        return ROUTING_PEER;
+    if (apply_serves(a, address))
         return ROUTING_OURS;
     const int rc = routing_of(a->view, apply_default_domain(a), address);
     if (rc < 0)

@@ -44,6 +44,8 @@ struct apply {
     Store__Result *result;
     Store__SessionRow *session; /* the requesting session (Origin), or NULL */
     struct span domain;         /* default domain; SPAN_NONE until first used */
+    Store__PeerListRow *peers;  /* NULL until first used */
+    uint64_t peer;              /* the peer cluster that sent the command's item, or 0 */
     uint32_t feed_count;        /* parts of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
     unsigned counted_next; /* next slot to evict */
@@ -131,5 +133,8 @@ struct span apply_bare(struct span address);
 bool apply_is_bare(struct span address);    /* non-empty, short enough, no resource */
 bool apply_is_address(struct span address); /* the same, a resource is fine */
 struct span apply_default_domain(struct apply *a);
-bool apply_is_local(struct apply *a, struct span address); /* of a domain of the cluster */
+bool apply_serves(struct apply *a, struct span address);      /* of a domain of the cluster */
+bool apply_is_local(struct apply *a, struct span address);    /* and not homed at a peer */
+Store__PeerListRow *apply_peers(struct apply *a);             /* never NULL */
+uint64_t apply_peer_of(struct apply *a, struct span address); /* routing_peer() */
 enum routing apply_realm(struct apply *a, struct span address);

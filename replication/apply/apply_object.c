@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_object.h"
 
@@ -190,9 +191,17 @@ static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span 
         refusal->key = row->references[i]->key;
         return false;
     }
-    if (op->account && !apply_is_local(a, key)) {
+    if (op->account && !apply_serves(a, key)) {
         refusal->reason = STORE__OBJECT_REFUSAL__REASON__WRONG_DOMAIN;
         refusal->key = apply_text(a, routing_domain(key));
+        return false;
+    }
+    const uint64_t home =
+        op->account && !op->account->is_im_disabled ? apply_peer_of(a, key) : 0;
+    if (home) {
+        const Store__PeerRow *peer = apply_outbox_peer(a, home);
+        refusal->reason = STORE__OBJECT_REFUSAL__REASON__HOMED_AT_PEER;
+        refusal->key = peer ? peer->name : refusal->key;
         return false;
     }
     return true;

@@ -5,6 +5,7 @@
 
 #include "replication/read/read.h"
 #include "replication/read/read_object.h"
+#include "replication/read/read_peer.h"
 
 struct span routing_domain(struct span address)
 {
@@ -36,4 +37,15 @@ int routing_of(const struct statedb_view *view, struct span own, struct span add
     if (row)
         store__setting_row__free_unpacked(row, NULL);
     return rc == 1 ? ROUTING_COMPONENT : ROUTING_ELSEWHERE;
+}
+
+uint64_t routing_peer(const struct statedb_view *view, struct span own, struct span address)
+{
+    const struct span bare = span_first(address, span_index(address, '/'));
+    const struct span domain = routing_domain(bare);
+    const uint64_t home = domain.size < bare.size ? read_peer_home(view, bare) : 0;
+
+    if (home || routing_serves(view, own, domain) != 0)
+        return home;
+    return read_peer_home(view, domain);
 }

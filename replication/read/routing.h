@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Classifies a JID as local, served by a component (XEP-0114), or remote, which is unreachable
- * without server-to-server federation. Used by the state machine and the IM core.
+/* Classifies a JID as local, homed at a peer cluster, served by a component (XEP-0114), or
+ * remote, which is unreachable without server-to-server federation. Used by the state machine
+ * and the IM core.
  *
  * Pure: depends only on the state. Threads: any. */
 #pragma once
+
+#include <stdint.h>
 
 #include "base/util/span.h"
 
@@ -13,6 +16,7 @@ enum routing {
     ROUTING_OURS,      /* of a domain of the cluster */
     ROUTING_COMPONENT, /* of a domain with a setting ROUTING_SETTING */
     ROUTING_ELSEWHERE,
+    ROUTING_PEER, /* see routing_peer() */
 };
 
 /* The setting `component.DOMAIN` holds the secret of the component that serves the domain. */
@@ -30,3 +34,8 @@ int routing_serves(const struct statedb_view *view, struct span own, struct span
 
 /* own: the cluster's default domain. Returns an enum routing; or ERR_STORAGE or ERR_CORRUPT. */
 int routing_of(const struct statedb_view *view, struct span own, struct span address);
+
+/* The peer cluster that is home to a user, a room or a whole domain; or 0. It takes precedence
+ * over routing_of(), which looks only at the domain. Callers skip it while there are no peers.
+ */
+uint64_t routing_peer(const struct statedb_view *view, struct span own, struct span address);

@@ -120,14 +120,9 @@ static void actor_msg_own(struct actor_msg *n)
     }
 }
 
-static struct im_worker *actor_msg_worker(struct im *im, struct span user)
-{
-    return im_worker_of(im, im_actor(im, user));
-}
-
 int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n)
 {
-    n->worker = actor_msg_worker(im, actor_msg_user(n));
+    n->worker = im_worker_for(im, actor_msg_user(n));
     if (n->worker == from) {
         loop_later(from->loop, &n->message);
         return 0;
@@ -168,7 +163,7 @@ static void actor_msg_keep(struct im_worker *from, struct actor_msg *n)
 
 void actor_msg_send(struct im_worker *from, struct actor_msg *n)
 {
-    n->worker = actor_msg_worker(from->im, actor_msg_user(n));
+    n->worker = im_worker_for(from->im, actor_msg_user(n));
     if (from->outboxes[n->worker->index].count) {
         actor_msg_keep(from, n); /* behind what waits: presence keeps its order */
         return;
@@ -216,7 +211,7 @@ void actor_msg_fan_open(struct actor_msg_fan *fan)
 
 void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user)
 {
-    struct actor_msg **at = &fan->notes[actor_msg_worker(fan->from->im, user)->index];
+    struct actor_msg **at = &fan->notes[im_worker_for(fan->from->im, user)->index];
     if (!*at) {
         *at = actor_msg_new(fan->kind);
         (*at)->presence = fan->presence ? presence_ref(fan->presence) : NULL;

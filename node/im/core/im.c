@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/core/im.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,18 +118,49 @@ struct span im_resource(struct span address)
 
 bool im_is_local(const struct im *im, struct span address)
 {
-    return routing_serves(im_view(im), im_domain(im), routing_domain(address)) == 1;
+    return routing_serves(im_view(im), im_domain(im), routing_domain(address)) == 1 &&
+           !im_peer_of(im, address);
+}
+
+uint64_t im_peer_of(const struct im *im, struct span address)
+{
+    return atomic_cell_get(&im->is_peered) ? routing_peer(im_view(im), im_domain(im), address)
+                                           : 0;
+}
+
+void im_set_peered(struct im *im)
+{
+    atomic_cell_set(&im->is_peered, 1);
+}
+
+struct span im_peer_key(uint64_t peer, char key[IM_PEER_KEY_SIZE])
+{
+    (void)snprintf(key, IM_PEER_KEY_SIZE, IM_PEER_KEY_PREFIX "%llx", (unsigned long long)peer);
+    return span_text(key);
 }
 
 enum routing im_realm(const struct im *im, struct span address)
 {
+    if (im_peer_of(im, address))
+        return ROUTING_PEER;
     const int rc = routing_of(im_view(im), im_domain(im), address);
     return rc < 0 ? ROUTING_ELSEWHERE : (enum routing)rc;
 }
 
-struct span im_actor(const struct im *im, struct span address)
+struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_KEY_SIZE])
 {
-    return im_is_local(im, address) ? im_bare(address) : routing_domain(address);
+    const struct span domain = routing_domain(address);
+    const uint64_t peer = im_peer_of(im, address);
+
+    if (peer)
+        return im_peer_key(peer, key);
+    return routing_serves(im_view(im), im_domain(im), domain) == 1 ? im_bare(address) : domain;
+}
+
+struct im_worker *im_worker_for(struct im *im, struct span address)
+{
+    char key[IM_PEER_KEY_SIZE];
+    return im_worker_of(im, im_actor(im, address, key));
 }
 
 void im_counts(const struct im *im, struct im_counts *ret_counts)

@@ -90,8 +90,18 @@ struct span im_domain(const struct im *im); /* default domain; base of room and 
 /* Whether the JID belongs to a domain of the cluster, and otherwise what serves it. */
 bool im_is_local(const struct im *im, struct span address);
 enum routing im_realm(const struct im *im, struct span address);
-/* The key that selects a JID's worker: the bare JID if it is local, otherwise its domain. */
-struct span im_actor(const struct im *im, struct span address);
+/* The peer cluster that is home to a JID, or 0. Such a JID is not local. */
+uint64_t im_peer_of(const struct im *im, struct span address);
+/* From now on there may be peer clusters; until then im_peer_of() costs no read. */
+void im_set_peered(struct im *im);
+/* What stands for a peer where a remote domain would (remote_domain.h). No domain looks so. */
+#define IM_PEER_KEY_PREFIX "peer:"
+enum { IM_PEER_KEY_SIZE = 24 };
+struct span im_peer_key(uint64_t peer, char key[IM_PEER_KEY_SIZE]);
+/* The key that selects a JID's worker: the bare JID if it is local, otherwise its domain or its
+ * peer's key. And that worker. */
+struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_KEY_SIZE]);
+struct im_worker *im_worker_for(struct im *im, struct span address);
 /* Parts of a normalized JID. */
 struct span im_bare(struct span address);
 struct span im_resource(struct span address); /* SPAN_NONE when bare */

@@ -126,7 +126,9 @@ void im_worker_settled(struct im_worker *w)
 
 bool im_worker_reaches(const struct im_worker *w, struct span address)
 {
-    return im_is_local(w->im, address) || hashmap_find(&w->abroad, routing_domain(address));
+    const struct span domain = routing_domain(address);
+    return routing_serves(im_view(w->im), im_domain(w->im), domain) == 1 ||
+           hashmap_find(&w->abroad, domain) || im_peer_of(w->im, address);
 }
 
 bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/event/atomic_cell.h"
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
 #include "node/im/core/actor_msg.h"
@@ -38,6 +39,7 @@ struct im {
     uint64_t started_ms; /* monoclock_ms() */
     struct loop **loops;
     struct im_worker **workers;
+    struct atomic_cell is_peered;
 };
 
 struct im_worker {
@@ -50,6 +52,7 @@ struct im_worker {
     struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
     struct hashmap gates;    /* domain to struct gate_place (remote_domain.h) */
     struct hashmap abroad;   /* reachable remote domains (remote_presence.h) */
+    struct hashmap peers;    /* peer cluster id to its presence (remote_peer.h) */
     struct feed feed;
     struct sendmarks marks;
     struct progress progress;
@@ -93,7 +96,7 @@ uint64_t im_worker_now_ms(const struct im_worker *w);
 struct metric *im_worker_gauge(enum im_worker_gauge which);
 void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
 
-/* Whether the JID is local or belongs to a reachable domain. */
+/* Whether the JID is local, or belongs to a peer cluster or a reachable domain. */
 bool im_worker_reaches(const struct im_worker *w, struct span address);
 
 /* A node accepts clients before its live streams are open. For that short time, what needs

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "node/im/message/delivery.h"
 
 enum { SPANS = 9 }; /* of a packet */
 
@@ -67,6 +68,7 @@ static void packet_take_room(const Store__MessageRow *row, struct packet *fields
     fields->room = span_first(sent_to, span_index(sent_to, '/'));
     fields->nick = packet_optional(row->room->nick);
     fields->is_subject = row->room->is_subject;
+    fields->host_index = row->room->host_index;
 }
 
 struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
@@ -90,6 +92,7 @@ struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
         .body = span_of(row->body.data ? (const char *)row->body.data : "", row->body.len),
         .index = index,
         .stamp_us = row->stamp_us,
+        .refusal = row->refusal[0] ? delivery_refusal(row->refusal) : NULL,
         .n = row->session_id.len == PACKET_SENDER_SIZE ? row->n : 0,
         .early = early.size ? strbuf_span(&early) : SPAN_NONE,
     };

@@ -31,8 +31,11 @@ enum packet_kind {
     PACKET_ROOM = 10,
     /* See announcement.h; never stored. The body is a packed Store__Announce. */
     PACKET_ANNOUNCEMENT = 11,
+    /* Asks a peer cluster for last PEP items; never stored, and never sent to a client. The
+     * body is the NUL-terminated names of the nodes. */
+    PACKET_LAST_ITEMS = 12,
 };
-enum { PACKET_KINDS = 12 };
+enum { PACKET_KINDS = 13 };
 
 /* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
@@ -67,7 +70,10 @@ struct packet {
     bool is_address_shown; /* PACKET_ROOM: the recipient may see the real JID */
     struct span body;      /* opaque payload without the envelope */
     uint64_t index;        /* log index, the stanza id of a stored message; 0 if transient */
-    uint64_t stamp_us;     /* time of the log entry; 0 if transient */
+    uint64_t
+        host_index; /* of a room message: its stanza id in the hosting peer cluster, or 0 */
+    const char *refusal; /* static; a stored message that is shown as an error (frontend.h) */
+    uint64_t stamp_us;   /* time of the log entry; 0 if transient */
     /* Identity: the sending session and its stanza number; n is 0 if unknown. A transient
      * packet with an identity is an early copy and will also be stored. */
     char sender_id[PACKET_SENDER_SIZE];

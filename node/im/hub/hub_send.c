@@ -130,7 +130,8 @@ static void hub_send_start(struct im_hub *hub, struct span to, struct hub_send_c
     c->call = (struct hub_link_call){
         .run = hub_send_run, .done = hub_send_done, .release = hub_send_release};
     c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
-    im_hub_call(hub, im_hub_link(hub, im_actor(hub->im, to)), &c->call);
+    char key[IM_PEER_KEY_SIZE];
+    im_hub_call(hub, im_hub_link(hub, im_actor(hub->im, to, key)), &c->call);
 }
 
 void hub_send_message(struct im_hub *hub, const struct packet *fields, hub_send_done_fn done,

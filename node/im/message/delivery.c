@@ -28,6 +28,7 @@ static enum delivery_end delivery_nobody(const struct packet *p)
     case PACKET_EVENT:
     case PACKET_ROOM:
     case PACKET_ANNOUNCEMENT:
+    case PACKET_LAST_ITEMS:
     case PACKET_REPLY:
     case PACKET_REPLY_FAULT:
         return DELIVERY_DROP;
@@ -248,6 +249,9 @@ const char *delivery_refusal(const char *word)
     static const char *const words[][2] = {
         {"blocked-by-sender", "blocked"},
         {"remote-server-not-found", "remote-server-not-found"},
+        {"remote-server-timeout", "remote-server-timeout"},
+        {"queue-full", "resource-constraint"},
+        {"forbidden", "forbidden"},
         {"not-occupant", "not-acceptable"},
         {"no-such-room", "item-not-found"},
         {"no-such-occupant", "item-not-found"},

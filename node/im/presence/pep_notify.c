@@ -12,6 +12,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
@@ -232,20 +233,27 @@ static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packe
     return false;
 }
 
-static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, void *arg)
+static struct packet *pep_notify_packet_of_item(const char *owner, const char *node,
+                                                uint64_t number, const Store__ItemRow *item)
 {
-    const struct pep_notify_last *last = arg;
-    struct session *s = last->session;
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
     row.kind = STORE__FEED_ROW__KIND__ITEM;
-    row.user = packet_borrowed(last->owner);
-    row.contact = (char *)(uintptr_t)last->node;
+    row.user = (char *)(uintptr_t)owner;
+    row.contact = (char *)(uintptr_t)node;
     row.step = STORE__ITEM_STEP__KIND__PUBLISH;
     row.item = item->id;
     row.item_number = number;
     row.body = item->payload;
-    struct packet *p = pep_notify_packet(&row, item->stamp_us);
+    return pep_notify_packet(&row, item->stamp_us);
+}
+
+static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, void *arg)
+{
+    const struct pep_notify_last *last = arg;
+    struct session *s = last->session;
+    struct packet *p = pep_notify_packet_of_item(last->owner.ptr, last->node, number, item);
+
     if (!pep_notify_is_waiting(&s->eventing, p))
         session_output_event(s, p, true);
     packet_unref(p);
@@ -272,6 +280,24 @@ static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row
     return true;
 }
 
+static void pep_notify_ask_remote(struct session *s, struct span owner, struct span known)
+{
+    CLEANUP(strbuf_done) struct strbuf wanted = {0};
+
+    for (struct span rest = strbuf_span(&s->eventing.wishes); rest.size;) {
+        const struct span name = span_first(rest, span_index(rest, '\0'));
+        if (!pep_notify_has(known, name))
+            strbuf_add(&wanted, span_first(rest, name.size + 1));
+        rest = span_from(rest, name.size + 1);
+    }
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_LAST_ITEMS,
+                                                   .from = session_info_address(s),
+                                                   .to = owner,
+                                                   .body = strbuf_span(&wanted)});
+    remote_domain_answer(s->worker, p);
+    packet_unref(p);
+}
+
 static void pep_notify_tell_last_of(struct session *s, struct span owner, struct span known,
                                     bool is_subscribed)
 {
@@ -280,6 +306,10 @@ static void pep_notify_tell_last_of(struct session *s, struct span owner, struct
 
     if (!span_equal(owner, s->live.bare) && user_blocks(s->user, owner))
         return;
+    if (im_peer_of(s->worker->im, owner)) {
+        pep_notify_ask_remote(s, owner, known);
+        return;
+    }
     CLEANUP(mem_release) char *name = mem_text(owner.ptr, owner.size);
     last.owner = span_text(name);
     if (read_item_nodes(im_view(s->worker->im), owner, pep_notify_last_node, &last) < 0)
@@ -289,8 +319,7 @@ static void pep_notify_tell_last_of(struct session *s, struct span owner, struct
 static void pep_notify_last_contact(struct span contact, struct user_contact c, void *arg)
 {
     const struct pep_notify_last *last = arg;
-    if (c.is_to && im_is_local(last->session->worker->im, contact) &&
-        !span_equal(contact, last->session->live.bare))
+    if (c.is_to && !span_equal(contact, last->session->live.bare))
         pep_notify_tell_last_of(last->session, contact, last->known, false);
 }
 
@@ -424,7 +453,7 @@ static void pep_notify_tell_contact(struct span contact, struct user_contact c, 
     struct pep_notify_audience *a = arg;
     const struct im *im = a->owner->worker->im;
 
-    if (c.is_from && im_is_local(im, contact) && !user_blocks(a->owner, contact) &&
+    if (c.is_from && !user_blocks(a->owner, contact) &&
         !span_equal(contact, user_name(a->owner)) &&
         (a->options->access != STORE__ITEM_ACCESS__ACCESS_ROSTER ||
          pep_notify_may_see(im_view(im), user_name(a->owner), a->options, contact)))
@@ -500,4 +529,67 @@ void pep_notify_received(struct im_worker *w, struct span user, struct packet *p
         return;
     for (struct session *s = u->sessions; s; s = s->next)
         pep_notify_offer(s, p, false);
+}
+
+/* ---- Peer clusters ---------------------------------------------------------------------- */
+
+void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event *event)
+{
+    struct user *u = user_find(w, im_bare(to));
+    const struct span resource = im_resource(to);
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+
+    if (!u || !u->sessions || user_blocks(u, span_text(event->from)))
+        return;
+    row.kind = STORE__FEED_ROW__KIND__ITEM;
+    row.user = event->from;
+    row.contact = event->node;
+    row.step = event->step;
+    row.item = event->item;
+    row.body = event->payload;
+    /* Above every local number, and apart from those of other peers. */
+    row.item_number = (event->number ^ im_peer_of(w->im, span_text(event->from))) | 1ULL << 63;
+    struct packet *p = pep_notify_packet(&row, 0);
+    for (struct session *s = u->sessions; s; s = s->next)
+        if (span_is_none(resource) || span_equal(resource, s->live.resource))
+            pep_notify_offer(s, p, false);
+    packet_unref(p);
+}
+
+struct pep_notify_reply {
+    struct im_worker *worker;
+    const Peering__LastItemsRequest *request;
+    char *node;
+};
+
+static bool pep_notify_reply_item(uint64_t number, const Store__ItemRow *item, void *arg)
+{
+    const struct pep_notify_reply *reply = arg;
+    struct packet *event =
+        pep_notify_packet_of_item(reply->request->to, reply->node, number, item);
+    struct packet fields = *event;
+
+    fields.to = span_text(reply->request->from);
+    struct packet *p = packet_new(&fields);
+    remote_domain_answer(reply->worker, p);
+    packet_unref(p);
+    packet_unref(event);
+    return false;
+}
+
+void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request)
+{
+    const struct statedb_view *view = im_view(w->im);
+    const struct span owner = span_text(request->to);
+
+    for (size_t i = 0; i < request->n_nodes; i++) {
+        struct pep_notify_reply reply = {w, request, request->nodes[i]};
+        Store__ItemNodeRow *node = NULL;
+        if (read_item_node(view, owner, span_text(reply.node), &node) == 1 &&
+            node->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE &&
+            pep_notify_may_see(view, owner, node->options, span_text(request->from)))
+            (void)read_item_each(view, owner, span_text(reply.node), pep_notify_reply_item,
+                                 &reply);
+        store__item_node_row__free_unpacked(node, NULL);
+    }
 }

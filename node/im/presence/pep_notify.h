@@ -72,6 +72,9 @@ void pep_notify_tell_written(struct session *s);
 void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 /* Delivers an event to a user who has access to it. */
 void pep_notify_received(struct im_worker *w, struct span user, struct packet *p);
+/* An event from a peer cluster for a bare or full JID; and a peer's request for last items. */
+void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event *event);
+void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request);
 /* The user has gained a subscription to the contact's presence. */
 void pep_notify_befriended(struct user *u, struct span contact);
 

@@ -13,6 +13,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_input.h"
 #include "node/im/remote/remote_outbox.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
 #include "replication/read/read.h"
 
@@ -124,8 +125,14 @@ static uint64_t remote_domain_node(const struct im_worker *w, const struct gate_
 
 uint64_t remote_domain_where(const struct im_worker *w, struct span address)
 {
-    const struct gate_place *place = hashmap_find(&w->gates, routing_domain(address));
+    char key[IM_PEER_KEY_SIZE];
+    const struct gate_place *place = hashmap_find(&w->gates, im_actor(w->im, address, key));
     return place ? remote_domain_node(w, place) : 0;
+}
+
+static bool remote_domain_is_peer(const char *key)
+{
+    return span_has_prefix(span_text(key), SPAN(IM_PEER_KEY_PREFIX));
 }
 
 /* A connection has come at a node, or one has gone (0): tells the users here. */
@@ -136,6 +143,8 @@ static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
     const bool was_reached = place->is_reached, was_serving = place->is_serving;
     place->is_reached = node != 0;
     place->is_serving = node == w->im->config.node_id;
+    if (remote_domain_is_peer(place->domain))
+        return;
     if (opened_at || place->is_reached != was_reached)
         remote_presence_tell(w->im, span_text(place->domain), opened_at, place->is_reached);
     if (place->is_serving && !was_serving)
@@ -182,9 +191,10 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
         gate.stanza = &row.message;
         gate.reason = packet_borrowed(span_text(reason));
         remote_domain_say(w, node, span_text(place->domain), &gate, n->after_index);
-    } else if (!reason) {
+    } else if (!reason &&
+               (!remote_domain_is_peer(place->domain) || packet_is_request(n->packet))) {
         delivery_bounce(w, n->packet,
-                        im_realm(w->im, n->packet->to) == ROUTING_COMPONENT
+                        im_realm(w->im, n->packet->to) != ROUTING_ELSEWHERE
                             ? "remote-server-timeout"
                             : "remote-server-not-found");
     }
@@ -212,6 +222,8 @@ static void remote_domain_presence_to(struct im_worker *w, struct gate_place *pl
                                       struct span to, const struct actor_msg *n)
 {
     struct presence fields = *n->presence;
+    if (!place->here && n->kind == ACTOR_MSG_PRESENCE && fields.kind <= PRESENCE_UNAVAILABLE)
+        return;
     if (n->kind == ACTOR_MSG_PROBE)
         fields.kind = PRESENCE_PROBE;
     if (span_is_none(fields.to))
@@ -221,12 +233,22 @@ static void remote_domain_presence_to(struct im_worker *w, struct gate_place *pl
     presence_unref(p);
 }
 
+/* Every node reads the event from its feed, and tells its own gate. */
+static void remote_domain_event(const struct gate *gate, struct span to,
+                                const struct packet *event)
+{
+    struct packet fields = *event;
+    fields.to = to;
+    gate->front->packet(gate->arg, &fields, NULL);
+}
+
 void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n)
 {
-    const struct span domain = routing_domain(to);
+    char key[IM_PEER_KEY_SIZE];
+    const struct span domain = im_actor(w->im, to, key);
     /* What somebody writes to any other domain leaves nothing behind. */
     const bool is_known =
-        hashmap_find(&w->gates, domain) || im_realm(w->im, domain) == ROUTING_COMPONENT;
+        hashmap_find(&w->gates, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
     struct gate_place *place = is_known ? remote_domain_place(w, domain) : NULL;
     if (!place && n->kind == ACTOR_MSG_PACKET)
         delivery_bounce(w, n->packet, "remote-server-not-found");
@@ -236,6 +258,8 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
         remote_domain_packet(w, place, n, true);
     else if (n->kind == ACTOR_MSG_PRESENCE || n->kind == ACTOR_MSG_PROBE)
         remote_domain_presence_to(w, place, to, n);
+    else if (n->kind == ACTOR_MSG_EVENT && place->here && remote_domain_is_peer(place->domain))
+        remote_domain_event(place->here, to, n->packet);
 }
 
 void remote_domain_answer(struct im_worker *w, struct packet *p)
@@ -304,7 +328,11 @@ void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *n
     const struct span user = span_text(note->user);
     const Live__Gate *gate = note->gate;
     struct presence *presence = live_session_presence(gate->presence);
-    if (im_is_local(w->im, user)) {
+    if (gate->peer) {
+        im_set_peered(w->im);
+        remote_peer_spread_here(w, gate->peer, span_of(gate->frame.data, gate->frame.len),
+                                note->after_index);
+    } else if (im_is_local(w->im, user)) {
         remote_domain_heard_for_user(w, user, presence);
     } else if (gate->is_news) {
         remote_domain_hear_news(w, from, note);
@@ -389,7 +417,7 @@ struct gate *remote_domain_open(struct im_worker *w, struct span domain,
     const struct gate *former = place->here;
     *g = (struct gate){.worker = w, .place = place, .front = front, .arg = arg};
     place->here = g;
-    if (former)
+    if (former && former->front->replaced)
         former->front->replaced(former->arg);
     remote_domain_tell_place(w, 0, place);
     remote_domain_changed(w, place, w->im->config.node_id);

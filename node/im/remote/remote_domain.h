@@ -13,6 +13,9 @@
  * domain are refused with remote-server-timeout. Messages from a gate to local users are stored
  * like any others (remote_input.h).
  *
+ * A peer cluster has a gate, too, under its key (im_peer_key()) and only for outbound transient
+ * stanzas. Only IQs bounce while it has none (node/peering/peering_link.h).
+ *
  * Threads: the domain's worker; remote_domain_each() from any thread. */
 #pragma once
 

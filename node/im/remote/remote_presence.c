@@ -16,6 +16,8 @@
 
 void remote_presence_seen(struct user *u, const struct presence *p)
 {
+    if (im_peer_of(u->worker->im, p->from)) /* remote_peer.h keeps those */
+        return;
     if (p->kind == PRESENCE_UNAVAILABLE)
         hashmap_remove(&u->seen_abroad, p->from);
     else if (p->kind == PRESENCE_AVAILABLE &&

@@ -28,7 +28,7 @@ struct im;
 struct im_worker;
 struct packet;
 
-/* Whether a JID is the MUC service, a room or an occupant. */
+/* Whether a JID is the MUC service, a room or an occupant, here or at a peer cluster. */
 bool rooms_is(const struct im *im, struct span address);
 /* Appends the JID of the MUC service. */
 void rooms_service(const struct im *im, struct strbuf *out);

@@ -128,7 +128,7 @@ static void order_barrier_leave(struct order_barrier *p)
 {
     struct im *im = p->home->im;
     free(STEAL(p->own));
-    p->worker = im_worker_of(im, im_actor(im, span_text(p->to)));
+    p->worker = im_worker_for(im, span_text(p->to));
     p->message.deliver = order_barrier_came;
     p->message.discard = order_barrier_go_home;
     loop_reply(p->worker->loop, &p->message);

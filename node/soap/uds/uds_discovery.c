@@ -2,6 +2,8 @@
 #include "node/soap/uds/uds_discovery.h"
 
 #include "admin/directory/directory_user.h"
+#include "admin/peering/peer_info.h"
+#include "admin/peering/peer_user.h"
 #include "admin/telephony/topology.h"
 #include "base/util/cleanup.h"
 #include "proto/http/http_params.h"
@@ -41,24 +43,48 @@ static int uds_find_by_mail(const struct statedb_view *view, struct span mail,
 }
 
 static void uds_write_home_cluster(struct uds_call *call,
-                                   const Presenced__Admin__V1__EndUser *user,
-                                   const struct topology *topology)
+                                   const Presenced__Admin__V1__EndUser *user, const char *node)
 {
     struct xml_builder *out = &call->out;
-    size_t at = 0; /* the publisher, or the next node while it is down */
-    while (at < topology->count && topology->nodes[at].is_down)
-        at++;
     xml_builder_attr(out, "uri", uds_call_user_url(call, user, ""));
     xml_builder_attr(out, "version", SPAN(WEB_CONTEXT_API_VERSION));
     xml_builder_close(out);
     xml_builder_open(out, "homeCluster");
     xml_builder_attr(out, "serversUri", uds_call_url(call, "servers"));
-    xml_builder_text(out, span_text(at < topology->count ? topology->nodes[at].address
-                                                         : call->request->local_address));
+    xml_builder_text(out, span_text(node));
     xml_builder_close(out);
     xml_builder_open(out, "homeClusterDetails");
     xml_builder_leaf_bool(out, "selfProvisioningSecureMode", false);
     xml_builder_leaf_bool(out, "adminProvisionMode", false);
+}
+
+/* Answers with the peer cluster that is home to the user, if there is one. */
+static bool uds_answer_with_peer(struct uds_call *call, struct span name)
+{
+    CLEANUP(strbuf_done) struct strbuf base = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const uint64_t peer = peer_user_find(call->view, name, call->arena, &user);
+    const Peering__Endpoint *node = peer_info_login(call->view, peer, name, call->arena);
+
+    if (!node || !node->services_port)
+        return false;
+    uds_call_begin(call, "clusterUser");
+    http_params_origin(&base, "https", node->client_host, (uint16_t)node->services_port);
+    strbuf_add_text(&base, UDS_CALL_ROOT);
+    call->base = arena_text(call->arena, strbuf_span(&base));
+    xml_builder_open(&call->out, "result");
+    xml_builder_attr(&call->out, "found", SPAN("true"));
+    uds_write_home_cluster(call, user, node->client_host);
+    uds_call_finish(call);
+    return true;
+}
+
+static const char *uds_first_node(const struct uds_call *call, const struct topology *topology)
+{
+    size_t at = 0; /* the publisher, or the next node while it is down */
+    while (at < topology->count && topology->nodes[at].is_down)
+        at++;
+    return at < topology->count ? topology->nodes[at].address : call->request->local_address;
 }
 
 void uds_discovery_cluster_user(struct uds_call *call)
@@ -72,7 +98,7 @@ void uds_discovery_cluster_user(struct uds_call *call)
                    {"useridentifier", directory_user_find}};
     Presenced__Admin__V1__EndUser *user = NULL;
     struct topology topology;
-    bool has_parameter = false;
+    struct span name = SPAN_NONE;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < sizeof(lookups) / sizeof(lookups[0]); i++) {
         struct span value;
@@ -80,10 +106,10 @@ void uds_discovery_cluster_user(struct uds_call *call)
                              &value) != 1 ||
             value.size == 0)
             continue;
-        has_parameter = true;
+        name = value;
         rc = lookups[i].find(call->view, value, call->arena, &user);
     }
-    if (!has_parameter) {
+    if (span_is_none(name)) {
         uds_call_fail(call, 400, "give username, email or useridentifier, once and in UTF-8");
         return;
     }
@@ -92,11 +118,13 @@ void uds_discovery_cluster_user(struct uds_call *call)
         return;
     }
     const bool is_found = rc == 1 && uds_call_is_home(user);
+    if ((!is_found || !user->im_enabled) && uds_answer_with_peer(call, name))
+        return;
     uds_call_begin(call, "clusterUser");
     xml_builder_open(&call->out, "result");
     xml_builder_attr(&call->out, "found", is_found ? SPAN("true") : SPAN("false"));
     if (is_found)
-        uds_write_home_cluster(call, user, &topology);
+        uds_write_home_cluster(call, user, uds_first_node(call, &topology));
     uds_call_finish(call);
 }
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "admin/directory/directory_user.h"
+#include "admin/peering/peer_user.h"
 #include "base/event/pool.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -120,6 +121,7 @@ static void uds_scan_users(struct pool_job *job)
 {
     struct uds_query *q = (struct uds_query *)job;
     q->rc = directory_user_list(q->call->view, SPAN(""), uds_consider_user, q);
+    peer_user_list(q->call->view, uds_consider_user, q);
 }
 
 /* Each child of the root is a name, or an element that holds one. */
@@ -133,7 +135,7 @@ static void uds_look_up_users(struct pool_job *job)
         const struct span name = xml_node_text(inner ? inner : entry, &arena);
         Presenced__Admin__V1__EndUser *user = NULL;
         q->rc = name.size > 0 ? directory_user_find(q->call->view, name, &arena, &user) : 0;
-        if (q->rc == 1)
+        if (q->rc == 1 || (q->rc == 0 && peer_user_find(q->call->view, name, &arena, &user)))
             (void)uds_consider_user(user, q);
     }
 }

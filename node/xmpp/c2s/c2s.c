@@ -307,9 +307,12 @@ static void c2s_refused(void *arg, enum sasl_condition condition, const char *te
                         bool is_exhausted)
 {
     struct c2s *c = arg;
-    CLEANUP(strbuf_done) struct strbuf out = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0}, user = {0}, home = {0};
+    c2s_sasl_account(c->sign_in, &user);
     const enum xmpp_stream_action action =
-        xmpp_stream_refused(c->xmpp, condition, text, is_exhausted, &out);
+        c2s_redirect_to_peer(c, strbuf_span(&user), &home)
+            ? xmpp_stream_redirect(c->xmpp, strbuf_span(&home), &out)
+            : xmpp_stream_refused(c->xmpp, condition, text, is_exhausted, &out);
     c2s_go_on(c, action, &out);
 }
 

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_redirect.h"
 
+#include "admin/peering/peer_info.h"
 #include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/util/cleanup.h"
 #include "cluster/ha/redirect.h"
+#include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/web/c2s_web.h"
@@ -32,10 +36,28 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer)
         offer->homes[i] = homes[i]->address;
 }
 
+bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *ret_host)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct im *im = c->service->config.im;
+    const Peering__Endpoint *node =
+        user.size && c->door < C2S_DOOR_WEB
+            ? peer_info_login(im_view(im), im_peer_of(im, user), user, &arena)
+            : NULL;
+    const uint32_t port = !node ? 0 : c->is_direct_tls ? node->xmpps_port : node->xmpp_port;
+
+    if (port)
+        strbuf_add_text(ret_host, peer_info_format_address(node->client_host, port, &arena));
+    return port != 0;
+}
+
 bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
 {
     const struct c2s_config *config = &c->service->config;
     struct address_text storage;
+    if (bytestream_tls_version(c->stream) &&
+        c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
+        return true;
     if (c->is_let_in || c->door == C2S_DOOR_BOSH || !config->signpost ||
         !redirect_is_away(config->signpost))
         return false;

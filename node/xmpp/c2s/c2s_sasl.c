@@ -153,7 +153,7 @@ void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
 /* ---- The store's turn -----------------------------------------------------------------------
  */
 
-static void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
+void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
 {
     strbuf_add(out, s->exchange.user);
     strbuf_add_byte(out, '@');

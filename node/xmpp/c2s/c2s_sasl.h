@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 
 #include "base/util/span.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/sasl_condition.h"
 
 struct bytestream;
@@ -72,6 +73,9 @@ struct c2s_sasl_wishes {
 void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
                     const struct c2s_sasl_wishes *wishes);
 void c2s_sasl_next(struct c2s_sasl *s, struct span payload);
+
+/* Appends the bare JID that the client has named in the exchange; nothing has verified it. */
+void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out);
 
 /* The client aborted the exchange. No event follows. */
 void c2s_sasl_abort(struct c2s_sasl *s);

@@ -185,7 +185,8 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
     if (p->is_subject && p->body.size == 0)
         muc_message_add_subject(arena, n, SPAN(""));
     if (p->index && p->class == PACKET_KEEP && !is_whispered) /* which no archive has */
-        stanza_id_add(arena, n, p->room, decimal_text(arena, p->index));
+        stanza_id_add(arena, n, p->room,
+                      decimal_text(arena, p->host_index ? p->host_index : p->index));
     if (packet_is_message(p) && p->nick.size)
         muc_add_occupant_id(arena, n, secret, p->from);
     if (is_whispered) /* 7.5 */

@@ -15,7 +15,7 @@ enum { BODY_USUAL_SIZE = 500 }; /* bytes; a larger one grows */
 static bool body_is_our_domain(struct span domain, void *arg)
 {
     const struct xmpp_front *f = arg;
-    return im_is_local(f->im, domain) || rooms_is(f->im, domain);
+    return im_is_local(f->im, domain) || rooms_is(f->im, domain) || im_peer_of(f->im, domain);
 }
 
 void xmpp_body_write(struct xmpp_front *f, struct xml_node *node, struct strbuf *out)

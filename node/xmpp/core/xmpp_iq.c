@@ -17,12 +17,12 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 
 /* Somebody abroad is reached through his gate, at whichever node that is. */
-static void iq_send_abroad(struct im_worker *w, struct xml_node *answer)
+static void iq_send_abroad(struct im_worker *w, const struct xml_node *answer)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     struct stanza stanza;
-    if (stanza_parse(answer, &stanza, &condition) != 0)
+    if (stanza_parse((struct xml_node *)(uintptr_t)answer, &stanza, &condition) != 0)
         return;
     xml_writer_children(&body, answer, SPAN(XMPP_NS_CLIENT));
     struct packet *p = packet_new(&(struct packet){.kind = xmpp_render_kind_of(&stanza),
@@ -37,6 +37,10 @@ static void iq_send_abroad(struct im_worker *w, struct xml_node *answer)
 void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (!iq->front) {
+        iq_send_abroad(iq->worker, stanza);
+        return;
+    }
     xml_writer_node(&out, stanza, SPAN(XMPP_NS_CLIENT));
     session_write(iq->front->session, strbuf_span(&out));
 }
@@ -44,12 +48,9 @@ void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza)
 /* The one answer that ends a request. */
 static void iq_end(const struct xmpp_iq *iq, struct xml_node *answer)
 {
-    if (!iq->front) {
-        iq_send_abroad(iq->worker, answer);
-        return;
-    }
     xmpp_iq_write(iq, answer);
-    session_handled(iq->front->session, iq->n);
+    if (iq->front)
+        session_handled(iq->front->session, iq->n);
 }
 
 void xmpp_iq_result(const struct xmpp_iq *iq, struct xml_node *payload)
@@ -152,6 +153,19 @@ void xmpp_iq_answer_abroad(struct im_worker *w, struct span ticket, struct xml_n
     xml_node_add(answer,
                  payload ? payload
                          : stanza_error_node(&arena, STANZA_ERROR_RESOURCE_CONSTRAINT, NULL));
+    iq_send_abroad(w, answer);
+}
+
+void xmpp_iq_settle_abroad(struct im_worker *w, struct span ticket, struct xml_node *error)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
+
+    struct xml_node *answer =
+        stanza_new(&arena, STANZA_IQ, error ? STANZA_ERROR : STANZA_RESULT, asked.to,
+                   asked.from, asked.id);
+    if (error)
+        xml_node_add(answer, error);
     iq_send_abroad(w, answer);
 }
 

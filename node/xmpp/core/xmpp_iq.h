@@ -60,6 +60,9 @@ void xmpp_iq_answer(struct session *s, struct span ticket, int rc, const Store__
 /* Answers a remote request from its ticket. A NULL payload gives resource-constraint. */
 void xmpp_iq_answer_abroad(struct im_worker *w, struct span ticket, struct xml_node *payload);
 
+/* The same with an empty result, or with an `<error/>`. */
+void xmpp_iq_settle_abroad(struct im_worker *w, struct span ticket, struct xml_node *error);
+
 /* Answer or refuse a request from its ticket. The caller must call session_handled(). */
 void xmpp_iq_accept(struct session *s, struct span ticket, struct xml_node *payload);
 void xmpp_iq_refuse(struct session *s, struct span ticket,

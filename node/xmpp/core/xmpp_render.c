@@ -22,6 +22,8 @@
 #include "proto/xmpp/im/carbons.h"
 #include "proto/xmpp/im/roster_stanza.h"
 
+static struct xml_node *render_error(struct arena *arena, const char *reason);
+
 static void render_node(struct strbuf *out, const struct xml_node *n)
 {
     xml_writer_node(out, n, SPAN(XMPP_NS_CLIENT));
@@ -114,12 +116,14 @@ static struct xml_node *render_announcement(struct arena *arena, const struct xm
 struct xml_node *xmpp_render_plain(struct arena *arena, const struct packet *p,
                                    struct span from)
 {
-    struct xml_node *n =
-        stanza_new(arena, render_kinds[p->kind].kind, render_kinds[p->kind].type, from, p->to,
-                   p->id.size ? p->id : SPAN_NONE);
+    struct xml_node *n = stanza_new(arena, render_kinds[p->kind].kind,
+                                    p->refusal ? STANZA_ERROR : render_kinds[p->kind].type,
+                                    from, p->to, p->id.size ? p->id : SPAN_NONE);
     if (p->lang.size)
         xml_node_set_ns(arena, n, "lang", XML_NODE_NS_XML, p->lang);
     xml_node_add_raw(arena, n, p->body);
+    if (p->refusal)
+        xml_node_add(n, render_error(arena, p->refusal));
     return n;
 }
 
@@ -127,7 +131,7 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner)
 {
     struct xml_node *n = xmpp_render_plain(arena, p, p->from);
-    if (p->index)
+    if (p->index && !p->refusal)
         stanza_id_add(arena, n, owner, decimal_text(arena, p->index));
     return n;
 }

@@ -55,13 +55,12 @@ static int archive_refuse(struct archive_request *r, enum stanza_error_condition
 
 static void archive_find_room(struct archive_request *r)
 {
-    const struct xmpp_front *f = r->iq->front;
     Store__RoomRow *own = NULL;
 
-    r->is_of_room = rooms_is(f->im, archive_owner(r));
+    r->is_of_room = rooms_is(im_worker_im(r->iq->worker), archive_owner(r));
     if (!r->is_of_room)
         return;
-    const Store__RoomRow *row = rooms_row(f->worker, archive_owner(r), &own);
+    const Store__RoomRow *row = rooms_row(r->iq->worker, archive_owner(r), &own);
     r->secret =
         row ? arena_copy(r->iq->arena, span_of(row->secret.data, row->secret.len)) : SPAN_NONE;
     if (own)
@@ -223,9 +222,10 @@ static void archive_write_row(const struct archive_request *r, const struct pack
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span owner = archive_owner(r);
-    struct xml_node *message =
-        stanza_new(&arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
-                   session_info_address(r->iq->front->session), SPAN_NONE);
+    struct xml_node *message = stanza_new(
+        &arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
+        r->iq->front ? session_info_address(r->iq->front->session) : r->iq->stanza->from,
+        SPAN_NONE);
     struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(&arena, p, owner)
                                                     : muc_render_stored(&arena, p, r->secret);
 
@@ -300,10 +300,9 @@ static bool archive_note_end(const struct read_archive_row *row, void *arg)
 }
 
 /* `<metadata/>` of an archive, or NULL when it cannot be read. */
-static struct xml_node *archive_metadata(const struct xmpp_front *f, struct span owner,
+static struct xml_node *archive_metadata(const struct statedb_view *view, struct span owner,
                                          struct arena *arena)
 {
-    const struct statedb_view *view = im_view(f->im);
     struct read_archive_query query = {.with = SPAN_NONE, .max = 1};
     struct archive_end first = {0}, last = {0};
     bool is_complete = false;
@@ -329,7 +328,8 @@ void iq_mam_metadata(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    struct xml_node *metadata = archive_metadata(iq->front, address_bare(&iq->to), iq->arena);
+    struct xml_node *metadata =
+        archive_metadata(xmpp_iq_view(iq), address_bare(&iq->to), iq->arena);
     if (metadata)
         xmpp_iq_result(iq, metadata);
     else
@@ -339,7 +339,8 @@ void iq_mam_metadata(struct xmpp_iq *iq, const struct xml_node *payload)
 void iq_mam_describe(const struct xmpp_front *f, struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct xml_node *metadata = archive_metadata(f, span_text(f->user), &arena);
+    const struct xml_node *metadata =
+        archive_metadata(im_view(f->im), span_text(f->user), &arena);
     if (metadata)
         xml_writer_node(out, metadata, SPAN(""));
 }

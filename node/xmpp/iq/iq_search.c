@@ -11,6 +11,7 @@
 #include "proto/xmpp/ext/search_stanza.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_peer.h"
 
 enum { SEARCH_LOOKS_MAX = 1000 }; /* users that one request looks at: some milliseconds */
 
@@ -20,6 +21,7 @@ struct search {
     struct xml_node *result;
     struct hashmap seen;
     uint32_t left; /* results */
+    size_t remote_looks;
 };
 
 static bool search_has_word(const Store__Person *person, struct span beginning)
@@ -84,14 +86,33 @@ static bool search_user(struct span user, const Store__UserRow *row, void *arg)
     return span_has_prefix(user, search->wanted->user) && search_look(search, user, row);
 }
 
+static bool search_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
+{
+    struct search *search = arg;
+    Store__UserRow row = STORE__USER_ROW__INIT;
+    (void)peer;
+    row.is_disabled = entry->is_hidden;
+    row.person = entry->person;
+    return search_look(search, span_text(entry->address), &row) &&
+           ++search->remote_looks < SEARCH_LOOKS_MAX;
+}
+
+/* Local users come first. */
 static int search_run(struct search *search)
 {
     const struct search_stanza *wanted = search->wanted;
     const struct statedb_view *view = xmpp_iq_view(search->iq);
-    if (wanted->words.count > 0)
-        return read_account_word(view, wanted->words.words[0], SEARCH_LOOKS_MAX, search_word,
-                                 search);
-    return read_users(view, wanted->user, SEARCH_LOOKS_MAX, search_user, search);
+    const bool has_words = wanted->words.count > 0;
+    const int rc = has_words
+                       ? read_account_word(view, wanted->words.words[0], SEARCH_LOOKS_MAX,
+                                           search_word, search)
+                       : read_users(view, wanted->user, SEARCH_LOOKS_MAX, search_user, search);
+    if (search->left > 0 && has_words)
+        read_peer_search(view, READ_PEER_WORD, wanted->words.words[0], search_remote, search);
+    else if (search->left > 0)
+        read_peer_entries(view, PEERING__DIRECTORY_ENTRY__KIND__USER, wanted->user,
+                          search_remote, search);
+    return rc;
 }
 
 static bool search_is_allowed(const struct xmpp_iq *iq, const struct cluster_settings *settings)

@@ -14,7 +14,9 @@
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/muc/muc_info.h"
+#include "replication/read/read_peer.h"
 #include "replication/read/read_room.h"
+#include "replication/read/routing.h"
 
 /* ---- The service ------------------------------------------------------------------------ */
 
@@ -24,14 +26,42 @@ struct disco_rooms {
     struct span first, last;
     size_t count, max;
     bool is_cut; /* there are more */
+    struct span service, after;
+    struct disco_remote *remote; /* rooms that peer clusters host, sorted */
 };
 
-static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
+struct disco_remote {
+    struct disco_remote *next;
+    struct span room;
+    const char *name;
+};
+
+/* Keeps the first max + 1. */
+static bool disco_note_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
 {
     struct disco_rooms *rooms = arg;
+    const struct span room = span_text(entry->address);
+    struct disco_remote **where = &rooms->remote;
+    size_t place = 0;
+    (void)peer;
 
-    if (!row->config || row->config->is_hidden || row->is_locked)
+    if (entry->is_hidden || span_compare(room, rooms->after) <= 0 ||
+        !span_equal(routing_domain(room), rooms->service))
         return true;
+    for (; *where && place <= rooms->max && span_compare((*where)->room, room) < 0; place++)
+        where = &(*where)->next;
+    if (place > rooms->max)
+        return true;
+    struct disco_remote *one = arena_zeroed(rooms->arena, sizeof(*one));
+    *one = (struct disco_remote){
+        *where, arena_copy(rooms->arena, room),
+        arena_text(rooms->arena, span_text(entry->person ? entry->person->name : ""))};
+    *where = one;
+    return true;
+}
+
+static bool disco_add_room(struct disco_rooms *rooms, struct span room, const char *name)
+{
     rooms->is_cut = rooms->count == rooms->max;
     if (rooms->is_cut)
         return false;
@@ -39,9 +69,25 @@ static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
     if (rooms->count++ == 0)
         rooms->first = rooms->last;
     disco_add_item(rooms->arena, rooms->query, rooms->last,
-                   row->config->name[0] ? arena_copy(rooms->arena, span_text(row->config->name))
-                                        : SPAN_NONE);
+                   name[0] ? arena_copy(rooms->arena, span_text(name)) : SPAN_NONE);
     return true;
+}
+
+/* Those that sort before a room; SPAN_NONE: all. */
+static void disco_add_remote(struct disco_rooms *rooms, struct span before)
+{
+    while (rooms->remote &&
+           (span_is_none(before) || span_compare(rooms->remote->room, before) < 0) &&
+           disco_add_room(rooms, rooms->remote->room, rooms->remote->name))
+        rooms->remote = rooms->remote->next;
+}
+
+static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
+{
+    if (!row->config || row->config->is_hidden || row->is_locked || row->host_peer)
+        return true;
+    disco_add_remote(arg, room);
+    return disco_add_room(arg, room, row->config->name);
 }
 
 static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *payload)
@@ -63,10 +109,15 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
     }
     if (rsm.has_max)
         rooms.max = rsm.max < MUC_DISCO_PAGE_MAX ? rsm.max : MUC_DISCO_PAGE_MAX;
+    rooms.service = iq->to.domain;
+    rooms.after = rsm.after;
+    read_peer_entries(xmpp_iq_view(iq), PEERING__DIRECTORY_ENTRY__KIND__ROOM, SPAN(""),
+                      disco_note_remote, &rooms);
     if (read_room_page(xmpp_iq_view(iq), rsm.after, SIZE_MAX, disco_room, &rooms) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
     }
+    disco_add_remote(&rooms, SPAN_NONE);
     if (rsm.is_present || rooms.is_cut)
         rsm_add_page(iq->arena, rooms.query,
                      &(struct rsm_page){.first = rooms.first, .last = rooms.last});

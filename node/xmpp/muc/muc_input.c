@@ -167,7 +167,8 @@ static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
     Store__RoomRow *own = NULL;
 
     /* One stanza is one entry of the log: who invites several says so once for each. */
-    if (m->person_count != 1 || !im_is_local(in->front->im, address_bare(&person->address))) {
+    if (m->person_count != 1 || (!im_is_local(in->front->im, address_bare(&person->address)) &&
+                                 !im_peer_of(in->front->im, address_bare(&person->address)))) {
         xmpp_iq_fail(in, m->person_count == 1 ? STANZA_ERROR_REMOTE_SERVER_NOT_FOUND
                                               : STANZA_ERROR_NOT_ACCEPTABLE);
         return;

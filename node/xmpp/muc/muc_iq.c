@@ -8,9 +8,11 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
+#include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
+#include "node/im/remote/remote_command.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_body.h"
@@ -34,21 +36,48 @@ char *muc_iq_text(struct arena *arena, struct span text)
 
 /* ---- Who asks --------------------------------------------------------------------------- */
 
+struct muc_iq_seat {
+    const struct xmpp_iq *iq;
+    Store__RoomRole role;
+    struct span nick; /* SPAN_NONE: not an occupant */
+};
+
+static bool muc_iq_take_seat(const Store__RoomOccupantRow *row, void *arg)
+{
+    struct muc_iq_seat *seat = arg;
+
+    if (!seat->iq->front && !span_is(seat->iq->stanza->from, row->address))
+        return true;
+    seat->role = row->role;
+    seat->nick = arena_copy(seat->iq->arena, span_text(row->nick));
+    return false;
+}
+
+/* A remote requester has no session, and is found by its full JID. */
+static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
+{
+    const struct span room = address_bare(&iq->to);
+    struct muc_iq_seat seat = {.iq = iq};
+    Store__RoomOccupantRow *occupant = NULL;
+
+    if (!iq->front)
+        (void)read_room_occupants(xmpp_iq_view(iq), room, muc_iq_take_seat, &seat);
+    else if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->front->session),
+                                &occupant) == 1)
+        (void)muc_iq_take_seat(occupant, &seat);
+    store__room_occupant_row__free_unpacked(occupant, NULL);
+    return seat;
+}
+
 struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
-    struct muc_iq_asker asker = {0};
+    struct muc_iq_asker asker = {.role = muc_iq_seat_of(iq).role};
     Store__RoomMemberRow *member = NULL;
-    Store__RoomOccupantRow *occupant = NULL;
 
     if (read_room_member(xmpp_iq_view(iq), room, iq->asker, &member) == 1) {
         asker.affiliation = member->affiliation;
         store__room_member_row__free_unpacked(member, NULL);
-    }
-    if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->front->session),
-                           &occupant) == 1) {
-        asker.role = occupant->role;
-        store__room_occupant_row__free_unpacked(occupant, NULL);
     }
     return asker;
 }
@@ -79,11 +108,46 @@ static void muc_iq_changed(struct session *s, struct span ticket, int rc,
         xmpp_iq_refuse(s, ticket, muc_iq_condition(rc, result));
 }
 
+struct muc_iq_remote {
+    struct im_worker *worker;
+    struct strbuf ticket;
+};
+
+static void muc_iq_changed_for_remote(int rc, const Store__Result *result, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct muc_iq_remote *remote = arg;
+
+    xmpp_iq_settle_abroad(remote->worker, strbuf_span(&remote->ticket),
+                          xmpp_iq_is_done(rc, result)
+                              ? NULL
+                              : stanza_error_node(&arena, muc_iq_condition(rc, result), NULL));
+    strbuf_done(&remote->ticket);
+    free(remote);
+}
+
+static void muc_iq_change_for_remote(struct xmpp_iq *iq, Store__RoomChange *change)
+{
+    struct muc_iq_remote *remote = mem_zeroed(1, sizeof(*remote));
+    Store__Command command = STORE__COMMAND__INIT;
+
+    remote->worker = iq->worker;
+    xmpp_iq_ticket(iq, &remote->ticket);
+    change->requester = muc_iq_text(iq->arena, iq->stanza->from);
+    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
+    command.room_change = change;
+    remote_command_propose(iq->worker, &command, muc_iq_changed_for_remote, remote);
+}
+
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
+    if (!iq->front) {
+        muc_iq_change_for_remote(iq, change);
+        return;
+    }
     xmpp_iq_ticket(iq, &ticket);
     rooms_change(iq->front->session, iq->n, change, strbuf_span(&ticket), muc_iq_changed);
 }
@@ -165,7 +229,7 @@ static ProtobufCBinaryData muc_iq_content(struct arena *arena, const struct xml_
 static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
-    const struct span nick = rooms_nick(iq->front->session, room);
+    const struct span nick = muc_iq_seat_of(iq).nick;
     struct muc_moderate_by by = {SPAN_NONE, SPAN_NONE};
     Store__RoomRow *own = NULL;
     const Store__RoomRow *row = rooms_row(iq->worker, room, &own);
@@ -227,9 +291,10 @@ static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
     const int rc =
         address_parse_in(im_bare(span_text(occupant->address)), iq->arena, &of_account.to);
     store__room_occupant_row__free_unpacked(occupant, NULL);
-    if (rc == 0)
-        iq_storage_vcard(&of_account, payload);
-    return rc == 0;
+    if (rc < 0 || im_peer_of(iq->front->im, address_bare(&of_account.to)))
+        return false;
+    iq_storage_vcard(&of_account, payload);
+    return true;
 }
 
 static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
@@ -364,6 +429,7 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
         {"not-member", STANZA_ERROR_REGISTRATION_REQUIRED},
         {"password", STANZA_ERROR_NOT_AUTHORIZED},
         {"full", STANZA_ERROR_SERVICE_UNAVAILABLE},
+        {"host-unreachable", STANZA_ERROR_REMOTE_SERVER_TIMEOUT},
         {"no-voice", STANZA_ERROR_FORBIDDEN},
         {"self", STANZA_ERROR_CONFLICT},
         {"last-owner", STANZA_ERROR_CONFLICT},

@@ -196,7 +196,7 @@ static struct xmpp_iq intake_request(struct intake *in)
 static void intake_iq(struct intake *in)
 {
     const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
-    const bool is_local = im_is_local(in->front->im, in->to.domain);
+    const bool is_local = im_is_local(in->front->im, address_bare(&in->to));
     const bool is_upload =
         is_request && !is_local && iq_upload_is_for(in->front, in->to.domain);
 
@@ -218,8 +218,12 @@ static void intake_iq(struct intake *in)
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
+/* The cluster that hosts a room answers the requests to it. */
 static bool intake_is_of_room(const struct intake *in)
 {
+    if (in->stanza.kind == STANZA_IQ && address_is_bare(&in->to) &&
+        im_peer_of(in->front->im, address_full(&in->to)))
+        return false;
     return rooms_is(in->front->im, address_full(&in->to)) &&
            im_worker_settings(in->front->worker)->has_rooms;
 }

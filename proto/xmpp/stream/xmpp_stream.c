@@ -116,6 +116,12 @@ static enum xmpp_stream_action stream_end(struct xmpp_stream *s,
     return XMPP_STREAM_CLOSE;
 }
 
+enum xmpp_stream_action xmpp_stream_redirect(struct xmpp_stream *s, struct span host,
+                                             struct strbuf *out)
+{
+    return stream_end(s, STREAM_ERROR_SEE_OTHER_HOST, NULL, host, out);
+}
+
 enum xmpp_stream_action xmpp_stream_fail(struct xmpp_stream *s,
                                          enum stream_error_condition condition,
                                          const char *text, struct strbuf *out)
@@ -221,7 +227,7 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     CLEANUP(strbuf_done) struct strbuf host = {0};
     if (!s->is_authenticated && s->config.hooks->detour &&
         s->config.hooks->detour(&host, s->config.arg)) /* RFC 6120, 4.9.3.19 */
-        return stream_end(s, STREAM_ERROR_SEE_OTHER_HOST, NULL, strbuf_span(&host), out);
+        return xmpp_stream_redirect(s, strbuf_span(&host), out);
     stream_offer(s, out);
     return XMPP_STREAM_CONTINUE;
 }

@@ -145,6 +145,10 @@ enum xmpp_stream_action xmpp_stream_resume_refused(struct xmpp_stream *s,
 /* The peer's </stream:stream>: answers it. Also for a connection that is simply gone. */
 enum xmpp_stream_action xmpp_stream_ended(struct xmpp_stream *s, struct strbuf *out);
 
+/* Ends the stream with see-other-host (RFC 6120, 4.9.3.19). */
+enum xmpp_stream_action xmpp_stream_redirect(struct xmpp_stream *s, struct span host,
+                                             struct strbuf *out);
+
 /* Ends the stream with an error, the header first where it has not been sent. text may be
  * NULL. Idempotent. */
 enum xmpp_stream_action xmpp_stream_fail(struct xmpp_stream *s,

@@ -8,6 +8,7 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_roomrow.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_roommirror.h"
 
 /* A message on its way into a room. */
 struct groupchat {
@@ -125,7 +126,7 @@ static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
     const struct span to = apply_bare(span_text(g->command->to));
     Store__MessagePut put = *g->command;
 
-    if (!apply_is_local(a, to))
+    if (!apply_is_local(a, to) && !apply_peer_of(a, to))
         return "remote-server-not-found";
     if (apply_is_blocked(a, to, span_text(put.from)))
         return "blocked";
@@ -174,7 +175,7 @@ void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (!apply_message_is_new(a, c))
+    if (!apply_message_is_new(a, c) || apply_roommirror_say(a, c))
         return;
     const char *refusal = groupchat_put(a, c);
     if (refusal)

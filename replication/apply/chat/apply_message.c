@@ -7,6 +7,9 @@
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_roomhost.h"
 
 enum { MESSAGE_EARLY_MAX = 32 }; /* of one message; more sessions than a user has */
 
@@ -230,6 +233,8 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
     const enum routing realm = apply_realm(a, to);
     if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
         return NULL; /* whether there is anybody it knows itself */
+    if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
+        return apply_outbox_has_room(a, apply_peer_of(a, to), c) ? NULL : "queue-full";
     if (realm != ROUTING_OURS)
         return "remote-server-not-found";
     if (!apply_has_user(a, recipient))
@@ -248,7 +253,9 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const cha
     const struct span sender = apply_bare(span_text(c->from));
 
     apply_refuse(a, reason);
-    if (!a->session) /* nobody waits for the row */
+    if (a->peer)
+        apply_outbox_bounce(a, a->peer, c, reason);
+    if (!a->session || a->peer) /* nobody waits for the row */
         return;
 
     Store__InboxRow row = STORE__INBOX_ROW__INIT;
@@ -273,13 +280,13 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const cha
 /* Puts the message where each side finds it: into the archives that want it, and for the
  * others into feed_of. To oneself it is archived once, as sent. For a component it waits until
  * that has it. */
-void apply_message_store(struct apply *a, const Store__MessagePut *c)
+static void message_store(struct apply *a, const Store__MessagePut *c, bool is_from_here)
 {
     const struct span sender = apply_bare(span_text(c->from));
     const struct span recipient = apply_bare(span_text(c->to));
     const bool is_to_self = span_equal(sender, recipient);
-    const bool is_from_here = apply_is_local(a, sender);
-    const bool is_to_here = apply_is_local(a, recipient);
+    const uint64_t peer = apply_peer_of(a, recipient);
+    const bool is_to_here = !peer && apply_serves(a, recipient);
     const bool is_kept = c->class_ == STORE__MESSAGE_CLASS__KEEP;
     /* A session is there as long as its user. */
     const bool has_sender = is_kept && is_from_here &&
@@ -294,7 +301,12 @@ void apply_message_store(struct apply *a, const Store__MessagePut *c)
     message_row_put(a, c, false, &early, NULL);
     inbox.is_archived = is_to_self ? has_sender : has_recipient;
     inbox.is_uncounted = !is_to_here; /* only a component that is there is written to */
-    message_inbox_put(a, message_holder(a, recipient), &inbox);
+    if (peer) {
+        apply_homes_introduce(a, peer, sender);
+        apply_outbox_message(a, peer, c, has_sender);
+    } else {
+        message_inbox_put(a, is_to_here ? recipient : message_holder(a, recipient), &inbox);
+    }
     apply_archive_add(a, sender, recipient, has_sender, has_recipient);
     if (is_to_here && !has_recipient && !is_to_self)
         apply_feed_of(a, recipient, a->index, false);
@@ -302,6 +314,38 @@ void apply_message_store(struct apply *a, const Store__MessagePut *c)
         apply_feed_of(a, sender, a->index, true);
     if (!has_sender)
         apply_dedupe_remember(a, c);
+}
+
+void apply_message_store(struct apply *a, const Store__MessagePut *c)
+{
+    message_store(a, c, apply_is_local(a, span_text(c->from)));
+}
+
+void apply_message_store_received(struct apply *a, const Store__MessagePut *c)
+{
+    message_store(a, c,
+                  span_equal(apply_bare(span_text(c->from)), apply_bare(span_text(c->to))));
+}
+
+void apply_message_return(struct apply *a, const Store__MessagePut *c, const char *reason)
+{
+    const struct span sender = apply_bare(span_text(c->from));
+    const Store__InboxRow inbox = STORE__INBOX_ROW__INIT;
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    if (!apply_has_user(a, sender) ||
+        message_is_inbox_full(a, sender, APPLY_OUTBOX_COUNT_DEFAULT))
+        return;
+    row.from = c->to;
+    row.to = c->from;
+    row.class_ = STORE__MESSAGE_CLASS__QUEUE;
+    row.id = c->id;
+    row.stamp_us = a->stamp_us;
+    row.refusal = apply_text(a, span_text(reason[0] ? reason : "service-unavailable"));
+    keyspace_number(&a->key, a->group, a->index);
+    apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
+    message_inbox_put(a, sender, &inbox);
+    apply_feed_of(a, sender, a->index, false);
 }
 
 /* It has its place in one archive, and was never on its way. */
@@ -328,6 +372,7 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
                                Store__RoomMessage *said, bool is_archived)
 {
     message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
+    apply_roomhost_message(a, room, c, said);
     apply_dedupe_remember(a, c);
     if (is_archived) {
         apply_archive_add_room(a, room);
@@ -435,5 +480,27 @@ void apply_message_forget(struct apply *a, struct span user)
     (void)message_erase_listed(a, KEYSPACE_INBOX, user, UINT64_MAX, SIZE_MAX);
     /* What waits in others' inboxes. */
     (void)message_erase_listed(a, KEYSPACE_FEED_OF, user, UINT64_MAX, SIZE_MAX);
+    apply_dedupe_forget(a, user);
+}
+
+void apply_message_forget_own(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list archived = apply_list_prefix(a, KEYSPACE_ARCHIVE, SIZE_MAX);
+    for (size_t i = 0; i < archived.count; i++) {
+        const uint64_t index = keyspace_tail_u64(archived.rows[i].key, sizeof(index));
+        const Store__ArchiveRow *row =
+            apply_unpack(a, &store__archive_row__descriptor, archived.rows[i].value);
+        if (row)
+            apply_archive_remove(a, user, span_text(row->with), index);
+        (void)apply_message_release(a, index);
+    }
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list waiting = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
+    for (size_t i = 0; i < waiting.count; i++) {
+        apply_delete_key(a, KEYSPACE_INBOX, waiting.rows[i].key);
+        (void)apply_message_release(a,
+                                    keyspace_tail_u64(waiting.rows[i].key, sizeof(uint64_t)));
+    }
     apply_dedupe_forget(a, user);
 }

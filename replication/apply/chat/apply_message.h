@@ -22,7 +22,12 @@ bool apply_message_is_new(struct apply *a, const Store__MessagePut *c);
 /* Why the message may not be delivered, or NULL. */
 const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c);
 void apply_message_store(struct apply *a, const Store__MessagePut *c);
+/* The same without the sender's side. */
+void apply_message_store_received(struct apply *a, const Store__MessagePut *c);
 void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason);
+
+/* A peer cluster has not taken a local user's message: an error waits in the user's inbox. */
+void apply_message_return(struct apply *a, const Store__MessagePut *c, const char *reason);
 
 /* Stores a room message: in the room's archive, or until the feed is trimmed. */
 void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
@@ -51,6 +56,8 @@ bool apply_message_release(struct apply *a, uint64_t index);
  * in an archive on hold stay there. */
 void apply_message_erase(struct apply *a, uint64_t index);
 void apply_message_forget(struct apply *a, struct span user);
+/* Empties only the user's own archive and inbox. */
+void apply_message_forget_own(struct apply *a, struct span user);
 /* Removes a room's messages up to index `last`: at most `max` of the archived and of the
  * unarchived ones. Returns whether none are left. */
 bool apply_message_sweep(struct apply *a, struct span room, uint64_t last, size_t max);

@@ -5,11 +5,14 @@
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_roomhost.h"
+#include "replication/apply/peer/apply_roommirror.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
 {
     return apply_is_bare(room) && routing_domain(room).size + 1 < room.size &&
-           !apply_is_local(a, room);
+           !apply_serves(a, room);
 }
 
 bool apply_occupant_is_nick(const char *nick)
@@ -31,6 +34,7 @@ void apply_occupant_tell(struct apply *a, const struct apply_roomrow *room,
         feed.session_id = event->occupant->session_id;
     }
     apply_feed(a, &feed);
+    apply_roomhost_event(a, room, kind, event);
 }
 
 void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room)
@@ -82,7 +86,8 @@ static void occupant_out_of_all(struct apply *a, const Store__SessionRow *sessio
 
     for (size_t i = 0; i < entered->n_rooms; i++) {
         struct apply_roomrow room;
-        if (!apply_roomrow_find(a, span_text(entered->rooms[i]), &room))
+        if (apply_roommirror_leave(a, span_text(entered->rooms[i]), session, body) ||
+            !apply_roomrow_find(a, span_text(entered->rooms[i]), &room))
             continue;
         Store__RoomOccupantRow *row = apply_roomrow_occupant(a, room.name, session->session_id);
         if (!row)
@@ -105,6 +110,8 @@ void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
         occupant_out_of_all(a, a->session, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
         return;
     }
+    if (apply_roommirror_leave(a, span_text(c->room), a->session, c->body))
+        return;
     if (apply_roomrow_find(a, span_text(c->room), &room))
         row = apply_roomrow_occupant(a, room.name, a->session->session_id);
     if (!row) {
@@ -231,6 +238,7 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     row.role = e->role;
     row.body = e->command->body;
     row.entered = row.changed = a->index;
+    row.peer = a->peer;
     apply_roomrow_add_occupant(a, &e->room, &row);
     event.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
     event.occupant = &row;
@@ -276,7 +284,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         return;
     }
     e.user = span_text(a->session->user);
-    if (!occupant_find_room(a, &e))
+    if (apply_roommirror_enter(a, c) || !occupant_find_room(a, &e))
         return;
     e.affiliation = apply_roomrow_affiliation(a, e.room.name, e.user);
     e.role = room_privilege_role(e.affiliation, e.room.row->config);
@@ -300,4 +308,6 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
     else
         occupant_come_in(a, &e);
     apply_roomrow_put(a, &e.room);
+    if (e.is_created)
+        apply_homes_room_changed(a, e.room.name, e.room.row);
 }

@@ -5,6 +5,8 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_roomhost.h"
 
 /* A command on its way. */
 struct room_change {
@@ -387,8 +389,14 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
+    if (apply_peer_of(a, span_text(c->room))) {
+        apply_refuse(a, "homed-at-peer");
+        return;
+    }
     if (!room_find(a, &ch))
         return;
+    if (c->requester[0])
+        apply_roomhost_act_for(a, ch.room.name, c->requester);
     room_find_asker(a, &ch);
     ch.owner_count = ch.room.row->owner_count;
     ch.member_count = ch.room.row->member_count;
@@ -405,5 +413,9 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         room_step(a, &ch, c->steps[i]);
     if (c->config)
         room_configure(a, &ch);
+    if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {
+        apply_roomrow_put(a, &ch.room);
+        apply_homes_room_changed(a, ch.room.name, ch.room.row);
+    }
     apply_occupant_settle(a, &ch.room);
 }

@@ -4,6 +4,8 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_roomhost.h"
 
 enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted at once, before other entries go on */
 
@@ -115,6 +117,8 @@ void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
     const uint64_t count = roomrow_count(a);
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
     roomrow_sweep(a, room->name, a->index);
+    if (!room->row->host_peer)
+        apply_homes_room_changed(a, room->name, NULL);
 }
 
 void apply_roomrow_trim(struct apply *a)
@@ -275,9 +279,25 @@ struct apply_roomrow_list apply_roomrow_by_nick(struct apply *a, struct span roo
     return list;
 }
 
+/* A remote user has no session rows. */
+static struct apply_roomrow_list roomrow_by_remote_user(struct apply *a, struct span room,
+                                                        struct span user)
+{
+    struct apply_roomrow_list list = apply_roomrow_occupants(a, room);
+    const size_t count = list.count;
+
+    list.count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (span_equal(apply_bare(span_text(list.rows[i]->address)), user))
+            list.rows[list.count++] = list.rows[i];
+    return list;
+}
+
 struct apply_roomrow_list apply_roomrow_by_user(struct apply *a, struct span room,
                                                 struct span user)
 {
+    if (apply_peer_of(a, user))
+        return roomrow_by_remote_user(a, room, user);
     keyspace_text(&a->key, a->group, user);
     const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
     struct apply_roomrow_list list = {0};
@@ -360,6 +380,7 @@ void apply_roomrow_add_occupant(struct apply *a, struct apply_roomrow *room,
     apply_roomrow_put_occupant(a, room->name, row);
     roomrow_take_nick(a, room->name, row);
     room->row->occupant_count++;
+    apply_roomhost_count(a, room, row, true);
 }
 
 void apply_roomrow_rename_occupant(struct apply *a, struct span room,
@@ -388,4 +409,5 @@ void apply_roomrow_remove_occupant(struct apply *a, struct apply_roomrow *room,
     apply_delete(a, KEYSPACE_ROOMS);
     roomrow_drop_nick(a, room->name, row);
     room->row->occupant_count--;
+    apply_roomhost_count(a, room, row, false);
 }

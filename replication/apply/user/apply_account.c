@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_account.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/peer/apply_homes.h"
 
 enum {
     NOTE_ROLE_MAX = 32, /* bytes */
@@ -75,8 +76,10 @@ void apply_account_user(struct apply *a, const Store__UserNote *c)
         row->role = c->office->role;
         apply_user_put(a, user, row);
     }
-    if (c->person)
-        apply_account_person(a, user, c->person);
+    if (!c->person)
+        return;
+    apply_account_person(a, user, c->person);
+    apply_homes_user_changed(a, user);
 }
 
 /* ---- Announcements ---------------------------------------------------------------------- */

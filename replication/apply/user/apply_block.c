@@ -191,7 +191,11 @@ void apply_block_forget(struct apply *a, struct span user)
     keyspace_text(&a->key, a->group, user);
     a->key.data[a->key.size - 1] = '/'; /* the user's resources */
     block_forget_mentions(a);
+    apply_block_forget_own(a, user);
+}
 
+void apply_block_forget_own(struct apply *a, struct span user)
+{
     const struct apply_list own = block_list(a, user);
     for (size_t i = 0; i < own.count; i++) {
         block_mention_key(a, user, keyspace_text_at(own.rows[i].key, 1));

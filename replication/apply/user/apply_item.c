@@ -3,6 +3,7 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
 
 enum { ITEM_NUMBER_SHIFT = 16 }; /* an item's number: index of the entry, then of the step */
@@ -425,8 +426,10 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
                                      .number = a->index << ITEM_NUMBER_SHIFT | i};
         item_step(a, &change);
     }
-    if (c->person)
-        apply_account_person(a, user, c->person);
+    if (!c->person)
+        return;
+    apply_account_person(a, user, c->person);
+    apply_homes_user_changed(a, user);
 }
 
 /* ---- Subscribers ------------------------------------------------------------------------ */

@@ -5,6 +5,8 @@
 
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/rostertable.h"
 
 enum {
@@ -207,6 +209,7 @@ static bool roster_is_somebody(struct apply *a, struct span contact)
     case ROUTING_OURS:
         return apply_has_user(a, contact);
     case ROUTING_COMPONENT:
+    case ROUTING_PEER:
         return true;
     case ROUTING_ELSEWHERE:
         break;
@@ -219,13 +222,20 @@ static void roster_show(struct apply *a, struct span user, struct span contact,
                         Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
+    Peering__Subscription sent = PEERING__SUBSCRIPTION__INIT;
+    const uint64_t peer = apply_peer_of(a, user);
 
     row.kind = STORE__FEED_ROW__KIND__SUBSCRIPTION;
-    row.user = apply_text(a, user);
-    row.contact = apply_text(a, contact);
-    row.subscription = kind;
-    row.body = body;
-    apply_feed(a, &row);
+    row.user = sent.to = apply_text(a, user);
+    row.contact = sent.from = apply_text(a, contact);
+    row.subscription = sent.kind = kind;
+    row.body = sent.body = body;
+    if (!peer) {
+        apply_feed(a, &row);
+        return;
+    }
+    apply_homes_introduce(a, peer, contact);
+    (void)apply_outbox_add(a, peer, &sent);
 }
 
 /* The user's stanza leaves: true when it is routed to the contact. */
@@ -425,12 +435,32 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
     roster_side_save(a, &mine);
 }
 
+/* is_told: contacts at components and peer clusters lose their subscriptions. */
+static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list list = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct span contact = keyspace_text_at(list.rows[i].key, 1);
+        const enum routing realm = apply_realm(a, contact);
+        struct roster_side mine = roster_side_load(a, user, contact);
+        if (is_told && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
+            /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
+            struct roster_side theirs = roster_side_load(a, contact, user);
+            roster_part(a, &mine, &theirs);
+        }
+        roster_mention(a, &mine, false);
+        apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
+    }
+}
+
 void apply_roster_forget(struct apply *a, struct span user)
 {
     /* Others' rows about the user. */
     keyspace_text(&a->key, a->group, user);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
-    struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
@@ -439,17 +469,10 @@ void apply_roster_forget(struct apply *a, struct span user)
         roster_side_save(a, &theirs);
     }
 
-    keyspace_text(&a->key, a->group, user);
-    list = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
-    for (size_t i = 0; i < list.count; i++) {
-        const struct span contact = keyspace_text_at(list.rows[i].key, 1);
-        struct roster_side mine = roster_side_load(a, user, contact);
-        if (apply_realm(a, contact) == ROUTING_COMPONENT) {
-            /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-            struct roster_side theirs = roster_side_load(a, contact, user);
-            roster_part(a, &mine, &theirs);
-        }
-        roster_mention(a, &mine, false);
-        apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
-    }
+    roster_delete_rows(a, user, true);
+}
+
+void apply_roster_forget_own(struct apply *a, struct span user)
+{
+    roster_delete_rows(a, user, false);
 }

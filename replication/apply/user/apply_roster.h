@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rosters and subscriptions. When both users are local, one command changes both sides (RFC
  * 6121, 3 and Appendix A; the table is in rostertable.h). A component keeps its own side and is
- * notified by a SUBSCRIPTION feed row, as users are.
+ * notified by a SUBSCRIPTION feed row, as users are; a peer cluster through its queue.
  *
  * A request from a blocked JID is answered with `unsubscribed`, like one to an unknown account,
  * so the two cannot be distinguished. */
@@ -19,3 +19,5 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c);
 
 /* Removes the user from every roster, and every row of the user's own. */
 void apply_roster_forget(struct apply *a, struct span user);
+/* Removes only the latter, and tells nobody. */
+void apply_roster_forget_own(struct apply *a, struct span user);

@@ -8,6 +8,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_roomrow.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
@@ -114,7 +115,7 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
 
     if (!directory_is_good_put(c) || (a->session && !span_is(user, a->session->user)))
         return STORE__RESULT__OUTCOME__MALFORMED;
-    if (!apply_is_local(a, user)) {
+    if (!apply_serves(a, user)) {
         apply_refuse(a, "wrong-domain");
         return STORE__RESULT__OUTCOME__REFUSED;
     }
@@ -122,12 +123,17 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
     if (c->mode == STORE__USER_PUT__MODE__CREATE) {
         if (row)
             return STORE__RESULT__OUTCOME__EXISTS;
+        if (apply_peer_of(a, user)) {
+            apply_refuse(a, "homed-at-peer");
+            return STORE__RESULT__OUTCOME__REFUSED;
+        }
         directory_create(a, c);
     } else {
         if (!row)
             return STORE__RESULT__OUTCOME__NOT_FOUND;
         directory_replace(a, c, row);
     }
+    apply_homes_user_changed(a, user);
     return STORE__RESULT__OUTCOME__DONE;
 }
 
@@ -189,6 +195,62 @@ void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount
     }
     if (account->person)
         apply_account_person(a, span_text(user), account->person);
+    apply_homes_user_changed(a, span_text(user));
+}
+
+void apply_users_end_sessions(struct apply *a, char *user)
+{
+    const Store__UserRow *row = apply_user(a, span_text(user));
+
+    if (row)
+        directory_revoke(a, user, row);
+}
+
+/* The order of the writes is part of the state's hash, and must not change. */
+static void directory_erase(struct apply *a, char *name, const Store__UserRow *former,
+                            bool is_everywhere)
+{
+    const struct span user = span_text(name);
+
+    directory_count(a, former->n_verifiers, former->verifiers, false);
+    apply_account_person(a, user, NULL);
+    apply_team_forget(a, user);
+    apply_policy_forget(a, user);
+    apply_session_forget(a, user);
+    apply_token_forget(a, user);
+    if (is_everywhere) {
+        apply_roster_forget(a, user);
+        apply_block_forget(a, user);
+        apply_archive_forget(a, user);
+        apply_message_forget(a, user);
+    } else {
+        apply_roster_forget_own(a, user);
+        apply_block_forget_own(a, user);
+        apply_message_forget_own(a, user);
+        keyspace_text(&a->key, a->group, user);
+        apply_delete(a, KEYSPACE_PREFS);
+    }
+    apply_item_forget(a, user);
+    if (is_everywhere)
+        apply_roomrow_forget(a, user);
+    apply_object_user_removed(a, user);
+    apply_counters_delete(a, user);
+    keyspace_text(&a->key, a->group, user);
+    apply_delete(a, KEYSPACE_USERS);
+    apply_homes_user_changed(a, user);
+
+    Store__FeedRow row = STORE__FEED_ROW__INIT;
+    row.kind = STORE__FEED_ROW__KIND__USER_REMOVED;
+    row.user = name;
+    apply_feed(a, &row);
+}
+
+void apply_users_remove_own(struct apply *a, char *user)
+{
+    const Store__UserRow *former = apply_user(a, span_text(user));
+
+    if (former)
+        directory_erase(a, user, former, false);
 }
 
 void apply_users_remove(struct apply *a, const Store__UserRemove *c)
@@ -208,25 +270,6 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         apply_refuse(a, "held");
         return;
     }
-    directory_count(a, former->n_verifiers, former->verifiers, false);
-    apply_account_person(a, user, NULL);
-    apply_team_forget(a, user);
-    apply_policy_forget(a, user);
-    apply_session_forget(a, user);
-    apply_token_forget(a, user);
-    apply_roster_forget(a, user);
-    apply_block_forget(a, user);
-    apply_archive_forget(a, user);
-    apply_message_forget(a, user);
-    apply_item_forget(a, user);
-    apply_roomrow_forget(a, user);
-    apply_object_user_removed(a, user);
-    apply_counters_delete(a, user);
-    keyspace_text(&a->key, a->group, user);
-    apply_delete(a, KEYSPACE_USERS);
-
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
-    row.kind = STORE__FEED_ROW__KIND__USER_REMOVED;
-    row.user = c->user;
-    apply_feed(a, &row);
+    directory_erase(a, c->user, former,
+                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user));
 }

@@ -20,3 +20,8 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c);
  * well-formed, and the change itself, which creates the account if need be. */
 bool apply_users_is_account(char *user, const Store__ObjectAccount *account);
 void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account);
+
+void apply_users_end_sessions(struct apply *a, char *user);
+
+/* Removes only the user's own rows, because the user lives on in a peer cluster. */
+void apply_users_remove_own(struct apply *a, char *user);

@@ -14,8 +14,7 @@ static struct strbuf listed;
 static int listed_level(const char *type, const char *name)
 {
     char wanted[256];
-    (void)snprintf(wanted, sizeof(wanted), " %s.%s\n", type + strlen("presenced.store.v1."),
-                   name);
+    (void)snprintf(wanted, sizeof(wanted), " %s.%s\n", strstr(type, ".v1.") + 4, name);
     const char *found = strstr(listed.data, wanted);
     if (!found)
         print_error("not in golden/levels.txt: %d%s", COMMAND_LEVEL, wanted);

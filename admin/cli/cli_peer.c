@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <poll.h>
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "base/sys/monoclock.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/peering_admin.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.PeerService/"
+
+enum { PEER_TOKEN_LINE = 256, PEER_POLL_MS = 50, PEER_MOVE_WAIT_MS = 300000 };
+
+static char *peer_argument(const struct cli_command *command, size_t n)
+{
+    return (char *)(uintptr_t)(n < command->arg_count ? command->args[n] : "");
+}
+
+struct peer_token_options {
+    uint64_t valid_ms;
+};
+
+static int peer_run_token(struct cli_command *command)
+{
+    static const struct settings_key keys[] = {
+        SETTINGS_DURATION(struct peer_token_options, valid_ms, "valid", "1h", "1s", "7d", "")};
+    static const struct settings_table table = {.keys = keys, .key_count = 1};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    Presenced__Admin__V1__CreatePeerTokenRequest request =
+        PRESENCED__ADMIN__V1__CREATE_PEER_TOKEN_REQUEST__INIT;
+    struct peer_token_options options;
+    char until[CLI_OUTPUT_CELL];
+    int exit_code = CLI_EXIT_OK;
+
+    settings_reset(&table, &options);
+    if (command->valid &&
+        settings_set(&table, &options, SPAN("valid"), span_text(command->valid), &why) < 0) {
+        cli_output_error("presencectl peer token --valid 2h", "--valid: %s", why.data);
+        return CLI_EXIT_USAGE;
+    }
+    request.name = peer_argument(command, 0);
+    request.valid_seconds = options.valid_ms / 1000;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__PeerToken *answer =
+        cli_command_call(command, SERVICE "CreateToken", &request.base,
+                         &presenced__admin__v1__peer_token__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("%s\n", answer->token);
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "The token admits one cluster and expires at %s. In the other cluster:\n"
+                  "  presencectl peer add %s --token TOKEN\n",
+                  cli_output_time(until, answer->expires_us), answer->address);
+    return exit_code;
+}
+
+static int peer_run_add(struct cli_command *command)
+{
+    Presenced__Admin__V1__AddPeerRequest request = PRESENCED__ADMIN__V1__ADD_PEER_REQUEST__INIT;
+    const char *token = command->token, *name = cli_command_flag(command, "name");
+    char line[PEER_TOKEN_LINE] = "";
+    int exit_code = CLI_EXIT_OK;
+
+    if (token && strcmp(token, "-") == 0)
+        token = fgets(line, sizeof(line), stdin);
+    if (!token || !token[0]) {
+        cli_output_error("create one in the other cluster: presencectl peer token",
+                         "the token is missing");
+        return CLI_EXIT_USAGE;
+    }
+    request.address = peer_argument(command, 0);
+    request.token = (char *)(uintptr_t)token;
+    request.name = (char *)(uintptr_t)(name ? name : "");
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Peer *peer =
+        cli_command_call(command, SERVICE "Add", &request.base,
+                         &presenced__admin__v1__peer__descriptor, &exit_code);
+    explicit_bzero(line, sizeof(line));
+    if (peer && !cli_command_print(command, peer))
+        (void)printf("peer %s added\n", peer->name);
+    return exit_code;
+}
+
+static int peer_run_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"NAME",   "STATE",   ">USERS",
+                                          ">QUEUE", ">LAG MS", "ERROR"};
+    const Presenced__Admin__V1__ListPeersRequest request =
+        PRESENCED__ADMIN__V1__LIST_PEERS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__PeerList *list =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &presenced__admin__v1__peer_list__descriptor, &exit_code);
+
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    for (size_t i = 0; i < list->n_peers; i++) {
+        const Presenced__Admin__V1__Peer *peer = list->peers[i];
+        char users[CLI_OUTPUT_CELL], queue[CLI_OUTPUT_CELL], lag[CLI_OUTPUT_CELL];
+        const char *cells[] = {peer->name,
+                               peer->state,
+                               cli_output_number(users, peer->user_count),
+                               cli_output_number(queue, peer->queue_depth),
+                               cli_output_number(lag, peer->lag_ms),
+                               peer->error};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    return exit_code;
+}
+
+static void peer_print_list(const char *label, char *const *texts, size_t count)
+{
+    (void)printf("%-13s", label);
+    for (size_t i = 0; i < count; i++)
+        (void)printf("%s%s", i ? ", " : "", texts[i]);
+    (void)printf("\n");
+}
+
+static void peer_print(const Presenced__Admin__V1__Peer *peer)
+{
+    char cell[CLI_OUTPUT_CELL];
+
+    (void)printf("name:        %s\nstate:       %s since %s\n", peer->name, peer->state,
+                 cli_output_time(cell, peer->since_us));
+    if (peer->error[0])
+        (void)printf("error:       %s\n", peer->error);
+    (void)printf("users:       %u\nrooms:       %u\n", (unsigned)peer->user_count,
+                 (unsigned)peer->room_count);
+    (void)printf("queue:       %u items, %s\nlag:         %llu ms\n",
+                 (unsigned)peer->queue_depth, cli_output_bytes(cell, peer->queue_bytes),
+                 (unsigned long long)peer->lag_ms);
+    (void)printf("full sync:   %s\n",
+                 peer->synced_us ? cli_output_time(cell, peer->synced_us) : "not finished");
+    peer_print_list("domains:", peer->domains, peer->n_domains);
+    peer_print_list("addresses:", peer->addresses, peer->n_addresses);
+    (void)printf("fingerprint: %s\n", peer->fingerprint);
+}
+
+/* show, sync and remove. The verb's data is its method. */
+static int peer_run_named(struct cli_command *command)
+{
+    Presenced__Admin__V1__PeerRequest request = PRESENCED__ADMIN__V1__PEER_REQUEST__INIT;
+    const char *word = command->verb->word;
+    const bool is_removal = strcmp(word, "remove") == 0;
+    int exit_code =
+        is_removal ? cli_command_confirm(command, "remove peer", command->args[0]) : 0;
+
+    if (exit_code != 0)
+        return exit_code;
+    request.name = peer_argument(command, 0);
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Peer *peer =
+        cli_command_call(command, command->verb->data, &request.base,
+                         &presenced__admin__v1__peer__descriptor, &exit_code);
+    if (!peer || cli_command_print(command, peer))
+        return exit_code;
+    if (strcmp(word, "show") == 0)
+        peer_print(peer);
+    else
+        (void)printf(is_removal ? "peer %s removed; remove this cluster there, too\n"
+                                : "full directory sync with %s started\n",
+                     peer->name);
+    return exit_code;
+}
+
+static void peer_add_duplicate(struct cli_table *table, json_t *all,
+                               const Presenced__Admin__V1__Duplicate *one)
+{
+    CLEANUP(strbuf_done) struct strbuf homes = {0};
+    json_t *peers = json_array();
+
+    strbuf_add_text(&homes, one->is_local ? "this cluster" : "");
+    for (size_t i = 0; i < one->n_peers; i++) {
+        strbuf_printf(&homes, "%s%s", homes.size ? ", " : "", one->peers[i]);
+        (void)json_array_append_new(peers, json_string(one->peers[i]));
+    }
+    const char *cells[] = {one->address, strbuf_span(&homes).ptr};
+    if (table)
+        cli_output_row(table, cells);
+    (void)json_array_append_new(all, json_pack("{sssbso}", "address", one->address, "isLocal",
+                                               one->is_local, "peers", peers));
+}
+
+static int peer_run_duplicates(struct cli_command *command)
+{
+    static const char *const headers[] = {"ADDRESS", "CLUSTERS"};
+    CLEANUP(strbuf_done) struct strbuf after = {0};
+    const bool is_table = command->format == CLI_TABLE || command->format == CLI_WIDE;
+    struct cli_table *table = is_table ? cli_output_table(headers, 2) : NULL;
+    json_t *all = json_array();
+    int exit_code = CLI_EXIT_OK;
+
+    do {
+        Presenced__Admin__V1__ListDuplicatesRequest request =
+            PRESENCED__ADMIN__V1__LIST_DUPLICATES_REQUEST__INIT;
+        request.page_token = (char *)(uintptr_t)strbuf_span(&after).ptr;
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__DuplicateList *list =
+            cli_command_call(command, SERVICE "ListDuplicates", &request.base,
+                             &presenced__admin__v1__duplicate_list__descriptor, &exit_code);
+        strbuf_clear(&after);
+        for (size_t i = 0; list && i < list->n_duplicates; i++)
+            peer_add_duplicate(table, all, list->duplicates[i]);
+        strbuf_add_text(&after, list ? list->next_page_token : "");
+    } while (after.size > 0);
+    if (table)
+        cli_output_print(table);
+    if (!table && exit_code == CLI_EXIT_OK)
+        cli_output_json(json_pack("{sO}", "duplicates", all), command->format);
+    json_decref(all);
+    return exit_code;
+}
+
+static int peer_run_move(struct cli_command *command)
+{
+    Presenced__Admin__V1__MoveUserRequest request =
+        PRESENCED__ADMIN__V1__MOVE_USER_REQUEST__INIT;
+    const uint64_t deadline_ms = monoclock_ms() + PEER_MOVE_WAIT_MS;
+    int exit_code = CLI_EXIT_OK;
+
+    request.user = peer_argument(command, 0);
+    request.peer = peer_argument(command, 1);
+    for (const char *path = SERVICE "MoveUser";; path = SERVICE "GetMove") {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__UserMove *move =
+            cli_command_call(command, path, &request.base,
+                             &presenced__admin__v1__user_move__descriptor, &exit_code);
+        if (!move)
+            return exit_code;
+        if (strcmp(move->state, "done") == 0) {
+            if (!cli_command_print(command, move))
+                (void)printf("%s moved to %s\n", move->user, move->peer);
+            return exit_code;
+        }
+        if (move->reason[0] || monoclock_ms() > deadline_ms) {
+            cli_output_error(NULL, "%s was not moved: %s", move->user,
+                             move->reason[0]
+                                 ? move->reason
+                                 : "the peer has not answered yet; the move goes on");
+            return CLI_EXIT_REFUSED;
+        }
+        (void)poll(NULL, 0, PEER_POLL_MS);
+    }
+}
+
+static const struct cli_flag peer_add_flags[] = {
+    {"name", "NAME", .help = "The peer's name here; default: the name that it gives itself."},
+    {0},
+};
+
+static const struct cli_verb peer_verbs[] = {
+    {"peer", "token", "[NAME] [--valid DURATION]",
+     "Make a token with which another cluster peers with this one.", CLI_OPTION_VALID,
+     .args_max = 1, .run = peer_run_token},
+    {"peer", "add", "ADDRESS[:PORT] --token TOKEN|- [--name NAME]",
+     "Peer with the cluster that made the token.", CLI_OPTION_TOKEN, 1, 1, .run = peer_run_add,
+     .flags = peer_add_flags},
+    {"peer", "list", "", "List the peer clusters with state, users, queue and lag.",
+     .run = peer_run_list},
+    {"peer", "show", "NAME", "Show one peer cluster.", 0, 1, 1, .run = peer_run_named,
+     .data = SERVICE "Get"},
+    {"peer", "sync", "NAME", "Exchange the whole directory with a peer again.", 0, 1, 1,
+     .run = peer_run_named, .data = SERVICE "Sync"},
+    {"peer", "remove", "NAME [--yes]", "Forget a peer and its users; queued messages bounce.",
+     CLI_OPTION_YES, 1, 1, .run = peer_run_named, .data = SERVICE "Remove"},
+    {"peer", "duplicates", "",
+     "List the users and rooms that more than one cluster is home to.",
+     .run = peer_run_duplicates},
+    {"user", "move", "USER PEER", "Move a user with roster and archive to a peer cluster.", 0,
+     2, 2, .run = peer_run_move},
+};
+
+const struct cli_verb_table cli_peer_verbs = CLI_VERBS(peer_verbs);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What peer clusters know of each other: identity, name, domains and addresses.
+ *
+ * Each cluster has a CA only for peering, so its certificates open no other port, and replacing
+ * the cluster's own CA breaks no peering. A peer's id is derived from that CA.
+ *
+ * Results live in the arena. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/arena.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct node_config;
+struct statedb_view;
+
+#define PEER_INFO_SERVICE "/presenced.peering.v1.PeeringService/"
+
+enum { PEER_INFO_VERSION = 1, PEER_INFO_PORT = 7400, PEER_INFO_NAME_MAX = 63 };
+
+/* This cluster. NULL: it has no peering CA yet. */
+Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena);
+
+/* Where peers reach this node, and where its users log in. */
+Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena);
+
+/* 0: not a certificate. */
+uint64_t peer_info_id(const char *authority);
+
+/* What is wrong with a peer's description, or NULL. */
+const char *peer_info_fault(const Peering__ClusterInfo *info);
+
+bool peer_info_is_name(const char *name);
+/* The name under which a cluster is added if the administrator gives none. */
+char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo *info,
+                     struct arena *arena);
+
+/* HOST, HOST:PORT, an IPv6 address or [IPV6]:PORT. NULL: malformed. */
+Peering__Endpoint *peer_info_parse_address(const char *text, struct arena *arena);
+char *peer_info_format_address(const char *host, uint32_t port, struct arena *arena);
+
+/* A node of the peer for a user's client, or NULL. */
+const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,
+                                         struct span user, struct arena *arena);
+
+/* A command that borrows the change. */
+Store__Command peer_info_command(Store__PeerChange *change);

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/remote/remote_peer.h"
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/presence.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/pep_notify.h"
+
+/* An available remote resource that a local user was shown. */
+struct remote_shown {
+    uint64_t stamp_us;
+    uint64_t snapshot; /* 0: directed presence, which no snapshot repeats */
+};
+
+struct remote_peer {
+    uint64_t id;
+    struct hashmap shown; /* user NUL resource's JID, to struct remote_shown */
+    uint64_t heard_ms;
+    uint64_t snapshot, swept; /* the peer's current one, and its last complete one */
+    uint64_t own_snapshot;
+    bool is_silent, wants_snapshot;
+};
+
+struct remote_peer_frame {
+    struct message message; /* must stay first */
+    struct im_worker *worker;
+    uint64_t peer, after_index;
+    size_t size;
+    uint8_t bytes[];
+};
+
+static struct remote_peer *remote_peer_of(struct im_worker *w, uint64_t id)
+{
+    const struct span key = span_of(&id, sizeof(id));
+    struct remote_peer *peer = hashmap_find(&w->peers, key);
+
+    if (!peer) {
+        peer = mem_zeroed(1, sizeof(*peer));
+        peer->id = id;
+        peer->heard_ms = im_worker_now_ms(w);
+        (void)hashmap_set(&w->peers, key, peer);
+    }
+    return peer;
+}
+
+/* ---- Presence --------------------------------------------------------------------------- */
+
+/* Returns false for a repetition. */
+static bool remote_peer_note(struct remote_peer *peer, struct user *u, const struct presence *p)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    strbuf_add(&key, im_bare(p->to));
+    strbuf_add_byte(&key, '\0');
+    strbuf_add(&key, p->from);
+    if (!u || !u->sessions || p->kind == PRESENCE_UNAVAILABLE) {
+        free(hashmap_remove(&peer->shown, strbuf_span(&key)));
+        return true;
+    }
+    struct remote_shown *shown = hashmap_find(&peer->shown, strbuf_span(&key));
+    const bool is_known = shown && p->stamp_us && shown->stamp_us == p->stamp_us;
+    if (!shown && hashmap_count(&peer->shown) >= REMOTE_PEER_SHOWN_MAX)
+        return true;
+    if (!shown) {
+        shown = mem_zeroed(1, sizeof(*shown));
+        (void)hashmap_set(&peer->shown, strbuf_span(&key), shown);
+    }
+    shown->stamp_us = p->stamp_us;
+    shown->snapshot = user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
+    return !is_known || !span_is_none(im_resource(p->to));
+}
+
+static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
+                                 const Peering__Presence *from, struct span to)
+{
+    static const enum presence_kind kinds[] = {
+        [PEERING__PRESENCE__KIND__AVAILABLE] = PRESENCE_AVAILABLE,
+        [PEERING__PRESENCE__KIND__UNAVAILABLE] = PRESENCE_UNAVAILABLE,
+        [PEERING__PRESENCE__KIND__ERROR] = PRESENCE_FAULT};
+    const struct span user = im_bare(to);
+    struct user *u = user_find(w, user);
+
+    if (from->kind == PEERING__PRESENCE__KIND__PROBE) {
+        if (u) /* only the answers of the node with the link go out */
+            availability_probed(w, user, span_text(from->from), 0);
+        return;
+    }
+    const struct presence fields = {
+        .kind = kinds[from->kind],
+        .priority = from->priority,
+        .from = span_text(from->from),
+        .to = to,
+        .id = packet_optional(from->id),
+        .lang = packet_optional(from->lang),
+        .body = span_of(from->body.len ? (const char *)from->body.data : "", from->body.len),
+        .reason = from->reason[0] ? packet_reason(from->reason) : NULL,
+        .stamp_us = from->stamp_us};
+    if ((fields.kind != PRESENCE_FAULT && !remote_peer_note(peer, u, &fields)) || !u)
+        return;
+    struct presence *p = presence_new(&fields);
+    availability_received(w, user, p, true);
+    presence_unref(p);
+}
+
+/* Withdraws all that was shown, or what the current snapshot has not repeated. */
+static void remote_peer_withdraw(struct im_worker *w, struct remote_peer *peer, bool is_all)
+{
+    struct hashmap all = peer->shown;
+    struct span key;
+    void *value = NULL;
+
+    peer->shown = (struct hashmap){0};
+    for (size_t position = 0; hashmap_next(&all, &position, &key, &value);) {
+        const struct remote_shown *shown = value;
+        const struct span user = span_first(key, span_index(key, '\0'));
+        if (!is_all && (shown->snapshot == 0 || shown->snapshot == peer->snapshot)) {
+            (void)hashmap_set(&peer->shown, key, value);
+            continue;
+        }
+        struct presence *p = presence_new(&(struct presence){
+            .kind = PRESENCE_UNAVAILABLE, .from = span_from(key, user.size + 1), .to = user});
+        availability_received(w, p->to, p, true);
+        presence_unref(p);
+        free(value);
+    }
+    hashmap_done(&all);
+}
+
+struct remote_peer_probes {
+    struct user *user;
+    uint64_t peer;
+};
+
+static void remote_peer_probe(struct span contact, struct user_contact c, void *arg)
+{
+    const struct remote_peer_probes *probes = arg;
+    if (c.is_to && im_peer_of(probes->user->worker->im, contact) == probes->peer)
+        availability_ask(probes->user, contact);
+}
+
+/* The peer has not noticed the silence, so it sends no snapshot. */
+static void remote_peer_probe_all(struct im_worker *w, uint64_t peer)
+{
+    void *value = NULL;
+
+    for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
+        struct remote_peer_probes probes = {value, peer};
+        if (probes.user->sessions)
+            user_each_contact(probes.user, remote_peer_probe, &probes);
+    }
+}
+
+void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
+{
+    void *value = NULL;
+
+    for (size_t position = 0; hashmap_next(&w->peers, &position, NULL, &value);) {
+        struct remote_peer *peer = value;
+        if (peer->is_silent || im_worker_now_ms(w) - peer->heard_ms < outage_ms)
+            continue;
+        peer->is_silent = true;
+        remote_peer_withdraw(w, peer, true);
+    }
+}
+
+/* ---- Frames ----------------------------------------------------------------------------- */
+
+static void remote_peer_item(struct im_worker *w, struct remote_peer *peer,
+                             const Peering__Item *item)
+{
+    const bool is_event = item->body_case == PEERING__ITEM__BODY_EVENT;
+    char *const *recipients = is_event ? item->event->to : item->presence->to;
+    const size_t count = is_event ? item->event->n_to : item->presence->n_to;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct span to = span_text(recipients[i]);
+        if (im_worker_of(w->im, im_bare(to)) != w)
+            continue;
+        if (is_event)
+            pep_notify_remote(w, to, item->event);
+        else
+            remote_peer_presence(w, peer, item->presence, to);
+    }
+}
+
+static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Frame *frame)
+{
+    struct remote_peer *peer = remote_peer_of(w, id);
+
+    if (peer->is_silent && peer->snapshot == frame->snapshot)
+        remote_peer_probe_all(w, id);
+    peer->is_silent = false;
+    peer->heard_ms = im_worker_now_ms(w);
+    peer->snapshot = frame->snapshot;
+    peer->wants_snapshot |= frame->wants_snapshot;
+    for (size_t i = 0; i < frame->n_items; i++)
+        remote_peer_item(w, peer, frame->items[i]);
+    if (frame->is_snapshot_complete && peer->swept != peer->snapshot) {
+        peer->swept = peer->snapshot;
+        remote_peer_withdraw(w, peer, false);
+    }
+}
+
+static void remote_peer_frame_free(struct message *m)
+{
+    free(m);
+}
+
+static void remote_peer_frame_came(struct message *m, void *owner)
+{
+    const struct remote_peer_frame *came = (struct remote_peer_frame *)m;
+    struct im_worker *w = came->worker;
+    Peering__Frame *frame = w->is_open && !w->is_closing
+                                ? peering__frame__unpack(NULL, came->size, came->bytes)
+                                : NULL;
+    (void)owner;
+    if (frame && came->after_index > w->feed.position)
+        feed_follow(w, came->after_index);
+    if (frame)
+        remote_peer_take(w, came->peer, frame);
+    peering__frame__free_unpacked(frame, NULL);
+    free(m);
+}
+
+void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span frame,
+                             uint64_t after_index)
+{
+    for (unsigned i = 0; i < w->im->config.worker_count; i++) {
+        struct remote_peer_frame *m = mem_zeroed(1, sizeof(*m) + frame.size);
+        m->message = (struct message){.deliver = remote_peer_frame_came,
+                                      .discard = remote_peer_frame_free};
+        m->worker = w->im->workers[i];
+        m->peer = peer;
+        m->after_index = after_index;
+        m->size = frame.size;
+        memcpy(m->bytes, frame.ptr, frame.size);
+        if (m->worker == w)
+            loop_later(w->loop, &m->message);
+        else
+            loop_reply(m->worker->loop, &m->message);
+    }
+}
+
+void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
+                        uint64_t after_index)
+{
+    Live__Gate gate = LIVE__GATE__INIT;
+    Live__Note note = LIVE__NOTE__INIT;
+    char key[IM_PEER_KEY_SIZE];
+
+    gate.peer = peer;
+    gate.frame = (ProtobufCBinaryData){frame.size, (uint8_t *)(uintptr_t)frame.ptr};
+    note.after_index = after_index;
+    note.body_case = LIVE__NOTE__BODY_GATE;
+    note.gate = &gate;
+    if (w->peer_count > 0)
+        live_send_say(w, 0, im_peer_key(peer, key), &note);
+    remote_peer_spread_here(w, peer, frame, after_index);
+}
+
+bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t id)
+{
+    struct remote_peer *peer = remote_peer_of(w, id);
+    const bool wants = peer->wants_snapshot;
+    peer->wants_snapshot = false;
+    return wants;
+}
+
+void remote_peer_set_snapshot(struct im_worker *w, uint64_t peer, uint64_t number)
+{
+    remote_peer_of(w, peer)->own_snapshot = number;
+}
+
+uint64_t remote_peer_snapshot(struct im_worker *w, uint64_t peer)
+{
+    return remote_peer_of(w, peer)->own_snapshot;
+}
+
+void remote_peer_done(struct im_worker *w)
+{
+    void *value = NULL, *shown = NULL;
+
+    for (size_t position = 0; hashmap_next(&w->peers, &position, NULL, &value);) {
+        struct remote_peer *peer = value;
+        for (size_t at = 0; hashmap_next(&peer->shown, &at, NULL, &shown);)
+            free(shown);
+        hashmap_done(&peer->shown);
+        free(peer);
+    }
+    hashmap_done(&w->peers);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence and PEP events from peer clusters.
+ *
+ * The node that receives them passes them to every worker of every node, together with the
+ * peer's heartbeats. Each worker remembers what its users were shown, so that
+ *   - a snapshot after a new link repeats nothing and withdraws what has gone meanwhile;
+ *   - when the peer is silent, each of its resources goes unavailable once.
+ *
+ * Threads: the given worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+struct im_worker;
+
+enum { REMOTE_PEER_SHOWN_MAX = 2000000 }; /* per worker and peer; the excess is not withdrawn */
+
+/* Passes a packed Frame to all workers of the cluster. Its items are valid, and their senders
+ * are the peer's. after_index: the log entry that must take effect first. */
+void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
+                        uint64_t after_index);
+/* The same to the workers of this node. */
+void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span frame,
+                             uint64_t after_index);
+
+/* Call several times a second. Withdraws the presence of peers that were silent for so long. */
+void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);
+
+/* Whether the peer has asked for a snapshot since the last call. */
+bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t peer);
+
+/* Records, and returns, the number of our last complete snapshot to the peer. */
+void remote_peer_set_snapshot(struct im_worker *w, uint64_t peer, uint64_t number);
+uint64_t remote_peer_snapshot(struct im_worker *w, uint64_t peer);
+
+void remote_peer_done(struct im_worker *w);

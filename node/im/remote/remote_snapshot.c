@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/remote/remote_snapshot.h"
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/availability.h"
+#include "node/im/remote/remote_peer.h"
+
+enum { SNAPSHOT_USERS_PER_TURN = 100 };
+
+struct remote_snapshot {
+    struct message message; /* must stay first */
+    struct im_worker *home, *worker;
+    uint64_t peer, number;
+    struct strbuf users; /* of this worker, NUL-terminated */
+    size_t offset;
+    struct user *user;
+    bool is_listed, is_complete;
+};
+
+static void remote_snapshot_free(struct message *m)
+{
+    strbuf_done(&((struct remote_snapshot *)m)->users);
+    free(m);
+}
+
+static void remote_snapshot_contact(struct span contact, struct user_contact c, void *arg)
+{
+    const struct remote_snapshot *s = arg;
+    if (c.is_from && im_peer_of(s->worker->im, contact) == s->peer)
+        availability_granted(s->user, contact, 0);
+}
+
+/* Returns whether this worker has sent all. */
+static bool remote_snapshot_step(struct remote_snapshot *s)
+{
+    struct span name;
+
+    for (size_t at = 0; !s->is_listed && hashmap_next(&s->worker->users, &at, &name, NULL);) {
+        strbuf_add(&s->users, name);
+        strbuf_add_byte(&s->users, '\0');
+    }
+    s->is_listed = true;
+    if (!actor_msg_flush(s->worker))
+        return false;
+    if (s->offset == s->users.size)
+        return true;
+    for (int i = 0; i < SNAPSHOT_USERS_PER_TURN && s->offset < s->users.size; i++) {
+        name = span_text(s->users.data + s->offset);
+        s->offset += name.size + 1;
+        s->user = user_find(s->worker, name);
+        if (s->user)
+            user_each_contact(s->user, remote_snapshot_contact, s);
+    }
+    return false;
+}
+
+static void remote_snapshot_came(struct message *m, void *owner)
+{
+    struct remote_snapshot *s = (struct remote_snapshot *)m;
+    const struct im *im = s->worker->im;
+    const bool is_open = s->worker->is_open && !s->worker->is_closing;
+    (void)owner;
+
+    if (is_open && s->is_complete)
+        remote_peer_set_snapshot(s->worker, s->peer, s->number);
+    if (!is_open || s->is_complete) {
+        remote_snapshot_free(m);
+        return;
+    }
+    if (remote_snapshot_step(s)) {
+        s->is_complete = s->worker->index + 1 == im->config.worker_count;
+        s->worker = s->is_complete ? s->home : im->workers[s->worker->index + 1];
+        s->is_listed = false;
+        s->offset = 0;
+        strbuf_clear(&s->users);
+    }
+    loop_reply(s->worker->loop, m);
+}
+
+void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number)
+{
+    struct remote_snapshot *s = mem_zeroed(1, sizeof(*s));
+
+    *s = (struct remote_snapshot){
+        .message = {.deliver = remote_snapshot_came, .discard = remote_snapshot_free},
+        .home = w,
+        .worker = w->im->workers[0],
+        .peer = peer,
+        .number = number};
+    loop_reply(s->worker->loop, &s->message);
+}

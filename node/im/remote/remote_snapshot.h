@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Repeats the presence of all users for their watchers in a peer cluster. The walk visits one
+ * worker after the other, a few users per loop iteration.
+ *
+ * Threads: the worker that has the peer's gate. */
+#pragma once
+
+#include <stdint.h>
+
+struct im_worker;
+
+/* When the gate has all of it, remote_peer_snapshot() returns the number. */
+void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number);

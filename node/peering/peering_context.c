@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_context.h"
+
+#include "admin/core/node_config.h"
+#include "admin/peering/peer_info.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/pki/cluster_ca.h"
+
+void peering_context_hold(struct peering_context *c)
+{
+    c->holds++;
+}
+
+void peering_context_release(struct peering_context *c)
+{
+    if (--c->holds == 0 && c->is_closing)
+        c->closed(c->closed_arg);
+}
+
+void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
+                             remote_command_fn done, void *arg)
+{
+    const Store__Command command = peer_info_command(change);
+    remote_command_propose(c->worker, &command, done, arg);
+}
+
+bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity)
+{
+    CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
+    const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
+    const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
+    const struct cluster_ca_node node = {c->node_id, c->node->name, addresses,
+                                         node_config_link_addresses(c->node, addresses)};
+    struct cluster_ca *authority = NULL;
+    int64_t from_s = 0;
+
+    if (now_s < c->renewal_s)
+        return false;
+    strbuf_wipe(&c->key);
+    strbuf_clear(&c->certificate);
+    cluster_ca_request(&request, &c->key);
+    int rc =
+        cluster_ca_open(span_text(identity->certificate), span_text(identity->key), &authority);
+    if (rc == 0) {
+        rc = cluster_ca_sign_node(authority, &node, strbuf_span(&request), now_s,
+                                  &c->certificate, &why);
+        cluster_ca_free(authority);
+    }
+    if (rc == 0)
+        rc = cluster_ca_renewal(strbuf_span(&c->certificate), &from_s, &c->renewal_s);
+    if (rc < 0) {
+        c->renewal_s = now_s + 60;
+        log_error("peering: cannot sign a certificate", LOG_STR("why", strbuf_span(&why).ptr),
+                  LOG_RC(rc));
+    }
+    strbuf_add_text(&c->certificate, identity->certificate); /* a token names the CA */
+    return rc == 0;
+}
+
+struct tlsctx *peering_context_tls(const struct peering_context *c, struct span trusted,
+                                   bool is_client)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const struct tlspem pem = {
+        .cert = strbuf_span(&c->certificate), .key = strbuf_span(&c->key), .ca = trusted};
+    const struct tlsctx_config config = {.pem = &pem,
+                                         .alpn = {"h2"},
+                                         .session_id_context = "presenced-peering",
+                                         .is_tls13_only = true,
+                                         .side = is_client ? TLSCTX_CLIENT : TLSCTX_SERVER};
+    struct tlsctx *tls = NULL;
+
+    if (tlsctx_new(&config, &tls, &why) < 0)
+        log_error("peering: cannot set up TLS", LOG_STR("why", strbuf_span(&why).ptr));
+    return tls;
+}

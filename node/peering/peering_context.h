@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the parts of one worker's peering service share (peering_service.h).
+ *
+ * Threads: that worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+#include "node/im/remote/remote_command.h"
+
+struct im;
+struct loop;
+struct metric;
+struct node_config;
+struct statedb_view;
+struct tlsctx;
+
+enum {
+    PEERING_CONTEXT_FRAME_MAX = 2 << 20, /* bytes */
+    /* What a sender may have unacknowledged. A receiver allows twice as much. */
+    PEERING_CONTEXT_WINDOW_ITEMS = 8192,
+    PEERING_CONTEXT_WINDOW_SIZE = 4 << 20,
+};
+
+struct peering_context {
+    struct loop *loop;
+    struct im *im;
+    struct im_worker *worker;
+    const struct statedb_view *view;
+    const struct node_config *node;
+    uint64_t node_id;
+    uint64_t outage_ms, expiry_ms; /* the settings peering.* */
+    uint32_t queue_max;
+    struct strbuf info; /* this cluster's packed ClusterInfo */
+    struct strbuf certificate, key;
+    int64_t renewal_s;
+    struct metric *sent, *received, *refused, *expired;
+    size_t holds;
+    bool is_closing;
+    void (*closed)(void *arg);
+    void *closed_arg;
+};
+
+/* Connections and proposals keep the service open. The last release after closing has begun
+ * calls closed(). */
+void peering_context_hold(struct peering_context *c);
+void peering_context_release(struct peering_context *c);
+
+/* done is called exactly once, later. */
+void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
+                             remote_command_fn done, void *arg);
+
+/* Signs this node a certificate with the cluster's peering CA if it has none or it is due for
+ * renewal. Returns whether there is a new one. */
+bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity);
+
+/* A TLS context that trusts these CAs (PEM). The caller frees it. NULL after a logged error. */
+struct tlsctx *peering_context_tls(const struct peering_context *c, struct span trusted,
+                                   bool is_client);

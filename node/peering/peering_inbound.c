@@ -1,0 +1,406 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_inbound.h"
+
+#include "admin/peering/peer_info.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_item.h"
+#include "node/peering/peering_stanza.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/apply/chat/apply_room.h"
+#include "replication/apply/peer/apply_inbound.h"
+#include "replication/read/read_peer.h"
+
+#define INBOUND_NOT_HOME "the peer is not home to the sender"
+
+enum {
+    INBOUND_PROPOSALS_MAX = 1024,
+    INBOUND_SLOTS = 1024, /* senders are told apart by a hash; a collision only delays */
+    INBOUND_SPREAD_SIZE = 64 << 10,
+    INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
+};
+
+enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DONE };
+
+/* An item, or the end of a frame, in the frame's arena. */
+struct inbound_work {
+    struct inbound_work *next;
+    struct peering_inbound *stream;
+    Peering__Item *item;         /* NULL: the end of a frame */
+    struct inbound_frame *frame; /* of an end */
+    bool is_valid;
+    size_t slot;
+    enum inbound_state state;
+};
+
+struct inbound_frame {
+    struct arena arena;
+    const Peering__Frame *frame;
+    size_t size;
+};
+
+struct peering_inbound {
+    struct peering_context *context;
+    struct rpc_call *call; /* NULL: the stream has ended */
+    uint64_t peer;
+    struct inbound_work *first, *last;
+    struct inbound_work *next; /* the first that is new */
+    size_t count, size;        /* not acknowledged */
+    size_t proposals;
+    uint64_t proposed, last_index; /* a position; the log index of the last answer */
+    uint64_t snapshot;
+    uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
+    struct strbuf spread; /* packed frames with presence and events, which concatenate */
+    Peering__Ack ack;
+    bool has_version, is_input_over;
+};
+
+static void inbound_advance(struct peering_inbound *s);
+
+static void inbound_fail(struct peering_inbound *s, enum rpc_status status, const char *why)
+{
+    if (s->call)
+        rpc_call_fail(STEAL(s->call), status, NULL, "%s", why);
+}
+
+static void inbound_refuse(struct peering_inbound *s, const char *why)
+{
+    if (s->ack.refused++ == 0)
+        log_warn("peering: refused an item of a peer", LOG_STR("why", why));
+    s->ack.reason = (char *)(uintptr_t)why;
+    metric_add(s->context->refused, 1);
+}
+
+/* ---- Transient items -------------------------------------------------------------------- */
+
+/* beat: the frame whose flags go along, or NULL. */
+static void inbound_spread(struct peering_inbound *s, const Peering__Frame *beat)
+{
+    Peering__Frame frame = PEERING__FRAME__INIT;
+
+    if (!beat && s->spread.size == 0)
+        return;
+    frame.snapshot = s->snapshot;
+    frame.is_snapshot_complete =
+        beat && beat->is_snapshot_complete && beat->snapshot == s->snapshot;
+    frame.wants_snapshot = beat && beat->wants_snapshot;
+    rpc_message_pack(&frame.base, &s->spread);
+    remote_peer_spread(s->context->worker, s->peer, strbuf_span(&s->spread), s->last_index);
+    strbuf_clear(&s->spread);
+}
+
+static bool inbound_is_own(const struct peering_inbound *s, const Peering__Item *item)
+{
+    return im_peer_of(s->context->im, span_text(peering_item_sender(item))) == s->peer;
+}
+
+static void inbound_dispatch_transient(struct peering_inbound *s, Peering__Item *item)
+{
+    Peering__Frame frame = PEERING__FRAME__INIT;
+
+    if (item->body_case != PEERING__ITEM__BODY_PRESENCE &&
+        item->body_case != PEERING__ITEM__BODY_EVENT) {
+        inbound_spread(s, NULL);
+        peering_stanza_take(s->context->worker, item, s->last_index);
+        return;
+    }
+    frame.items = &item;
+    frame.n_items = 1;
+    rpc_message_pack(&frame.base, &s->spread);
+    if (s->spread.size > INBOUND_SPREAD_SIZE)
+        inbound_spread(s, NULL);
+}
+
+/* ---- Durable items ---------------------------------------------------------------------- */
+
+static void inbound_answered(int rc, const Store__Result *result, void *arg)
+{
+    struct inbound_work *work = arg;
+    struct peering_inbound *s = work->stream;
+    const Peering__Item *item = work->item;
+
+    s->proposals--;
+    s->busy[work->slot]--;
+    work->state = INBOUND_DONE;
+    if (rc < 0 || result->outcome == STORE__RESULT__OUTCOME__GAP ||
+        result->outcome == STORE__RESULT__OUTCOME__STALE ||
+        result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
+        inbound_fail(s, RPC_STATUS_UNAVAILABLE, "this node cannot commit now");
+    else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        inbound_fail(s, RPC_STATUS_PERMISSION_DENIED, "this cluster has removed the caller");
+    else if (strcmp(result->reason, APPLY_INBOUND_NOT_HOME) == 0)
+        inbound_refuse(s, INBOUND_NOT_HOME);
+    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && s->call &&
+             item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
+             item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
+        peering_stanza_refuse_entry(s->context->worker, item->room_request, result);
+    if (rc == 0 && result->index > s->last_index)
+        s->last_index = result->index;
+    inbound_advance(s);
+}
+
+static void inbound_propose(struct peering_inbound *s, struct inbound_work *work)
+{
+    const struct im_settings *settings = im_worker_settings(s->context->worker);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    uint8_t secret[APPLY_ROOM_SECRET_SIZE];
+
+    limits.inbox_max = settings->inbox_max;
+    limits.is_online_only = !settings->has_offline;
+    limits.is_unarchived = !settings->has_archive;
+    limits.is_messages_off = !settings->has_messages;
+    limits.roster_max = settings->roster_max;
+    limits.is_approved = settings->has_auto_accept;
+    if (work->item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST) {
+        entropy_fill(secret, sizeof(secret));
+        limits.secret = (ProtobufCBinaryData){sizeof(secret), secret};
+        limits.is_rooms_off = !settings->has_rooms;
+        limits.may_create = settings->may_create_rooms;
+        limits.rooms_max = settings->rooms_max;
+        limits.occupants_max = settings->occupants_max;
+        limits.entered_max = settings->rooms_entered_max;
+        limits.made_max = settings->rooms_made_max;
+    }
+    change.step = STORE__PEER_CHANGE__STEP__RECEIVE;
+    change.peer_id = s->peer;
+    change.previous = s->proposed;
+    change.position = s->proposed = work->item->position;
+    change.item = work->is_valid ? work->item : NULL;
+    change.limits = &limits;
+    s->proposals++;
+    s->busy[work->slot]++;
+    work->state = INBOUND_PROPOSED;
+    peering_context_propose(s->context, &change, inbound_answered, work);
+}
+
+/* ---- Order ------------------------------------------------------------------------------ */
+
+/* Returns false if the work has to wait. */
+static bool inbound_start(struct peering_inbound *s, struct inbound_work *work)
+{
+    if (work->item && work->item->position) {
+        if (s->deferred[work->slot] || s->proposals == INBOUND_PROPOSALS_MAX)
+            return false;
+        inbound_spread(s, NULL);
+        inbound_propose(s, work);
+        return true;
+    }
+    work->state = INBOUND_DONE;
+    if (!work->item || !work->is_valid)
+        return true;
+    /* The directory entry of an unknown sender may be among the items before it. */
+    if (s->busy[work->slot] || s->deferred[work->slot] || !inbound_is_own(s, work->item)) {
+        work->state = INBOUND_DEFERRED;
+        s->deferred[work->slot]++;
+    } else {
+        inbound_dispatch_transient(s, work->item);
+    }
+    return true;
+}
+
+/* Everything before the first work has taken effect. */
+static void inbound_complete(struct peering_inbound *s)
+{
+    const struct inbound_work *work = s->first;
+    struct inbound_frame *frame = work->frame;
+
+    s->first = work->next;
+    s->count--;
+    if (work->state == INBOUND_DEFERRED && s->call) {
+        s->deferred[work->slot]--;
+        if (inbound_is_own(s, work->item))
+            inbound_dispatch_transient(s, work->item);
+        else
+            inbound_refuse(s, INBOUND_NOT_HOME);
+    }
+    if (work->item && work->item->position > s->ack.position)
+        s->ack.position = work->item->position;
+    if (!frame)
+        return;
+    const Peering__Frame *beat = frame->frame;
+    if (s->call && (beat->n_items == 0 || beat->wants_snapshot))
+        inbound_spread(s, beat);
+    s->ack.frames++;
+    s->size -= frame->size;
+    arena_done(&frame->arena);
+    free(frame);
+}
+
+/* Frees the stream once it has ended and nothing is proposed. */
+static void inbound_advance(struct peering_inbound *s)
+{
+    const uint64_t frames = s->ack.frames;
+
+    if (s->context->is_closing)
+        inbound_fail(s, RPC_STATUS_UNAVAILABLE, "this node is stopping");
+    while (s->call) {
+        if (s->first && s->first != s->next && s->first->state != INBOUND_PROPOSED)
+            inbound_complete(s);
+        else if (s->next && inbound_start(s, s->next))
+            s->next = s->next->next;
+        else
+            break;
+    }
+    if (s->call)
+        inbound_spread(s, NULL);
+    if (s->call && s->ack.frames != frames)
+        rpc_call_send(s->call, &s->ack.base);
+    if (s->call && s->is_input_over && !s->first)
+        rpc_call_finish(STEAL(s->call), NULL);
+    if (s->call || s->proposals > 0)
+        return;
+    while (s->first)
+        inbound_complete(s);
+    struct peering_context *context = s->context;
+    strbuf_done(&s->spread);
+    free(s);
+    peering_context_release(context);
+}
+
+/* ---- Frames ----------------------------------------------------------------------------- */
+
+static void inbound_append(struct peering_inbound *s, struct inbound_frame *frame,
+                           Peering__Item *item)
+{
+    struct inbound_work *work = arena_zeroed(&frame->arena, sizeof(*work));
+    const char *fault = item ? peering_item_fault(item) : NULL;
+
+    *work = (struct inbound_work){
+        .stream = s, .item = item, .frame = item ? NULL : frame, .is_valid = !fault};
+    if (fault)
+        inbound_refuse(s, fault);
+    else if (item)
+        work->slot =
+            hashmap_hash(im_bare(span_text(peering_item_sender(item)))) % INBOUND_SLOTS;
+    if (s->first)
+        s->last->next = work;
+    else
+        s->first = work;
+    s->last = work;
+    s->next = s->next ? s->next : work;
+    s->count++;
+}
+
+static void inbound_described(int rc, const Store__Result *result, void *arg)
+{
+    struct peering_inbound *s = arg;
+    (void)result;
+    s->proposals--;
+    if (rc < 0)
+        inbound_fail(s, RPC_STATUS_UNAVAILABLE, "this node cannot commit now");
+    inbound_advance(s);
+}
+
+static void inbound_describe(struct peering_inbound *s, Peering__ClusterInfo *info)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf known = {0}, given = {0};
+    const Store__PeerRow *row = read_peer(s->context->view, s->peer, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    rpc_message_pack(&info->base, &given);
+    if (row)
+        rpc_message_pack(&row->cluster->base, &known);
+    if (span_equal(strbuf_span(&known), strbuf_span(&given)))
+        return;
+    change.step = STORE__PEER_CHANGE__STEP__DESCRIBE;
+    change.peer_id = s->peer;
+    change.cluster = info;
+    s->proposals++;
+    peering_context_propose(s->context, &change, inbound_described, s);
+}
+
+/* Ends the stream and returns NULL if the frame cannot be taken. */
+static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct span packed,
+                                            struct arena *arena)
+{
+    ProtobufCMessage *message = NULL;
+    const int rc = rpc_message_unpack_large(&peering__frame__descriptor, packed,
+                                            PEERING_CONTEXT_FRAME_MAX, arena, &message);
+    const Peering__Frame *frame = (const Peering__Frame *)message;
+
+    if (rc < 0)
+        inbound_fail(
+            s, rc == ERR_TOO_BIG ? RPC_STATUS_RESOURCE_EXHAUSTED : RPC_STATUS_INVALID_ARGUMENT,
+            rc == ERR_TOO_BIG ? "the decoded frame is too large" : "the frame is malformed");
+    else if (!s->has_version && frame->version != PEER_INFO_VERSION)
+        inbound_fail(s, RPC_STATUS_FAILED_PRECONDITION,
+                     "this cluster speaks peering version 1");
+    else if (frame->cluster && peer_info_fault(frame->cluster))
+        inbound_fail(s, RPC_STATUS_INVALID_ARGUMENT, peer_info_fault(frame->cluster));
+    else if (s->count + frame->n_items > 2 * (size_t)PEERING_CONTEXT_WINDOW_ITEMS ||
+             s->size > 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE ||
+             s->proposals > 2 * (size_t)INBOUND_PROPOSALS_MAX ||
+             httpmsg_queued(s->call->exchange) > INBOUND_UNREAD_MAX)
+        inbound_fail(s, RPC_STATUS_RESOURCE_EXHAUSTED, "too much is unacknowledged or unread");
+    return s->call ? frame : NULL;
+}
+
+static void inbound_take_frame(struct peering_inbound *s, struct span packed)
+{
+    struct inbound_frame *frame = mem_zeroed(1, sizeof(*frame));
+
+    frame->frame = inbound_unpack(s, packed, &frame->arena);
+    if (!frame->frame) {
+        arena_done(&frame->arena);
+        free(frame);
+        return;
+    }
+    s->has_version = true;
+    s->size += frame->size = packed.size;
+    s->snapshot = frame->frame->snapshot;
+    if (frame->frame->cluster)
+        inbound_describe(s, frame->frame->cluster);
+    metric_add(s->context->received, (int64_t)frame->frame->n_items);
+    for (size_t i = 0; i < frame->frame->n_items; i++)
+        inbound_append(s, frame, frame->frame->items[i]);
+    inbound_append(s, frame, NULL);
+}
+
+void peering_inbound_received(struct rpc_call *call, struct span packed)
+{
+    struct peering_inbound *s = call->user;
+
+    if (span_is_none(packed))
+        s->is_input_over = true;
+    else if (!s->context->is_closing)
+        inbound_take_frame(s, packed);
+    inbound_advance(s);
+}
+
+static void inbound_gone(struct rpc_call *call)
+{
+    struct peering_inbound *s = call->user;
+    inbound_fail(s, RPC_STATUS_CANCELLED, "the caller has disconnected");
+    inbound_advance(s);
+}
+
+void peering_inbound_ended(struct rpc_call *call)
+{
+    struct peering_inbound *s = call->user;
+    if (s->call) { /* by the gRPC layer, for a bad frame */
+        s->call = NULL;
+        inbound_advance(s);
+    }
+}
+
+void peering_inbound_open(struct peering_context *context, struct rpc_call *call, uint64_t peer)
+{
+    struct peering_inbound *s = mem_zeroed(1, sizeof(*s));
+
+    s->context = context;
+    s->call = call;
+    s->peer = peer;
+    peering__ack__init(&s->ack);
+    call->user = s;
+    call->gone = inbound_gone;
+    peering_context_hold(context);
+}

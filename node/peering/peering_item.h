@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Validates an item from a peer cluster before anything else reads it: addresses are prepared,
+ * payloads are well-formed XML content, enums are known and lists are bounded. Control
+ * characters in texts, which XML cannot carry, become spaces. Whether the peer may speak for
+ * the sender is not checked here.
+ *
+ * Pure. */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/peering/v1/peering.pb-c.h"
+
+struct arena;
+struct xml_node;
+
+enum { PEERING_ITEM_SIZE_MAX = 1000 << 10 }; /* bytes of a durable item */
+
+/* What is wrong with it (static), or NULL. */
+const char *peering_item_fault(Peering__Item *item);
+
+/* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */
+const char *peering_item_sender(const Peering__Item *item);
+
+/* A nameless element with the payload as its content; NULL if it is malformed. */
+struct xml_node *peering_item_parse(ProtobufCBinaryData payload, struct arena *arena);

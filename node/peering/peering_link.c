@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_link.h"
+
+#include <stdio.h>
+
+#include "admin/peering/peer_info.h"
+#include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "cluster/link/nodeclient.h"
+#include "node/im/core/im.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_peer.h"
+#include "node/im/remote/remote_snapshot.h"
+#include "node/peering/peering_outbound.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read_peer.h"
+
+enum {
+    LINK_FRAMES_MAX = 4096, /* unacknowledged */
+    LINK_RETRY_MAX_MS = 2000,
+    LINK_PAGES_PER_TICK = 8,
+    LINK_SCAN_QUEUE_SIZE = 2 << 20, /* the directory sync waits above so many queued bytes */
+    LINK_ACK_MAX = 4096,
+    LINK_ERROR_SIZE = 240,
+};
+
+struct link_totals {
+    uint64_t items, size;
+};
+
+struct peering_link {
+    struct message flush; /* must stay first */
+    struct peering_context *context;
+    struct peering_outbound outbound;
+    size_t holds; /* the owner, the connection, the flush and proposals */
+    struct tlsctx *tls;
+    struct nodeclient *client;
+    struct rpc_client *stream;
+    struct gate *gate;  /* set once the stream has been acknowledged */
+    struct strbuf info; /* as last sent */
+    uint64_t frames_sent, frames_acked;
+    struct link_totals totals[LINK_FRAMES_MAX]; /* up to each frame */
+    uint64_t acked;                             /* position */
+    uint64_t snapshot, refused;
+    uint64_t progress_ms, beat_ms, retry_ms, worked_ms;
+    unsigned failures, endpoint, pages;
+    bool is_flush_due, is_closed, is_ending, was_scanning, wants_snapshot;
+    bool is_trimming, is_scanning, is_reporting; /* a proposal is in flight */
+    char error[LINK_ERROR_SIZE];
+};
+
+static uint64_t peering_link_now(const struct peering_link *l)
+{
+    return loop_now_ms(l->context->loop);
+}
+
+static void peering_link_release(struct peering_link *l)
+{
+    struct peering_context *context = l->context;
+
+    if (--l->holds > 0)
+        return;
+    strbuf_done(&l->info);
+    free(l);
+    peering_context_release(context);
+}
+
+/* The connection closes later; closed() cleans up. */
+static void peering_link_fail(struct peering_link *l, struct span why)
+{
+    if (!l->client || l->is_ending)
+        return;
+    l->is_ending = true;
+    (void)snprintf(l->error, sizeof(l->error), "%.*s", SPAN_ARG(why));
+    utf8_repair(l->error);
+    for (char *at = l->error; *at; at++)
+        *at = (char)((unsigned char)*at < ' ' ? ' ' : *at);
+    nodeclient_close(l->client, UV_ECANCELED, l->error);
+}
+
+/* ---- Sending ---------------------------------------------------------------------------- */
+
+static void peering_link_send(struct peering_link *l, Peering__Frame *frame)
+{
+    const struct link_totals before = l->totals[l->frames_sent % LINK_FRAMES_MAX];
+
+    if (l->frames_sent == l->frames_acked)
+        l->progress_ms = peering_link_now(l);
+    frame->snapshot = l->snapshot;
+    l->totals[++l->frames_sent % LINK_FRAMES_MAX] =
+        (struct link_totals){before.items + frame->n_items + 1,
+                             before.size + peering__frame__get_packed_size(frame)};
+    metric_add(l->context->sent, (int64_t)frame->n_items);
+    rpc_client_send(l->stream, &frame->base);
+}
+
+/* Half of the frames are left to heartbeats. */
+static bool peering_link_has_window(const struct peering_link *l)
+{
+    const struct link_totals *sent = &l->totals[l->frames_sent % LINK_FRAMES_MAX];
+    const struct link_totals *acked = &l->totals[l->frames_acked % LINK_FRAMES_MAX];
+
+    return l->gate && !l->is_ending && l->frames_sent - l->frames_acked < LINK_FRAMES_MAX / 2 &&
+           sent->items - acked->items < PEERING_CONTEXT_WINDOW_ITEMS &&
+           sent->size - acked->size < PEERING_CONTEXT_WINDOW_SIZE;
+}
+
+static void peering_link_flushed(struct message *m, void *owner)
+{
+    struct peering_link *l = (struct peering_link *)m;
+    (void)owner;
+
+    l->is_flush_due = false;
+    while (peering_link_has_window(l)) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        Peering__Frame frame = PEERING__FRAME__INIT;
+        peering_outbound_fill(&l->outbound, &frame, &arena);
+        if (frame.n_items == 0)
+            break;
+        peering_link_send(l, &frame);
+    }
+    peering_link_release(l);
+}
+
+static void peering_link_flush_dropped(struct message *m)
+{
+    (void)m; /* the loop stops only after the service has closed */
+}
+
+void peering_link_wake(struct peering_link *l)
+{
+    if (l->is_flush_due || !l->gate)
+        return;
+    l->is_flush_due = true;
+    l->holds++;
+    l->flush = (struct message){.deliver = peering_link_flushed,
+                                .discard = peering_link_flush_dropped};
+    loop_at_turn_end(l->context->loop, &l->flush);
+}
+
+static void peering_link_beat(struct peering_link *l)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span info = strbuf_span(&l->context->info);
+    Peering__Frame frame = PEERING__FRAME__INIT;
+    ProtobufCMessage *cluster = NULL;
+
+    if (!span_equal(info, strbuf_span(&l->info))) {
+        (void)rpc_message_unpack(&peering__cluster_info__descriptor, info, &arena, &cluster);
+        strbuf_clear(&l->info);
+        strbuf_add(&l->info, info);
+    }
+    frame.version = PEER_INFO_VERSION;
+    frame.cluster = (Peering__ClusterInfo *)cluster;
+    frame.wants_snapshot = l->gate && l->wants_snapshot;
+    frame.is_snapshot_complete =
+        l->gate && !l->outbound.first &&
+        remote_peer_snapshot(l->context->worker, l->outbound.peer) == l->snapshot;
+    l->wants_snapshot &= !frame.wants_snapshot;
+    l->beat_ms = peering_link_now(l);
+    peering_link_send(l, &frame);
+}
+
+static void peering_link_begin_snapshot(struct peering_link *l)
+{
+    entropy_fill(&l->snapshot, sizeof(l->snapshot));
+    l->snapshot |= 1;
+    if (l->gate)
+        remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
+}
+
+/* ---- The gate --------------------------------------------------------------------------- */
+
+static void peering_link_added(struct peering_link *l, bool has_room)
+{
+    if (has_room)
+        peering_link_wake(l);
+    else
+        peering_link_fail(l, SPAN("the peer does not keep up with presence"));
+}
+
+static void peering_link_packet(void *arg, const struct packet *p, const char *reason)
+{
+    struct peering_link *l = arg;
+    peering_link_added(l, peering_outbound_packet(&l->outbound, p, reason));
+}
+
+static void peering_link_presence(void *arg, const struct presence *p)
+{
+    struct peering_link *l = arg;
+    peering_link_added(l, peering_outbound_presence(&l->outbound, p));
+}
+
+static void peering_link_close_gate(struct peering_link *l)
+{
+    if (l->gate)
+        remote_domain_close(STEAL(l->gate));
+    peering_outbound_clear(&l->outbound);
+}
+
+/* ---- The connection --------------------------------------------------------------------- */
+
+static void peering_link_acked(struct span packed, void *arg)
+{
+    static const struct gate_front front = {.packet = peering_link_packet,
+                                            .presence = peering_link_presence};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct peering_link *l = arg;
+    ProtobufCMessage *message = NULL;
+    char key[IM_PEER_KEY_SIZE];
+
+    if (l->is_ending)
+        return;
+    (void)rpc_message_unpack(&peering__ack__descriptor, packed, &arena, &message);
+    const Peering__Ack *ack = (const Peering__Ack *)message;
+    if (!ack || ack->frames <= l->frames_acked || ack->frames > l->frames_sent ||
+        ack->position > l->outbound.sent) {
+        peering_link_fail(l, SPAN("the peer sent an invalid acknowledgement"));
+        return;
+    }
+    if (ack->refused > 0 && l->refused == 0)
+        log_warn("peering: the peer refused an item", LOG_STR("why", ack->reason));
+    l->refused = ack->refused;
+    l->frames_acked = ack->frames;
+    l->acked = ack->position > l->acked ? ack->position : l->acked;
+    l->progress_ms = l->worked_ms = peering_link_now(l);
+    if (ack->position > 0 || l->outbound.queued <= l->acked)
+        l->failures = 0;
+    if (!l->gate) {
+        l->gate = remote_domain_open(l->context->worker, im_peer_key(l->outbound.peer, key),
+                                     &front, l);
+        remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
+        peering_link_beat(l);
+    }
+    peering_link_wake(l);
+}
+
+static void peering_link_stream_ended(const struct rpc_client_outcome *outcome, void *arg)
+{
+    struct peering_link *l = arg;
+    l->stream = NULL;
+    peering_link_fail(l, outcome->message.size ? outcome->message
+                                               : SPAN("the peer ended the stream"));
+}
+
+static void peering_link_opened(const struct node_subject *name, void *arg)
+{
+    static const struct rpc_client_events events = {.received = peering_link_acked,
+                                                    .ended = peering_link_stream_ended};
+    struct peering_link *l = arg;
+    (void)name;
+
+    l->stream =
+        nodeclient_call(l->client, PEER_INFO_SERVICE "Deliver", 0, LINK_ACK_MAX, &events, l);
+    if (!l->stream) {
+        peering_link_fail(l, SPAN("the peer accepts no stream"));
+        return;
+    }
+    l->frames_sent = l->frames_acked = l->refused = 0;
+    l->totals[0] = (struct link_totals){0};
+    l->outbound.sent = l->acked;
+    l->wants_snapshot = true;
+    strbuf_clear(&l->info);
+    peering_link_begin_snapshot(l);
+    peering_link_beat(l);
+}
+
+static void peering_link_closed(int rc, const char *why, void *arg)
+{
+    struct peering_link *l = arg;
+    const uint64_t pause_ms = 100ULL * l->failures++;
+    (void)rc;
+
+    if (!l->is_ending)
+        (void)snprintf(l->error, sizeof(l->error), "%s", why);
+    l->client = NULL;
+    l->is_ending = false;
+    l->endpoint++;
+    l->retry_ms =
+        peering_link_now(l) + (pause_ms < LINK_RETRY_MAX_MS ? pause_ms : LINK_RETRY_MAX_MS);
+    tlsctx_free(STEAL(l->tls));
+    peering_link_close_gate(l);
+    peering_link_release(l);
+}
+
+static void peering_link_connect(struct peering_link *l, const Store__PeerRow *row)
+{
+    static const struct nodeclient_events events = {.opened = peering_link_opened,
+                                                    .closed = peering_link_closed};
+    const size_t count = row->cluster->n_endpoints + (row->seed != NULL);
+
+    if (count == 0) {
+        (void)snprintf(l->error, sizeof(l->error), "the peer has not announced an address yet");
+        return;
+    }
+    const size_t n = l->endpoint % count;
+    const Peering__Endpoint *to =
+        n < row->cluster->n_endpoints ? row->cluster->endpoints[n] : row->seed;
+    const char *host = to->host;
+    l->tls = peering_context_tls(l->context, span_text(row->cluster->authority), true);
+    const struct nodeclient_config config = {.loop = l->context->loop,
+                                             .tls = l->tls,
+                                             .addresses = &host,
+                                             .address_count = 1,
+                                             .port = (uint16_t)to->port,
+                                             .silent_ms = (uint32_t)l->context->outage_ms,
+                                             .events = &events,
+                                             .arg = l};
+    if (!l->tls || nodeclient_open(&config, &l->client) < 0) {
+        tlsctx_free(STEAL(l->tls));
+        return;
+    }
+    l->holds++;
+    l->progress_ms = peering_link_now(l);
+}
+
+/* ---- The store -------------------------------------------------------------------------- */
+
+static void peering_link_propose(struct peering_link *l, Store__PeerChange *change,
+                                 Store__PeerChange__Step step, remote_command_fn done)
+{
+    change->step = step;
+    change->peer_id = l->outbound.peer;
+    l->holds++;
+    peering_context_propose(l->context, change, done, l);
+}
+
+static void peering_link_trim(struct peering_link *l);
+
+static void peering_link_trimmed(int rc, const Store__Result *result, void *arg)
+{
+    struct peering_link *l = arg;
+
+    l->is_trimming = false;
+    if (rc == 0)
+        metric_add(l->context->expired, (int64_t)result->number);
+    if (rc == 0 && result->has_more && !l->is_closed)
+        peering_link_trim(l);
+    peering_link_release(l);
+}
+
+static bool peering_link_note_first(Peering__Item *item, size_t size, void *arg)
+{
+    (void)size;
+    *(uint64_t *)arg = item->position;
+    return false;
+}
+
+/* Messages expire only while there is no stream that could deliver them as well. */
+static void peering_link_trim(struct peering_link *l)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct peering_context *c = l->context;
+    const Store__PeerQueueRow *queue = read_peer_queue(c->view, l->outbound.peer, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    uint64_t first = UINT64_MAX;
+
+    if (!queue || l->is_trimming)
+        return;
+    l->acked = queue->trimmed > l->acked ? queue->trimmed : l->acked;
+    change.position = l->acked;
+    change.queue_max = c->queue_max;
+    if (!l->gate && queue->count > 0) {
+        change.expire_before_us = monoclock_wall_us() - c->expiry_ms * 1000;
+        read_peer_outbox(c->view, l->outbound.peer,
+                         queue->expired > l->acked ? queue->expired : l->acked, &arena,
+                         peering_link_note_first, &first);
+    }
+    l->is_trimming = l->acked > queue->trimmed || first <= change.expire_before_us ||
+                     queue->max != c->queue_max;
+    if (l->is_trimming)
+        peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__TRIM, peering_link_trimmed);
+}
+
+static void peering_link_scan(struct peering_link *l);
+
+static void peering_link_scanned(int rc, const Store__Result *result, void *arg)
+{
+    struct peering_link *l = arg;
+    (void)result;
+
+    l->is_scanning = false;
+    if (rc == 0 && !l->is_closed)
+        peering_link_scan(l);
+    peering_link_release(l);
+}
+
+static void peering_link_scan(struct peering_link *l)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Store__PeerRow *row = read_peer(l->context->view, l->outbound.peer, &arena);
+    const Store__PeerQueueRow *queue =
+        read_peer_queue(l->context->view, l->outbound.peer, &arena);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+
+    if (!row || !queue || !row->is_scanning || !l->gate || l->is_scanning ||
+        l->pages == LINK_PAGES_PER_TICK || queue->size > LINK_SCAN_QUEUE_SIZE)
+        return;
+    l->pages++;
+    l->is_scanning = true;
+    peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__SCAN, peering_link_scanned);
+}
+
+static void peering_link_reported(int rc, const Store__Result *result, void *arg)
+{
+    struct peering_link *l = arg;
+    (void)rc, (void)result;
+    l->is_reporting = false;
+    peering_link_release(l);
+}
+
+/* A failover at either end is not an outage. During an outage the error is recorded at most
+ * twice per peering.outage_after. */
+static void peering_link_report(struct peering_link *l, const Store__PeerRow *row)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    const uint64_t now_ms = peering_link_now(l);
+    const bool is_down =
+        !l->gate && now_ms - l->worked_ms >= l->context->outage_ms / 2 && l->error[0];
+    const bool is_news =
+        l->gate ? !row->is_up : is_down && (row->is_up || strcmp(row->error, l->error) != 0);
+
+    if (!is_news || l->is_reporting)
+        return;
+    if (is_down) {
+        change.error = l->error;
+        l->worked_ms = now_ms;
+    }
+    if (!is_down)
+        log_info("peering: link is up", LOG_STR("peer", row->name));
+    else if (row->is_up || !row->error[0])
+        log_warn("peering: link is down", LOG_STR("peer", row->name), LOG_STR("why", l->error));
+    l->is_reporting = true;
+    peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__LINK, peering_link_reported);
+}
+
+/* ---- The link --------------------------------------------------------------------------- */
+
+void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
+{
+    const uint64_t now_ms = peering_link_now(l), outage_ms = l->context->outage_ms;
+    const bool is_waiting = !l->gate || l->frames_sent > l->frames_acked;
+    /* Before the sync ends, the peer refuses the presence of users that it does not know yet.
+     */
+    const bool is_synced = l->was_scanning && !row->is_scanning;
+
+    l->was_scanning = row->is_scanning;
+    l->pages = 0;
+    peering_link_trim(l);
+    if (!l->client && now_ms >= l->retry_ms)
+        peering_link_connect(l, row);
+    else if (is_waiting && now_ms - l->progress_ms > outage_ms / 3)
+        peering_link_fail(l, SPAN("no response"));
+    if (l->gate && !l->is_ending) {
+        if (remote_peer_wants_snapshot(l->context->worker, row->id) || is_synced)
+            peering_link_begin_snapshot(l);
+        if (now_ms - l->beat_ms >= outage_ms / 15)
+            peering_link_beat(l);
+        peering_link_scan(l);
+    }
+    peering_link_report(l, row);
+}
+
+struct peering_link *peering_link_new(struct peering_context *context, uint64_t peer)
+{
+    struct peering_link *l = mem_zeroed(1, sizeof(*l));
+
+    l->context = context;
+    l->outbound = (struct peering_outbound){.context = context, .peer = peer};
+    l->holds = 1;
+    l->worked_ms = peering_link_now(l);
+    peering_context_hold(context);
+    return l;
+}
+
+void peering_link_close(struct peering_link *l)
+{
+    l->is_closed = true;
+    peering_link_fail(l, SPAN("the link is closed"));
+    peering_link_close_gate(l);
+    peering_link_release(l);
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_outbound.h"
+
+#include "admin/peering/peer_user.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/core/presence.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum {
+    OUTBOUND_FRAME_ITEMS = 512,
+    OUTBOUND_FRAME_SIZE = 128 << 10, /* bytes, and one more item */
+    OUTBOUND_RECIPIENTS_SIZE = 64 << 10,
+};
+
+struct outbound_transient {
+    struct outbound_transient *next;
+    uint64_t after; /* position */
+    struct packet *packet;
+    struct presence *presence;
+    const char *reason;
+    struct strbuf recipients; /* NUL-terminated */
+    size_t size;
+};
+
+/* ---- Adding ----------------------------------------------------------------------------- */
+
+static uint64_t outbound_queued(struct peering_outbound *o)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const uint64_t applied = replica_applied(im_replica(o->context->im));
+
+    if (applied != o->read_at) {
+        const Store__PeerQueueRow *queue = read_peer_queue(o->context->view, o->peer, &arena);
+        o->read_at = applied;
+        o->queued = queue ? queue->last : 0;
+    }
+    return o->queued;
+}
+
+/* is_same: the last item differs only in its recipient. */
+static struct outbound_transient *outbound_add(struct peering_outbound *o, struct span to,
+                                               size_t size, bool is_same)
+{
+    const uint64_t after = outbound_queued(o);
+    struct outbound_transient *t = o->last;
+
+    if (!is_same || t->recipients.size > OUTBOUND_RECIPIENTS_SIZE) {
+        t = mem_zeroed(1, sizeof(*t));
+        *(o->first ? &o->last->next : &o->first) = t;
+        o->last = t;
+        t->size = size + sizeof(*t);
+        o->size += t->size;
+    }
+    t->after = after;
+    strbuf_add(&t->recipients, to);
+    strbuf_add_byte(&t->recipients, '\0');
+    t->size += to.size;
+    o->size += to.size;
+    return t;
+}
+
+bool peering_outbound_packet(struct peering_outbound *o, const struct packet *p,
+                             const char *reason)
+{
+    const struct packet *last = o->first ? o->last->packet : NULL;
+    const bool is_same = last && p->kind == PACKET_EVENT && last->kind == PACKET_EVENT &&
+                         span_equal(last->body, p->body);
+    struct outbound_transient *t = outbound_add(o, p->to, sizeof(*p) + p->body.size, is_same);
+
+    if (!t->packet)
+        t->packet = packet_new(p);
+    t->reason = reason;
+    return o->size <= PEERING_OUTBOUND_SIZE_MAX;
+}
+
+bool peering_outbound_presence(struct peering_outbound *o, const struct presence *p)
+{
+    const struct presence *last = o->first ? o->last->presence : NULL;
+    const bool is_same = last && last->kind == p->kind && last->stamp_us == p->stamp_us &&
+                         span_equal(last->from, p->from) && span_equal(last->id, p->id) &&
+                         span_equal(last->body, p->body) && last->reason == p->reason;
+
+    if (presence_is_subscription(p)) /* those that count are in the durable queue */
+        return true;
+    struct outbound_transient *t = outbound_add(o, p->to, sizeof(*p) + p->body.size, is_same);
+    if (!t->presence)
+        t->presence = presence_new(p);
+    return o->size <= PEERING_OUTBOUND_SIZE_MAX;
+}
+
+static void outbound_drop_first(struct peering_outbound *o)
+{
+    struct outbound_transient *t = o->first;
+
+    o->first = t->next;
+    o->size -= t->size;
+    packet_unref(t->packet);
+    presence_unref(t->presence);
+    strbuf_done(&t->recipients);
+    free(t);
+}
+
+void peering_outbound_clear(struct peering_outbound *o)
+{
+    while (o->first)
+        outbound_drop_first(o);
+}
+
+/* ---- Items ------------------------------------------------------------------------------ */
+
+static char *outbound_text(struct arena *arena, struct span text)
+{
+    return arena_text(arena, text.size ? text : SPAN(""));
+}
+
+static ProtobufCBinaryData outbound_bytes(struct arena *arena, struct span bytes)
+{
+    return (ProtobufCBinaryData){bytes.size, (uint8_t *)outbound_text(arena, bytes)};
+}
+
+static char **outbound_split(struct arena *arena, struct span texts, size_t *ret_count)
+{
+    char *at = outbound_text(arena, texts);
+    size_t count = 0;
+
+    for (size_t i = 0; i < texts.size; i++)
+        count += at[i] == '\0';
+    char **list = arena_zeroed(arena, (count + 1) * sizeof(*list));
+    for (size_t i = 0; i < count; i++, at += strlen(at) + 1)
+        list[i] = at;
+    *ret_count = count;
+    return list;
+}
+
+static void *outbound_new(struct arena *arena, const ProtobufCMessageDescriptor *type)
+{
+    void *message = arena_zeroed(arena, type->sizeof_message);
+    protobuf_c_message_init(type, message);
+    return message;
+}
+
+static void outbound_make_presence(const struct outbound_transient *t, Peering__Item *item,
+                                   struct arena *arena)
+{
+    const struct presence *p = t->presence;
+    Peering__Presence *out = outbound_new(arena, &peering__presence__descriptor);
+
+    out->kind = p->kind == PRESENCE_AVAILABLE     ? PEERING__PRESENCE__KIND__AVAILABLE
+                : p->kind == PRESENCE_UNAVAILABLE ? PEERING__PRESENCE__KIND__UNAVAILABLE
+                : p->kind == PRESENCE_PROBE       ? PEERING__PRESENCE__KIND__PROBE
+                                                  : PEERING__PRESENCE__KIND__ERROR;
+    out->from = outbound_text(arena, p->from);
+    out->to = outbound_split(arena, strbuf_span(&t->recipients), &out->n_to);
+    out->body = outbound_bytes(arena, p->body);
+    out->priority = p->priority;
+    out->id = outbound_text(arena, p->id);
+    out->lang = outbound_text(arena, p->lang);
+    out->stamp_us = p->stamp_us;
+    out->reason = outbound_text(arena, span_text(p->reason));
+    item->body_case = PEERING__ITEM__BODY_PRESENCE;
+    item->presence = out;
+}
+
+static void outbound_make_event(const struct outbound_transient *t, Peering__Item *item,
+                                struct arena *arena)
+{
+    Peering__Event *out = outbound_new(arena, &peering__event__descriptor);
+    ProtobufCMessage *message = NULL;
+
+    item->body_case = PEERING__ITEM__BODY_EVENT;
+    item->event = out;
+    if (rpc_message_unpack(&store__feed_row__descriptor, t->packet->body, arena, &message) < 0)
+        return;
+    const Store__FeedRow *row = (const Store__FeedRow *)message;
+    out->from = row->user;
+    out->to = outbound_split(arena, strbuf_span(&t->recipients), &out->n_to);
+    out->step = row->step;
+    out->node = row->contact;
+    out->item = row->item;
+    out->payload = row->body;
+    out->number = row->item_number;
+}
+
+static void outbound_make_stanza(const struct outbound_transient *t, Peering__Item *item,
+                                 struct arena *arena)
+{
+    const struct packet *p = t->packet;
+    Peering__Stanza *out = outbound_new(arena, &peering__stanza__descriptor);
+
+    out->from = outbound_text(arena, p->from);
+    out->to = outbound_text(arena, p->to);
+    out->kind = packet_stored_kind(p);
+    out->body = outbound_bytes(arena, t->reason ? SPAN("") : p->body);
+    out->id = outbound_text(arena, p->id);
+    out->lang = outbound_text(arena, p->lang);
+    out->origin_id = outbound_text(arena, p->origin_id);
+    out->is_private = p->is_private;
+    if (!span_is_none(p->room)) {
+        out->occupant = outbound_new(arena, &store__room_message__descriptor);
+        out->occupant->nick = outbound_text(arena, p->nick);
+    }
+    item->body_case = PEERING__ITEM__BODY_STANZA;
+    item->stanza = out;
+    if (!t->reason)
+        return;
+    item->body_case = PEERING__ITEM__BODY_BOUNCE;
+    item->bounce = outbound_new(arena, &peering__bounce__descriptor);
+    item->bounce->stanza = out;
+    item->bounce->reason = outbound_text(arena, span_text(t->reason));
+}
+
+static Peering__Item *outbound_make_item(const struct outbound_transient *t,
+                                         struct arena *arena)
+{
+    Peering__Item *item = outbound_new(arena, &peering__item__descriptor);
+
+    if (t->presence) {
+        outbound_make_presence(t, item, arena);
+    } else if (t->packet->kind == PACKET_EVENT) {
+        outbound_make_event(t, item, arena);
+    } else if (t->packet->kind == PACKET_LAST_ITEMS) {
+        item->body_case = PEERING__ITEM__BODY_LAST_ITEMS;
+        item->last_items = outbound_new(arena, &peering__last_items_request__descriptor);
+        item->last_items->from = outbound_text(arena, t->packet->from);
+        item->last_items->to = outbound_text(arena, t->packet->to);
+        item->last_items->nodes =
+            outbound_split(arena, t->packet->body, &item->last_items->n_nodes);
+    } else {
+        outbound_make_stanza(t, item, arena);
+    }
+    return item;
+}
+
+/* ---- Frames ----------------------------------------------------------------------------- */
+
+struct outbound_filling {
+    struct peering_outbound *outbound;
+    Peering__Frame *frame;
+    struct arena *arena;
+    size_t size;
+};
+
+static bool outbound_has_space(const struct outbound_filling *f)
+{
+    return f->frame->n_items < OUTBOUND_FRAME_ITEMS && f->size < OUTBOUND_FRAME_SIZE;
+}
+
+/* Takes the transient items that were added before the durable one at this position. */
+static void outbound_take_transient(struct outbound_filling *f, uint64_t position)
+{
+    struct peering_outbound *o = f->outbound;
+
+    while (o->first && o->first->after < position && outbound_has_space(f)) {
+        f->frame->items[f->frame->n_items++] = outbound_make_item(o->first, f->arena);
+        f->size += o->first->size;
+        outbound_drop_first(o);
+    }
+}
+
+static bool outbound_take_durable(Peering__Item *item, size_t size, void *arg)
+{
+    struct outbound_filling *f = arg;
+
+    outbound_take_transient(f, item->position);
+    if (!outbound_has_space(f))
+        return false;
+    for (size_t i = 0;
+         item->body_case == PEERING__ITEM__BODY_DIRECTORY && i < item->directory->n_entries;
+         i++)
+        peer_user_describe(f->outbound->context->view, item->directory->entries[i], f->arena);
+    f->frame->items[f->frame->n_items++] = item;
+    f->size += item->body_case == PEERING__ITEM__BODY_DIRECTORY
+                   ? peering__item__get_packed_size(item)
+                   : size;
+    f->outbound->sent = item->position;
+    return true;
+}
+
+void peering_outbound_fill(struct peering_outbound *o, Peering__Frame *frame,
+                           struct arena *arena)
+{
+    struct outbound_filling f = {o, frame, arena, 0};
+    const bool has_durable = outbound_queued(o) > o->sent;
+
+    if (!has_durable && !o->first)
+        return;
+    frame->items = arena_zeroed(arena, OUTBOUND_FRAME_ITEMS * sizeof(void *));
+    if (has_durable)
+        read_peer_outbox(o->context->view, o->peer, o->sent, arena, outbound_take_durable, &f);
+    outbound_take_transient(&f, UINT64_MAX);
+}

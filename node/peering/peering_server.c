@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_server.h"
+
+#include "admin/core/node_config.h"
+#include "admin/peering/peer_info.h"
+#include "admin/peering/peer_setup.h"
+#include "base/net/listener.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/link/httpio.h"
+#include "cluster/pki/jointoken.h"
+#include "cluster/pki/pem.h"
+#include "node/im/core/im.h"
+#include "node/peering/peering_inbound.h"
+#include "proto/http/http_conn.h"
+#include "replication/read/read_peer.h"
+
+enum { PEERING_BODY_MAX = 128 << 10, PEERING_ACCEPTS_PER_SECOND = 200 };
+
+struct peering_server {
+    struct peering_context *context;
+    struct listener *listener;
+    struct tlsctx *tls;
+    struct strbuf trusted; /* the CAs in it */
+    struct rpc_host host;
+    struct peering_conn *first; /* the newest */
+};
+
+struct peering_conn {
+    struct peering_server *server;
+    struct peering_conn *next, **where;
+    struct httpio io;
+    struct rpc_caller caller; /* node_id: the peer, or 0 */
+    struct wheel_timer deadline;
+    bool is_delivering;
+};
+
+/* ---- Methods ---------------------------------------------------------------------------- */
+
+static struct peering_context *peering_context_of(const struct rpc_call *call)
+{
+    return ((struct peering_server *)call->host->context)->context;
+}
+
+static void peering_reply_info(struct rpc_call *call)
+{
+    const Peering__ClusterInfo *info =
+        peer_info_own(peering_context_of(call)->view, &call->arena);
+    if (info)
+        rpc_call_finish(call, &info->base);
+    else
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the store cannot be read");
+}
+
+static void peering_joined(int rc, const Store__Result *result, void *arg)
+{
+    struct rpc_call *call = arg;
+
+    if (rc < 0)
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "that cluster has no quorum");
+    else if (result->outcome != STORE__RESULT__OUTCOME__DONE)
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
+                      peer_setup_refusal(result->reason));
+    else
+        peering_reply_info(call);
+}
+
+/* Checked before proposing, so that strangers cannot write to the log. */
+static bool peering_knows_token(const Store__PeeringRow *identity, const uint8_t *hash)
+{
+    for (size_t i = 0; identity && i < identity->n_tokens; i++)
+        if (span_equal(span_of(identity->tokens[i]->hash.data, identity->tokens[i]->hash.len),
+                       span_of(hash, JOINTOKEN_HASH_SIZE)))
+            return true;
+    return false;
+}
+
+static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct peering_context *context = peering_context_of(call);
+    const Peering__JoinRequest *ask = (const void *)request;
+    const Store__PeeringRow *identity = read_peer_identity(context->view, &call->arena);
+    const char *fault = peer_info_fault(ask->cluster);
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerToken token = STORE__PEER_TOKEN__INIT;
+    uint8_t hash[JOINTOKEN_HASH_SIZE] = {0};
+
+    if (ask->secret.len == JOINTOKEN_SECRET_SIZE)
+        jointoken_hash(ask->secret.data, hash);
+    if (ask->version != PEER_INFO_VERSION) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "this cluster speaks peering version %d", PEER_INFO_VERSION);
+    } else if (!peering_knows_token(identity, hash)) {
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL, "%s",
+                      peer_setup_refusal("token-unknown"));
+    } else if (fault ||
+               peer_info_id(ask->cluster->authority) == peer_info_id(identity->certificate)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
+                      fault ? fault : "a cluster cannot be its own peer");
+    } else {
+        token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
+        change.step = STORE__PEER_CHANGE__STEP__ADD;
+        change.peer_id = peer_info_id(ask->cluster->authority);
+        change.name = peer_info_name(context->view, ask->cluster, &call->arena);
+        change.cluster = ask->cluster;
+        change.token = &token;
+        peering_context_propose(context, &change, peering_joined, call);
+    }
+}
+
+static bool peering_is_from_peer(struct rpc_call *call)
+{
+    if (call->caller.node_id)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL,
+                  "that cluster does not have the caller as a peer");
+    return false;
+}
+
+static void peering_handle_describe(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (peering_is_from_peer(call))
+        peering_reply_info(call);
+}
+
+static void peering_handle_deliver(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct peering_conn *c = call->caller.line;
+    (void)request;
+
+    if (!peering_is_from_peer(call))
+        return;
+    if (c->is_delivering) {
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
+                      "a connection carries one Deliver stream at a time");
+        return;
+    }
+    c->is_delivering = true;
+    call->host_data = c; /* the call ends before its connection does */
+    peering_inbound_open(peering_context_of(call), call, call->caller.node_id);
+}
+
+static const struct rpc_method peering_methods[] = {
+    {.path = PEER_INFO_SERVICE "Join",
+     .in = &peering__join_request__descriptor,
+     .out = &peering__cluster_info__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_join},
+    {.path = PEER_INFO_SERVICE "Describe",
+     .in = &peering__describe_request__descriptor,
+     .out = &peering__cluster_info__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_describe},
+    {.path = PEER_INFO_SERVICE "Deliver",
+     .in = &peering__frame__descriptor,
+     .out = &peering__ack__descriptor,
+     .kind = RPC_KIND_CLIENT_STREAM,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_deliver,
+     .received = peering_inbound_received,
+     .message_max = PEERING_CONTEXT_FRAME_MAX},
+};
+static const struct rpc_table peering_table = {peering_methods, sizeof(peering_methods) /
+                                                                    sizeof(peering_methods[0])};
+
+static void peering_call_began(struct rpc_call *call, void *arg)
+{
+    (void)call;
+    peering_context_hold(arg);
+}
+
+static void peering_call_ended(struct rpc_call *call, enum rpc_status status, void *arg)
+{
+    struct peering_conn *c = call->host_data;
+    (void)status;
+    if (c) {
+        c->is_delivering = false;
+        peering_inbound_ended(call);
+    }
+    peering_context_release(arg);
+}
+
+/* ---- Connections ------------------------------------------------------------------------ */
+
+static void peering_on_request(struct http_exchange *x, void *arg)
+{
+    struct peering_conn *c = arg;
+    rpc_call_begin(&c->server->host, &c->caller, x);
+}
+
+static bool peering_on_head(struct http_exchange *x, void *arg)
+{
+    struct peering_conn *c = arg;
+    return rpc_call_open(&c->server->host, &c->caller, x);
+}
+
+static void peering_on_body(struct http_exchange *x, struct span bytes, void *arg)
+{
+    (void)arg;
+    rpc_call_received(x, bytes);
+}
+
+static void peering_on_cancel(struct http_exchange *x, void *arg)
+{
+    (void)arg;
+    rpc_call_cancelled(x);
+}
+
+static void peering_on_output(void *arg)
+{
+    httpio_flush(&((struct peering_conn *)arg)->io);
+}
+
+/* Ends the oldest connections of a peer, or of guests, beyond max. */
+static void peering_limit_conns(const struct peering_server *s, uint64_t peer, size_t max)
+{
+    size_t count = 0;
+
+    for (const struct peering_conn *c = s->first; c; c = c->next)
+        if (c->caller.node_id == peer && !bytestream_is_closing(c->io.stream) && ++count > max)
+            bytestream_abort(c->io.stream);
+}
+
+/* TLS has checked the certificate against the CAs of all peers. */
+static uint64_t peering_identify(const struct peering_conn *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(pem_release_certificate) X509 *leaf = bytestream_peer_certificate(c->io.stream);
+    const struct read_peer_list all = read_peer_all(c->server->context->view, &arena);
+
+    for (size_t i = 0; leaf && i < all.count; i++) {
+        CLEANUP(pem_release_certificate)
+        X509 *ca = pem_read_certificate(span_text(all.rows[i]->cluster->authority));
+        if (ca && !all.rows[i]->is_removing &&
+            X509_NAME_cmp(X509_get_issuer_name(leaf), X509_get_subject_name(ca)) == 0 &&
+            X509_verify(leaf, X509_get0_pubkey(ca)) == 1)
+            return all.rows[i]->id;
+    }
+    return 0;
+}
+
+static void peering_conn_opened(void *arg)
+{
+    struct peering_conn *c = arg;
+    const struct httpmsg_events events = {.requested = peering_on_request,
+                                          .opened = peering_on_head,
+                                          .received = peering_on_body,
+                                          .cancelled = peering_on_cancel,
+                                          .wrote = peering_on_output,
+                                          .arg = c};
+
+    c->caller =
+        (struct rpc_caller){.role = RPC_ROLE_VIEWER, .node_id = peering_identify(c), .line = c};
+    if (c->caller.node_id) {
+        im_set_peered(c->server->context->im);
+        peering_limit_conns(c->server, c->caller.node_id, PEERING_SERVER_PER_PEER_MAX);
+    }
+    c->io.type = &httpio_server;
+    c->io.machine = http_conn_new(PEERING_BODY_MAX, SPAN("h2"), &events);
+    httpio_flush(&c->io);
+}
+
+static void peering_conn_extend(struct peering_conn *c)
+{
+    struct loop *loop = c->server->context->loop;
+    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + PEERING_SERVER_SILENT_MS);
+}
+
+static void peering_conn_received(struct span bytes, void *arg)
+{
+    struct peering_conn *c = arg;
+    if (c->caller.node_id)
+        peering_conn_extend(c);
+    httpio_received(&c->io, bytes);
+}
+
+static void peering_conn_drained(void *arg)
+{
+    httpio_drained(&((struct peering_conn *)arg)->io);
+}
+
+static void peering_conn_closed(int rc, void *arg)
+{
+    struct peering_conn *c = arg;
+    struct peering_context *context = c->server->context;
+    (void)rc;
+
+    wheel_cancel(loop_wheel(context->loop), &c->deadline);
+    http_conn_free(c->io.machine);
+    *c->where = c->next;
+    if (c->next)
+        c->next->where = c->where;
+    free(c);
+    peering_context_release(context);
+}
+
+static void peering_conn_overdue(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    bytestream_abort(((struct peering_conn *)arg)->io.stream);
+}
+
+static void peering_accepted(int fd, const struct sockaddr_storage *address, void *arg)
+{
+    static const struct bytestream_events events = {.opened = peering_conn_opened,
+                                                    .received = peering_conn_received,
+                                                    .drained = peering_conn_drained,
+                                                    .closed = peering_conn_closed};
+    struct peering_server *s = arg;
+    struct peering_conn *c = mem_zeroed(1, sizeof(*c));
+    (void)address;
+
+    if (bytestream_open(s->context->loop, fd, &events, c, &c->io.stream) < 0) {
+        free(c);
+        return;
+    }
+    peering_server_refresh(s, false); /* a peer connects right after its Join */
+    c->server = s;
+    c->next = s->first;
+    c->where = &s->first;
+    if (c->next)
+        c->next->where = &c->next;
+    s->first = c;
+    c->deadline = (struct wheel_timer){.expired = peering_conn_overdue, .arg = c};
+    peering_conn_extend(c);
+    peering_context_hold(s->context);
+    peering_limit_conns(s, 0, PEERING_SERVER_GUESTS_MAX);
+    if (!s->tls || bytestream_start_tls(c->io.stream, s->tls) < 0)
+        bytestream_abort(c->io.stream);
+}
+
+/* ---- The server ------------------------------------------------------------------------- */
+
+void peering_server_refresh(struct peering_server *s, bool is_renewed)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf trusted = {0};
+    const struct read_peer_list all = read_peer_all(s->context->view, &arena);
+
+    for (size_t i = 0; i < all.count; i++)
+        if (!all.rows[i]->is_removing)
+            strbuf_printf(&trusted, "%s\n", all.rows[i]->cluster->authority);
+    if (s->tls && !is_renewed && span_equal(strbuf_span(&trusted), strbuf_span(&s->trusted)))
+        return;
+    tlsctx_free(s->tls);
+    s->tls = peering_context_tls(s->context, trusted.size ? strbuf_span(&trusted) : SPAN_NONE,
+                                 false);
+    strbuf_clear(&s->trusted);
+    strbuf_add(&s->trusted, strbuf_span(&trusted));
+    for (const struct peering_conn *c = s->first; c; c = c->next) {
+        const Store__PeerRow *row =
+            c->caller.node_id ? read_peer(s->context->view, c->caller.node_id, &arena) : NULL;
+        if (c->caller.node_id && (!row || row->is_removing))
+            bytestream_abort(c->io.stream);
+    }
+}
+
+int peering_server_open(struct peering_context *context, struct peering_server **ret_server)
+{
+    const struct node_config_listener *where = &context->node->listeners.peering;
+    const struct listener_limits limits = {.accepts_per_second = PEERING_ACCEPTS_PER_SECOND};
+    CLEANUP(mem_release) struct peering_server *s = mem_zeroed(1, sizeof(*s));
+    int rc = listener_probe(where->address, (uint16_t)where->port);
+
+    if (rc == 0)
+        rc = listener_open(context->loop, where->address, (uint16_t)where->port, &limits,
+                           peering_accepted, s, &s->listener);
+    if (rc < 0)
+        return rc;
+    s->context = context;
+    s->host = (struct rpc_host){.table = &peering_table,
+                                .context = s,
+                                .began = peering_call_began,
+                                .ended = peering_call_ended,
+                                .arg = context};
+    *ret_server = STEAL(s);
+    return 0;
+}
+
+void peering_server_close(struct peering_server *s)
+{
+    if (!s)
+        return;
+    listener_close(s->listener);
+    for (const struct peering_conn *c = s->first; c; c = c->next)
+        bytestream_abort(c->io.stream);
+}
+
+void peering_server_free(struct peering_server *s)
+{
+    if (!s)
+        return;
+    tlsctx_free(s->tls);
+    strbuf_done(&s->trusted);
+    free(s);
+}

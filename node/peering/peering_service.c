@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_service.h"
+
+#include "admin/core/cluster_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/peering/peer_info.h"
+#include "admin/peering/peer_status.h"
+#include "base/event/loop.h"
+#include "base/event/wakeup.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_link.h"
+#include "node/peering/peering_server.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5 };
+
+struct peering_service {
+    struct peering_context context;
+    struct peering_server *server;
+    struct {
+        uint64_t peer;
+        struct peering_link *link;
+    } links[READ_PEER_COUNT_MAX];
+    size_t link_count;
+    struct wakeup *wakeup; /* while there are links */
+    struct wheel_timer tick;
+    struct hashmap gauges; /* of the peers that have been shown, by name */
+    unsigned ticks;
+    int listen_rc;
+    bool is_listener, is_announcing;
+};
+
+/* ---- Links ------------------------------------------------------------------------------ */
+
+static void service_woken(uint64_t applied, void *arg)
+{
+    const struct peering_service *s = arg;
+    (void)applied;
+    for (size_t i = 0; i < s->link_count; i++)
+        peering_link_wake(s->links[i].link);
+}
+
+static void service_follow_store(struct peering_service *s)
+{
+    struct replica *replica = im_replica(s->context.im);
+
+    if (s->link_count > 0 && !s->wakeup &&
+        wakeup_open(s->context.loop, service_woken, s, &s->wakeup) == 0)
+        replica_listen(replica, s->wakeup);
+    if (s->link_count == 0 && s->wakeup) {
+        replica_unlisten(replica, s->wakeup);
+        wakeup_close(STEAL(s->wakeup));
+    }
+}
+
+static struct peering_link *service_take_link(struct peering_service *s, uint64_t peer)
+{
+    for (size_t i = 0; i < s->link_count; i++)
+        if (s->links[i].peer == peer)
+            return STEAL(s->links[i].link);
+    return peering_link_new(&s->context, peer);
+}
+
+/* Keeps the links to exactly those of the peers that this worker serves. */
+static void service_run_links(struct peering_service *s, const struct read_peer_list *peers)
+{
+    struct peering_link *links[READ_PEER_COUNT_MAX] = {NULL};
+    char key[IM_PEER_KEY_SIZE];
+
+    for (size_t i = 0; i < peers->count; i++)
+        if (!peers->rows[i]->is_removing &&
+            im_worker_of(s->context.im, im_peer_key(peers->rows[i]->id, key)) ==
+                s->context.worker)
+            links[i] = service_take_link(s, peers->rows[i]->id);
+    for (size_t i = 0; i < s->link_count; i++)
+        if (s->links[i].link)
+            peering_link_close(s->links[i].link);
+    s->link_count = 0;
+    for (size_t i = 0; i < peers->count; i++) {
+        if (!links[i])
+            continue;
+        s->links[s->link_count].peer = peers->rows[i]->id;
+        s->links[s->link_count++].link = links[i];
+        peering_link_tick(links[i], peers->rows[i]);
+    }
+    service_follow_store(s);
+}
+
+/* ---- The listener ----------------------------------------------------------------------- */
+
+static void service_announced(int rc, const Store__Result *result, void *arg)
+{
+    struct peering_service *s = arg;
+    (void)rc, (void)result;
+    s->is_announcing = false;
+}
+
+/* Records where this node listens, or why it does not. */
+static void service_announce(struct peering_service *s, const Store__PeeringRow *identity,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf error = {0}, wanted = {0}, stored = {0};
+    const struct node_config_listener *where = &s->context.node->listeners.peering;
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerEndpoint own = STORE__PEER_ENDPOINT__INIT;
+
+    if (!where->is_enabled)
+        strbuf_add_text(&error, "listeners.peering is disabled");
+    else if (s->listen_rc < 0)
+        strbuf_printf(&error, "cannot listen on %s port %u: %s", where->address,
+                      (unsigned)where->port, err_name(s->listen_rc));
+    own.node_id = s->context.node_id;
+    own.endpoint = peer_info_endpoint(s->context.node, arena);
+    own.error = arena_text(arena, strbuf_span(&error));
+    rpc_message_pack(&own.base, &wanted);
+    for (size_t i = 0; i < identity->n_endpoints; i++)
+        if (identity->endpoints[i]->node_id == own.node_id)
+            rpc_message_pack(&identity->endpoints[i]->base, &stored);
+    if (s->is_announcing || span_equal(strbuf_span(&wanted), strbuf_span(&stored)))
+        return;
+    change.step = STORE__PEER_CHANGE__STEP__ENDPOINT;
+    change.endpoint = &own;
+    s->is_announcing = true;
+    peering_context_propose(&s->context, &change, service_announced, s);
+}
+
+static void service_listen(struct peering_service *s)
+{
+    const struct node_config_listener *where = &s->context.node->listeners.peering;
+
+    if (s->server || !where->is_enabled)
+        return;
+    const int rc = peering_server_open(&s->context, &s->server);
+    if (rc < 0 && s->listen_rc == 0)
+        log_warn("peering: cannot open the port, trying again",
+                 LOG_STR("address", where->address), LOG_U64("port", where->port), LOG_RC(rc));
+    s->listen_rc = rc;
+}
+
+/* ---- Metrics ---------------------------------------------------------------------------- */
+
+static void service_set_gauges(const char *name, const Presenced__Admin__V1__Peer *peer,
+                               bool is_up)
+{
+    metric_set(
+        metric_gauge("peer_up", "Whether the link to a peer cluster works.", "peer", name),
+        is_up);
+    metric_set(
+        metric_gauge("peer_users", "Users that a peer cluster is home to.", "peer", name),
+        peer->user_count);
+    metric_set(metric_gauge("peer_queue_items",
+                            "Items that a peer cluster has not acknowledged.", "peer", name),
+               peer->queue_depth);
+    metric_set(metric_gauge("peer_lag_seconds",
+                            "Age of the oldest item queued for a peer cluster.", "peer", name),
+               (double)peer->lag_ms / 1000);
+}
+
+/* The gauges of a removed peer go to 0. */
+static void service_measure(struct peering_service *s, const struct read_peer_list *peers,
+                            struct arena *arena)
+{
+    static const Presenced__Admin__V1__Peer none = PRESENCED__ADMIN__V1__PEER__INIT;
+    struct hashmap former = s->gauges;
+    struct span name;
+
+    s->gauges = (struct hashmap){0};
+    for (size_t i = 0; i < peers->count; i++) {
+        const Store__PeerRow *row = peers->rows[i];
+        service_set_gauges(row->name, peer_status_of(s->context.view, row, arena), row->is_up);
+        (void)hashmap_set(&s->gauges, span_text(row->name), s);
+        (void)hashmap_remove(&former, span_text(row->name));
+    }
+    for (size_t at = 0; hashmap_next(&former, &at, &name, NULL);)
+        service_set_gauges(arena_text(arena, name), &none, false);
+    hashmap_done(&former);
+}
+
+/* ---- The service ------------------------------------------------------------------------ */
+
+static void service_load(struct peering_service *s, bool has_links, struct arena *arena)
+{
+    struct peering_context *c = &s->context;
+    struct cluster_settings settings;
+
+    (void)cluster_settings_load(&settings, c->view);
+    c->outage_ms = settings.peering_outage_ms;
+    c->expiry_ms = settings.peering_expiry_ms;
+    c->queue_max = settings.peering_queue_max;
+    const Peering__ClusterInfo *info = has_links ? peer_info_own(c->view, arena) : NULL;
+    strbuf_clear(&c->info);
+    if (info)
+        rpc_message_pack(&info->base, &c->info);
+}
+
+static void service_ticked(struct wheel_timer *timer, void *arg)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct peering_service *s = arg;
+    struct peering_context *c = &s->context;
+    const Store__PeeringRow *identity = read_peer_identity(c->view, &arena);
+    struct replica_status status;
+
+    wheel_set(loop_wheel(c->loop), timer, loop_now_ms(c->loop) + SERVICE_TICK_MS);
+    if (!identity)
+        return;
+    const bool is_slow_tick = s->ticks++ % SERVICE_SLOW_TICKS == 0;
+    const bool is_renewed = peering_context_renew(c, identity);
+    struct read_peer_list peers = read_peer_all(c->view, &arena);
+    im_set_peered(c->im);
+    replica_status(im_replica(c->im), &status);
+    service_load(s, status.is_leader, &arena);
+    if (s->is_listener) {
+        service_listen(s);
+        service_announce(s, identity, &arena);
+    }
+    if (s->server)
+        peering_server_refresh(s->server, is_renewed);
+    if (s->is_listener && is_slow_tick)
+        service_measure(s, &peers, &arena);
+    remote_peer_watch(c->worker, c->outage_ms);
+    if (!status.is_leader)
+        peers.count = 0;
+    service_run_links(s, &peers);
+}
+
+struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
+                                             const struct node_config *node)
+{
+    static const char help[] = "Items exchanged with peer clusters.";
+    struct peering_service *s = mem_zeroed(1, sizeof(*s));
+
+    s->context = (struct peering_context){
+        .loop = im->loops[worker_index],
+        .im = im,
+        .worker = im->workers[worker_index],
+        .view = im_view(im),
+        .node = node,
+        .node_id = im->config.node_id,
+        .sent = metric_counter("peer_items_total", help, "direction", "out"),
+        .received = metric_counter("peer_items_total", help, "direction", "in"),
+        .refused =
+            metric_counter("peer_items_refused_total",
+                           "Items from peer clusters that were invalid or spoke for others."),
+        .expired =
+            metric_counter("peer_messages_expired_total",
+                           "Messages for peer clusters that bounced after peering.expiry."),
+        .holds = 1};
+    s->is_listener = worker_index + 1 == im->config.worker_count;
+    s->tick = (struct wheel_timer){.expired = service_ticked, .arg = s};
+    service_ticked(&s->tick, s);
+    return s;
+}
+
+void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg)
+{
+    s->context.is_closing = true;
+    s->context.closed = closed;
+    s->context.closed_arg = arg;
+    wheel_cancel(loop_wheel(s->context.loop), &s->tick);
+    service_run_links(s, &(struct read_peer_list){.count = 0});
+    peering_server_close(s->server);
+    peering_context_release(&s->context);
+}
+
+void peering_service_free(struct peering_service *s)
+{
+    if (!s)
+        return;
+    peering_server_free(s->server);
+    hashmap_done(&s->gauges);
+    strbuf_done(&s->context.info);
+    strbuf_done(&s->context.certificate);
+    strbuf_wipe(&s->context.key);
+    free(s);
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_stanza.h"
+
+#include "base/util/cleanup.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/presence.h"
+#include "node/im/message/delivery.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/room/rooms.h"
+#include "node/peering/peering_item.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/iq/iq_router.h"
+#include "node/xmpp/muc/muc_iq.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/read/read_room.h"
+
+static struct packet *remote_packet_of(const Peering__Stanza *stanza)
+{
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    row.from = stanza->from;
+    row.to = stanza->to;
+    row.kind = stanza->kind;
+    row.body = stanza->body;
+    row.id = stanza->id;
+    row.lang = stanza->lang;
+    row.origin_id = stanza->origin_id;
+    row.is_private = stanza->is_private;
+    row.room = stanza->occupant;
+    return packet_of_row(&row, 0);
+}
+
+/* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
+static bool remote_holds_nick(const struct im *im, const struct packet *p)
+{
+    Store__RoomOccupantRow *occupant = NULL;
+
+    if (packet_is_message(p) || p->room.size == 0 || p->nick.size == 0 ||
+        read_room_nick(im_view(im), p->room, p->nick, &occupant) != 1)
+        return false;
+    const bool holds = span_equal(im_bare(span_text(occupant->address)), im_bare(p->from));
+    store__room_occupant_row__free_unpacked(occupant, NULL);
+    return holds;
+}
+
+static void remote_answer_request(struct im_worker *w, const Peering__Stanza *from,
+                                  const struct packet *p, bool is_for_room)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
+    struct xml_node *node = peering_item_parse(from->body, &arena);
+    struct stanza stanza;
+    struct xmpp_iq iq = {
+        .worker = w, .asker = im_bare(p->from), .arena = &arena, .stanza = &stanza};
+
+    if (!node || address_parse_in(p->to, &arena, &iq.to) < 0)
+        return;
+    const struct xml_node *payload = xml_node_child(node, NULL, NULL);
+    node = stanza_new(&arena, STANZA_IQ, p->kind == PACKET_GET ? STANZA_GET : STANZA_SET,
+                      p->from, p->to, p->id);
+    if (payload)
+        xml_node_add(node, xml_node_copy(&arena, payload));
+    if (stanza_parse(node, &stanza, &condition) != 0)
+        return;
+    if (is_for_room)
+        muc_iq_handle(&iq);
+    else
+        iq_router_handle(&iq);
+}
+
+static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanza,
+                               struct packet *p, uint64_t after_index)
+{
+    const bool is_to_bare = span_is_none(im_resource(p->to));
+    const bool is_for_user = im_is_local(w->im, p->to) && strchr(stanza->to, '@') &&
+                             routing_domain(p->to).size < im_bare(p->to).size;
+    const bool is_for_room = is_to_bare && w->settings.has_rooms && rooms_is(w->im, p->to) &&
+                             !im_peer_of(w->im, p->to);
+
+    if (stanza->occupant && !remote_holds_nick(w->im, p))
+        return;
+    if (packet_is_request(p) && is_to_bare && (is_for_user || is_for_room)) {
+        remote_answer_request(w, stanza, p, is_for_room);
+    } else if (is_for_user) {
+        struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
+        actor_msg_add_user(n, im_bare(p->to));
+        n->packet = packet_ref(p);
+        n->after_index = after_index;
+        actor_msg_send(w, n);
+    } else if (packet_is_request(p)) {
+        delivery_bounce(w, p, "service-unavailable");
+    }
+}
+
+void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_t after_index)
+{
+    if (item->body_case == PEERING__ITEM__BODY_LAST_ITEMS) {
+        pep_notify_answer_remote(w, item->last_items);
+        return;
+    }
+    const bool is_bounce = item->body_case == PEERING__ITEM__BODY_BOUNCE;
+    struct packet *p = remote_packet_of(is_bounce ? item->bounce->stanza : item->stanza);
+    if (!is_bounce)
+        remote_take_stanza(w, item->stanza, p, after_index);
+    else if (im_is_local(w->im, p->from))
+        delivery_bounce(w, p, packet_reason(item->bounce->reason));
+    packet_unref(p);
+}
+
+void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
+                                 const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf from = {0}, body = {0};
+    struct xml_node *content = xml_node_new(&arena, "presence", XMPP_NS_CLIENT);
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+
+    xml_node_add_new(&arena, content, "x", XMPP_NS_MUC);
+    xml_node_add(content, stanza_error_node(&arena, muc_iq_condition(0, result), NULL));
+    xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
+    strbuf_printf(&from, "%s/%s", request->room, request->nick);
+    n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,
+                                                  .from = strbuf_span(&from),
+                                                  .to = span_text(request->from),
+                                                  .body = strbuf_span(&body)});
+    actor_msg_add_user(n, im_bare(n->presence->to));
+    actor_msg_send(w, n);
+}

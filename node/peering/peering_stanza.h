@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Transient stanzas from a peer cluster that one node handles: IQs, chat states, bounces and
+ * requests for last PEP items. The server answers IQs to accounts and rooms as for local users.
+ *
+ * Threads: the given worker. */
+#pragma once
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+
+/* The item is valid and its sender is the peer's. after_index: the log entry that must take
+ * effect first. */
+void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_t after_index);
+
+/* Tells a remote user why a room has refused the entry. */
+void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
+                                 const Store__Result *result);

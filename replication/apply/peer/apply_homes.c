@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_homes.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/read_room.h"
+
+#define HOMES_USER PEERING__DIRECTORY_ENTRY__KIND__USER
+#define HOMES_ROOM PEERING__DIRECTORY_ENTRY__KIND__ROOM
+
+enum {
+    HOMES_PAGE = 200,
+    HOMES_PAGE_SIZE = 128 << 10,
+    HOMES_PURGE_STEP = 1000,
+    HOMES_ENTRIES_MAX = 2000000, /* users, and rooms, of one peer */
+};
+
+/* ---- Who is home ------------------------------------------------------------------------ */
+
+static bool homes_is_local(struct apply *a, struct span address)
+{
+    const struct span service = SPAN(READ_ROOM_SERVICE);
+    const Store__UserRow *user = apply_user(a, address);
+    struct apply_roomrow room;
+
+    if (routing_of(a->view, apply_default_domain(a), address) == ROUTING_COMPONENT)
+        return true;
+    if (span_index(address, '@') == address.size)
+        return apply_serves(a, address) ||
+               (span_has_prefix(address, service) &&
+                span_equal(span_from(address, service.size), apply_default_domain(a)));
+    return (user && !user->is_im_disabled) ||
+           (apply_roomrow_find(a, address, &room) && !room.row->host_peer);
+}
+
+static bool homes_is_claimed_by(struct apply *a, uint64_t peer, struct span address)
+{
+    if (span_index(address, '@') == address.size) {
+        const Store__PeerRow *row = apply_outbox_peer(a, peer);
+        for (size_t i = 0; row && i < row->cluster->n_domains; i++)
+            if (span_is(address, row->cluster->domains[i]))
+                return true;
+        return false;
+    }
+    read_peer_entry_key(&a->key, peer, HOMES_USER, address);
+    if (apply_has(a, KEYSPACE_MENTIONS))
+        return true;
+    read_peer_entry_key(&a->key, peer, HOMES_ROOM, address);
+    return apply_has(a, KEYSPACE_MENTIONS);
+}
+
+static uint64_t homes_of(struct apply *a, struct span address)
+{
+    read_peer_key(&a->key, READ_PEER_HOME, 0, address);
+    return apply_get_number(a, KEYSPACE_MENTIONS);
+}
+
+bool apply_homes_is_duplicate(struct apply *a, struct span address)
+{
+    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    return apply_has(a, KEYSPACE_MENTIONS);
+}
+
+/* Decides the home of an address after a claim has changed. changed: that claim's peer, or 0.
+ */
+static void homes_settle(struct apply *a, struct span address, uint64_t changed)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+    const bool is_domain = span_index(address, '@') == address.size;
+    const bool is_local = homes_is_local(a, address);
+    const bool was_duplicate = apply_homes_is_duplicate(a, address);
+    const uint64_t former = homes_of(a, address);
+    uint64_t home = 0;
+    size_t claims = is_local;
+
+    for (size_t i = 0; i < peers->n_ids; i++) {
+        const uint64_t id = peers->ids[i];
+        const bool may_claim = is_domain || was_duplicate || id == former || id == changed;
+        if (!may_claim || !homes_is_claimed_by(a, id, address))
+            continue;
+        claims++;
+        if (!is_local && (!home || id == former))
+            home = id;
+    }
+    read_peer_key(&a->key, READ_PEER_HOME, 0, address);
+    if (home && home != former)
+        apply_put_number(a, KEYSPACE_MENTIONS, home);
+    else if (!home && former)
+        apply_delete(a, KEYSPACE_MENTIONS);
+    read_peer_key(&a->key, READ_PEER_DUPLICATE, 0, address);
+    if (claims > 1 && !is_domain)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else if (was_duplicate)
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+/* ---- Entries of peers ------------------------------------------------------------------- */
+
+static void homes_index_texts(struct apply *a, enum read_peer_tag index, char *const *texts,
+                              size_t count, struct span tail, bool is_added)
+{
+    for (size_t i = 0; i < count; i++) {
+        read_peer_key(&a->key, index, 0, span_text(texts[i]));
+        strbuf_add(&a->key, tail);
+        if (is_added)
+            apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+        else
+            apply_delete(a, KEYSPACE_MENTIONS);
+    }
+}
+
+static void homes_index(struct apply *a, uint64_t peer, const Peering__DirectoryEntry *entry,
+                        bool is_added)
+{
+    CLEANUP(strbuf_done) struct strbuf tail = {0};
+
+    strbuf_add(&tail, span_of(entry->address, strlen(entry->address) + 1));
+    strbuf_add_u64be(&tail, peer);
+    homes_index_texts(a, READ_PEER_KEY, entry->keys, entry->n_keys, strbuf_span(&tail),
+                      is_added);
+    if (entry->person)
+        homes_index_texts(a, READ_PEER_WORD, entry->person->words, entry->person->n_words,
+                          strbuf_span(&tail), is_added);
+}
+
+void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
+                       const Peering__DirectoryEntry *entry)
+{
+    const struct span address = span_text(entry->address);
+    uint32_t *count = entry->kind == HOMES_USER ? &peer->user_count : &peer->room_count;
+
+    read_peer_entry_key(&a->key, peer->id, entry->kind, address);
+    const Peering__DirectoryEntry *former =
+        apply_get(a, KEYSPACE_MENTIONS, &peering__directory_entry__descriptor);
+    if (!former && (entry->is_removed || *count >= HOMES_ENTRIES_MAX))
+        return;
+    if (entry->is_removed)
+        apply_delete(a, KEYSPACE_MENTIONS);
+    else
+        apply_put(a, KEYSPACE_MENTIONS, &entry->base);
+    if (former)
+        homes_index(a, peer->id, former, false);
+    if (!entry->is_removed)
+        homes_index(a, peer->id, entry, true);
+    if (former && !entry->is_removed)
+        return;
+    *count = former ? *count - 1 : *count + 1;
+    homes_settle(a, address, peer->id);
+}
+
+static void homes_drop(struct apply *a, Store__PeerRow *peer, struct span stored)
+{
+    Peering__DirectoryEntry *entry =
+        apply_unpack(a, &peering__directory_entry__descriptor, stored);
+    if (!entry)
+        return;
+    entry->is_removed = true;
+    apply_homes_claim(a, peer, entry);
+}
+
+/* Removes the entries in the page's range that it does not list. */
+static void homes_drop_missing(struct apply *a, Store__PeerRow *peer,
+                               const Peering__DirectoryPage *page)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    if (!page->is_last && page->n_entries == 0)
+        return;
+    read_peer_entry_key(&upper, peer->id, page->kind,
+                        page->is_last ? SPAN_NONE
+                                      : span_text(page->entries[page->n_entries - 1]->address));
+    keyspace_after_prefix(&upper);
+    read_peer_entry_key(&a->key, peer->id, page->kind, span_text(page->after));
+    const size_t offset = a->key.size - strlen(page->after) - 1;
+    strbuf_add_byte(&a->key, '\0');
+    if (span_compare(strbuf_span(&a->key), strbuf_span(&upper)) >= 0)
+        return;
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), SIZE_MAX);
+    size_t at = 0;
+    for (size_t i = 0; i < rows.count; i++) {
+        const char *address = rows.rows[i].key.ptr + offset;
+        while (at < page->n_entries && strcmp(page->entries[at]->address, address) < 0)
+            at++;
+        if (at == page->n_entries || strcmp(page->entries[at]->address, address) != 0)
+            homes_drop(a, peer, rows.rows[i].value);
+    }
+}
+
+void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryPage *page)
+{
+    Store__PeerRow *peer = apply_outbox_peer(a, id);
+
+    if (!peer)
+        return;
+    if (page->is_range)
+        homes_drop_missing(a, peer, page);
+    for (size_t i = 0; i < page->n_entries; i++)
+        apply_homes_claim(a, peer, page->entries[i]);
+    if (page->is_range)
+        peer->synced_us = page->is_last && page->kind == HOMES_ROOM ? a->stamp_us : 0;
+    if (page->wants_sync)
+        apply_homes_begin_scan(peer);
+    apply_outbox_peer_put(a, peer);
+}
+
+void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
+                         const Peering__ClusterInfo *former)
+{
+    for (size_t i = 0; former && i < former->n_domains; i++)
+        homes_settle(a, span_text(former->domains[i]), peer->id);
+    for (size_t i = 0; i < peer->cluster->n_domains; i++)
+        homes_settle(a, span_text(peer->cluster->domains[i]), peer->id);
+}
+
+bool apply_homes_purge(struct apply *a, Store__PeerRow *peer)
+{
+    read_peer_key(&a->key, READ_PEER_ENTRY, peer->id, SPAN_NONE);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, HOMES_PURGE_STEP);
+
+    for (size_t i = 0; i < rows.count; i++)
+        homes_drop(a, peer, rows.rows[i].value);
+    return rows.count < HOMES_PURGE_STEP;
+}
+
+/* ---- Our entries ------------------------------------------------------------------------ */
+
+static Peering__DirectoryEntry *homes_user_entry(struct apply *a, struct span user,
+                                                 const Store__UserRow *row)
+{
+    Peering__DirectoryEntry *entry = arena_zeroed(a->arena, sizeof(*entry));
+
+    peering__directory_entry__init(entry);
+    entry->address = apply_text(a, user);
+    entry->is_removed = !row || row->is_im_disabled;
+    if (!entry->is_removed) {
+        entry->is_hidden = row->is_disabled;
+        entry->person = row->person;
+    }
+    return entry;
+}
+
+static Peering__DirectoryEntry *homes_room_entry(struct apply *a, struct span name,
+                                                 const Store__RoomRow *row)
+{
+    Peering__DirectoryEntry *entry = homes_user_entry(a, name, NULL);
+
+    entry->kind = HOMES_ROOM;
+    entry->is_removed = !row || row->host_peer;
+    if (entry->is_removed)
+        return entry;
+    entry->is_hidden = row->is_locked || row->config->is_hidden;
+    entry->person = arena_zeroed(a->arena, sizeof(*entry->person));
+    store__person__init(entry->person);
+    if (!entry->is_hidden)
+        entry->person->name = row->config->name;
+    return entry;
+}
+
+void apply_homes_begin_scan(Store__PeerRow *peer)
+{
+    peer->is_scanning = true;
+    peer->scan_kind = HOMES_USER;
+    peer->scan_after = (char *)(uintptr_t) "";
+}
+
+/* A change that does not fit the queue is made up for by a full sync. */
+static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry *entry)
+{
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+
+    page.entries = &entry;
+    page.n_entries = 1;
+    Store__PeerRow *row = apply_outbox_add(a, peer, &page) ? NULL : apply_outbox_peer(a, peer);
+    if (!row)
+        return;
+    apply_homes_begin_scan(row);
+    apply_outbox_peer_put(a, row);
+}
+
+static void homes_announce(struct apply *a, Peering__DirectoryEntry *entry)
+{
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    homes_settle(a, span_text(entry->address), 0);
+    for (size_t i = 0; i < peers->n_ids; i++)
+        homes_send(a, peers->ids[i], entry);
+}
+
+void apply_homes_user_changed(struct apply *a, struct span user)
+{
+    if (apply_peers(a)->n_ids > 0)
+        homes_announce(a, homes_user_entry(a, user, apply_user(a, user)));
+}
+
+void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room)
+{
+    if (apply_peers(a)->n_ids > 0)
+        homes_announce(a, homes_room_entry(a, name, room));
+}
+
+void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user)
+{
+    read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
+    const Store__PeerRow *row = apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+    const Store__UserRow *account = row && row->is_scanning ? apply_user(a, user) : NULL;
+
+    if (account)
+        homes_send(a, peer, homes_user_entry(a, user, account));
+}
+
+/* The local rows after the cursor. Sets *ret_offset to where the address begins in their keys.
+ */
+static struct apply_list homes_list_next(struct apply *a, const Store__PeerRow *peer,
+                                         size_t *ret_offset)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    const struct span after = span_text(peer->scan_after);
+    const bool is_user = peer->scan_kind == HOMES_USER;
+
+    if (is_user)
+        keyspace_text(&a->key, a->group, after);
+    else
+        keyspace_room(&a->key, a->group, KEYSPACE_ROOM, after);
+    *ret_offset = a->key.size - after.size - 1;
+    strbuf_add(&upper, span_first(strbuf_span(&a->key), *ret_offset));
+    keyspace_after_prefix(&upper);
+    strbuf_add_byte(&a->key, '\0');
+    return apply_list_range(a, is_user ? KEYSPACE_USERS : KEYSPACE_ROOMS, strbuf_span(&upper),
+                            HOMES_PAGE);
+}
+
+void apply_homes_scan(struct apply *a, Store__PeerRow *peer)
+{
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+    size_t offset = 0, size = 0;
+
+    if (!peer->is_scanning)
+        return;
+    const struct apply_list rows = homes_list_next(a, peer, &offset);
+    page.entries = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
+    for (; page.n_entries < rows.count && size < HOMES_PAGE_SIZE; page.n_entries++) {
+        const struct apply_found *row = &rows.rows[page.n_entries];
+        const struct span address = span_text(row->key.ptr + offset);
+        page.entries[page.n_entries] =
+            peer->scan_kind == HOMES_USER
+                ? homes_user_entry(a, address,
+                                   apply_unpack(a, &store__user_row__descriptor, row->value))
+                : homes_room_entry(a, address,
+                                   apply_unpack(a, &store__room_row__descriptor, row->value));
+        size += peering__directory_entry__get_packed_size(page.entries[page.n_entries]);
+    }
+    page.is_range = true;
+    page.kind = peer->scan_kind;
+    page.after = peer->scan_after;
+    page.is_last = page.n_entries == rows.count && rows.count < HOMES_PAGE;
+    if (!apply_outbox_add(a, peer->id, &page))
+        return;
+    if (!page.is_last) {
+        peer->scan_after = page.entries[page.n_entries - 1]->address;
+        return;
+    }
+    apply_homes_begin_scan(peer);
+    peer->scan_kind = HOMES_ROOM;
+    peer->is_scanning = page.kind == HOMES_USER;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The directory of peered clusters: which cluster is home to a user, a room or a domain.
+ *
+ * Changes travel in the same queue as messages, so a peer knows a user before the user's first
+ * message. A full sync walks the local users and rooms in pages, from a stored cursor.
+ *
+ * A local user who is enabled for IM, a local room and a served domain always win. Among peers
+ * the first claim wins. Further claims are recorded as duplicates, and take over when the
+ * winner's claim ends. */
+#pragma once
+
+#include "replication/apply/apply.h"
+
+/* A local user or room was created, changed or removed: tells all peers. room: NULL if it is
+ * gone. */
+void apply_homes_user_changed(struct apply *a, struct span user);
+void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room);
+
+/* Tells one peer about a local address, if a full sync may not have reached it yet. */
+void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user);
+
+/* Whether several clusters claim the address. */
+bool apply_homes_is_duplicate(struct apply *a, struct span address);
+
+/* Stores or removes an entry of a peer. The caller stores the peer's row. */
+void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
+                       const Peering__DirectoryEntry *entry);
+
+/* Replaces the domains of a peer, whose row already has the new ones. former may be NULL. */
+void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
+                         const Peering__ClusterInfo *former);
+
+void apply_homes_receive(struct apply *a, uint64_t peer, const Peering__DirectoryPage *page);
+
+/* Begins a full sync to the peer; and queues its next page. The caller stores the row. */
+void apply_homes_begin_scan(Store__PeerRow *peer);
+void apply_homes_scan(struct apply *a, Store__PeerRow *peer);
+
+/* One step of removing a peer's entries. Returns whether none is left. */
+bool apply_homes_purge(struct apply *a, Store__PeerRow *peer);

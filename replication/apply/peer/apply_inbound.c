@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_inbound.h"
+
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_move.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_roomhost.h"
+#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/user/apply_roster.h"
+
+static bool inbound_is_home_to(struct apply *a, const char *address)
+{
+    if (apply_peer_of(a, span_text(address)) == a->peer)
+        return true;
+    apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+    return false;
+}
+
+static void inbound_stanza(struct apply *a, const Peering__Stanza *stanza,
+                           const Store__PeerLimits *limits)
+{
+    Store__MessagePut put = apply_outbox_put(stanza);
+
+    put.inbox_max = limits->inbox_max;
+    put.is_online_only = limits->is_online_only;
+    put.is_unarchived = limits->is_unarchived;
+    if (!inbound_is_home_to(a, stanza->from))
+        apply_outbox_bounce(a, a->peer, &put, "forbidden");
+    else if (limits->is_messages_off)
+        apply_message_bounce(a, &put, "service-unavailable");
+    else
+        apply_message_put(a, &put);
+}
+
+static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
+{
+    if (!bounce->stanza)
+        return;
+    const Store__MessagePut put = apply_outbox_put(bounce->stanza);
+    /* The recipient may have left the peer since: then nobody is home to it. */
+    if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
+        apply_has_user(a, apply_bare(span_text(put.to))) &&
+        !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))))
+        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+    else
+        apply_message_return(a, &put, bounce->reason);
+}
+
+static void inbound_subscription(struct apply *a, const Peering__Subscription *subscription,
+                                 const Store__PeerLimits *limits)
+{
+    Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
+
+    subscribe.from = subscription->from;
+    subscribe.to = subscription->to;
+    subscribe.kind = subscription->kind;
+    subscribe.body = subscription->body;
+    subscribe.items_max = limits->roster_max;
+    subscribe.is_approved = limits->is_approved;
+    if (inbound_is_home_to(a, subscribe.from))
+        apply_roster_subscribe(a, &subscribe);
+}
+
+static void inbound_dispatch(struct apply *a, const Peering__Item *item,
+                             const Store__PeerLimits *limits)
+{
+    switch (item->body_case) {
+    case PEERING__ITEM__BODY_STANZA:
+        inbound_stanza(a, item->stanza, limits);
+        break;
+    case PEERING__ITEM__BODY_BOUNCE:
+        inbound_bounce(a, item->bounce);
+        break;
+    case PEERING__ITEM__BODY_SUBSCRIPTION:
+        inbound_subscription(a, item->subscription, limits);
+        break;
+    case PEERING__ITEM__BODY_DIRECTORY:
+        apply_homes_receive(a, a->peer, item->directory);
+        break;
+    case PEERING__ITEM__BODY_ROOM_REQUEST:
+        if (inbound_is_home_to(a, item->room_request->from))
+            apply_roomhost_request(a, item->room_request, limits);
+        break;
+    case PEERING__ITEM__BODY_ROOM_UPDATE:
+        apply_roommirror_update(a, item->room_update);
+        break;
+    case PEERING__ITEM__BODY_MOVE:
+        apply_move_receive(a, item->move);
+        break;
+    default:
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    }
+}
+
+void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, c->peer_id);
+
+    if (!queue || queue->max == 0) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (c->position <= queue->received || c->previous > queue->received) {
+        apply_outcome(a, c->position <= queue->received ? STORE__RESULT__OUTCOME__DUPLICATE
+                                                        : STORE__RESULT__OUTCOME__GAP);
+        return;
+    }
+    queue->received = c->position;
+    apply_outbox_queue_put(a, c->peer_id, queue);
+    a->peer = c->peer_id;
+    if (c->item && c->limits)
+        inbound_dispatch(a, c->item, c->limits);
+    /* Other outcomes describe the stream, so an item's own is always a refusal. */
+    if (a->result->outcome != STORE__RESULT__OUTCOME__DONE &&
+        a->result->outcome != STORE__RESULT__OUTCOME__REFUSED)
+        apply_refuse(a, "invalid");
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_outbox.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/read/read_peer.h"
+
+enum { OUTBOX_STEP = 4096, OUTBOX_EXPIRY_STEP = 64, OUTBOX_ENVELOPE_MAX = 16 << 10 };
+
+Store__PeerRow *apply_outbox_peer(struct apply *a, uint64_t peer)
+{
+    read_peer_key(&a->key, READ_PEER_ROW, peer, SPAN_NONE);
+    Store__PeerRow *row = apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+    return row && !row->is_removing ? row : NULL;
+}
+
+void apply_outbox_peer_put(struct apply *a, const Store__PeerRow *row)
+{
+    read_peer_key(&a->key, READ_PEER_ROW, row->id, SPAN_NONE);
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+Store__PeerQueueRow *apply_outbox_queue(struct apply *a, uint64_t peer)
+{
+    read_peer_key(&a->key, READ_PEER_QUEUE, peer, SPAN_NONE);
+    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_queue_row__descriptor);
+}
+
+void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQueueRow *row)
+{
+    read_peer_key(&a->key, READ_PEER_QUEUE, peer, SPAN_NONE);
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+static void outbox_key(struct strbuf *key, uint64_t peer, uint64_t position)
+{
+    read_peer_key(key, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    strbuf_add_u64be(key, position);
+}
+
+/* ---- Conversions ------------------------------------------------------------------------ */
+
+Peering__Stanza apply_outbox_stanza(const Store__MessagePut *c)
+{
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+
+    stanza.from = c->from;
+    stanza.to = c->to;
+    stanza.kind = c->kind;
+    stanza.body = c->body;
+    stanza.id = c->id;
+    stanza.lang = c->lang;
+    stanza.origin_id = c->origin_id;
+    stanza.is_private = c->is_private;
+    stanza.is_archived = c->class_ == STORE__MESSAGE_CLASS__KEEP;
+    return stanza;
+}
+
+Peering__Stanza apply_outbox_stanza_of_row(const Store__MessageRow *row)
+{
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+
+    stanza.from = row->from;
+    stanza.to = row->to;
+    stanza.kind = row->kind;
+    stanza.body = row->body;
+    stanza.id = row->id;
+    stanza.lang = row->lang;
+    stanza.origin_id = row->origin_id;
+    stanza.is_private = row->is_private;
+    stanza.is_archived = row->class_ == STORE__MESSAGE_CLASS__KEEP;
+    stanza.occupant = row->room;
+    stanza.stamp_us = row->stamp_us;
+    return stanza;
+}
+
+Store__MessagePut apply_outbox_put(const Peering__Stanza *stanza)
+{
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+
+    put.from = stanza->from;
+    put.to = stanza->to;
+    put.kind = stanza->kind;
+    put.body = stanza->body;
+    put.id = stanza->id;
+    put.lang = stanza->lang;
+    put.origin_id = stanza->origin_id;
+    put.is_private = stanza->is_private;
+    put.class_ = stanza->is_archived ? STORE__MESSAGE_CLASS__KEEP : STORE__MESSAGE_CLASS__QUEUE;
+    return put;
+}
+
+/* ---- Adding ----------------------------------------------------------------------------- */
+
+static Peering__Item outbox_item_of(const ProtobufCMessage *body)
+{
+    const ProtobufCMessageDescriptor *type = &peering__item__descriptor;
+    Peering__Item item = PEERING__ITEM__INIT;
+
+    for (unsigned i = 0; i < type->n_fields; i++)
+        if (type->fields[i].descriptor == body->descriptor)
+            item.body_case = (Peering__Item__BodyCase)type->fields[i].id;
+    item.stanza =
+        (Peering__Stanza *)(uintptr_t)body; /* the members of the union are pointers */
+    return item;
+}
+
+/* The message of a local user that an item carries, or NULL. */
+static const Peering__Stanza *outbox_sent_message(const Peering__Item *item)
+{
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
+        return item->room_request->stanza;
+    return item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza : NULL;
+}
+
+static bool outbox_is_message(const Peering__Item *item)
+{
+    return outbox_sent_message(item) ||
+           (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE && item->room_update->stanza);
+}
+
+static bool outbox_is_below(const Store__PeerQueueRow *queue, uint64_t times)
+{
+    return queue->count < times * queue->max && queue->size < times * APPLY_OUTBOX_SIZE_MAX;
+}
+
+static bool outbox_append(struct apply *a, uint64_t peer, Peering__Item *item, uint64_t message)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    Store__PeerOutboxRow row = STORE__PEER_OUTBOX_ROW__INIT;
+
+    if (!queue || queue->max == 0 ||
+        (item->body_case != PEERING__ITEM__BODY_MOVE &&
+         !outbox_is_below(queue, outbox_is_message(item) ? 1 : 2)))
+        return false;
+    item->position = a->stamp_us > queue->last ? a->stamp_us : queue->last + 1;
+    row.item = item;
+    row.message = message;
+    const size_t size = store__peer_outbox_row__get_packed_size(&row);
+    if (size > APPLY_OUTBOX_ITEM_MAX + OUTBOX_ENVELOPE_MAX)
+        return false;
+    outbox_key(&a->key, peer, item->position);
+    apply_put_new(a, KEYSPACE_MENTIONS, &row.base);
+    queue->last = item->position;
+    queue->count++;
+    queue->size += size;
+    apply_outbox_queue_put(a, peer, queue);
+    return true;
+}
+
+bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body)
+{
+    Peering__Item item = outbox_item_of(body);
+    return outbox_append(a, peer, &item, 0);
+}
+
+bool apply_outbox_has_room(struct apply *a, uint64_t peer, const Store__MessagePut *c)
+{
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    return queue && outbox_is_below(queue, 1) &&
+           store__message_put__get_packed_size(c) <= APPLY_OUTBOX_ITEM_MAX;
+}
+
+void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
+                          bool is_archived)
+{
+    const Peering__Stanza stanza = apply_outbox_stanza(c);
+    Peering__Item item = outbox_item_of(&stanza.base);
+    (void)outbox_append(a, peer, &item, is_archived ? 0 : a->index);
+}
+
+void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,
+                         const char *reason)
+{
+    Peering__Stanza stanza = apply_outbox_stanza(c);
+    Peering__Bounce bounce = PEERING__BOUNCE__INIT;
+
+    stanza.body = (ProtobufCBinaryData){0};
+    if (c->room[0] && !span_is(apply_bare(span_text(c->to)), c->room))
+        stanza.to = c->room; /* an invitation comes back from the room */
+    bounce.stanza = &stanza;
+    bounce.reason = apply_text(a, span_text(reason));
+    (void)apply_outbox_add(a, peer, &bounce);
+}
+
+/* ---- Removing --------------------------------------------------------------------------- */
+
+static struct apply_list outbox_list(struct apply *a, uint64_t peer, uint64_t after,
+                                     uint64_t last, size_t max)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    outbox_key(&upper, peer, last + 1);
+    outbox_key(&a->key, peer, after + 1);
+    return apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), after < last ? max : 0);
+}
+
+static void outbox_remove(struct apply *a, Store__PeerQueueRow *queue,
+                          const struct apply_found *found, const Store__PeerOutboxRow *row)
+{
+    apply_delete_key(a, KEYSPACE_MENTIONS, found->key);
+    queue->count--;
+    queue->size -= found->value.size;
+    if (row->message)
+        (void)apply_message_release(a, row->message);
+}
+
+/* Removes the messages up to a position, or all items. Stops after the first bounce. Returns
+ * whether more may be left. */
+static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
+                          uint64_t last, bool is_all)
+{
+    const uint64_t after = queue->expired > queue->trimmed ? queue->expired : queue->trimmed;
+    const struct apply_list rows = outbox_list(a, peer, after, last, OUTBOX_EXPIRY_STEP);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__PeerOutboxRow *row =
+            apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return false;
+        queue->expired = row->item->position;
+        if (!is_all && !outbox_is_message(row->item))
+            continue;
+        outbox_remove(a, queue, &rows.rows[i], row);
+        const Peering__Stanza *sent = outbox_sent_message(row->item);
+        if (sent) {
+            const Store__MessagePut put = apply_outbox_put(sent);
+            apply_message_return(a, &put,
+                                 is_all ? "remote-server-not-found" : "remote-server-timeout");
+            a->result->number = 1;
+            return true;
+        }
+    }
+    return rows.count == OUTBOX_EXPIRY_STEP;
+}
+
+void apply_outbox_trim(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, c->peer_id);
+
+    if (!queue)
+        return;
+    const uint64_t last = c->position < queue->last ? c->position : queue->last;
+    const struct apply_list rows =
+        outbox_list(a, c->peer_id, queue->trimmed, last, OUTBOX_STEP);
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__PeerOutboxRow *row =
+            apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return;
+        outbox_remove(a, queue, &rows.rows[i], row);
+        queue->trimmed = row->item->position;
+    }
+    if (rows.count < OUTBOX_STEP && last > queue->trimmed)
+        queue->trimmed = last;
+    if (c->queue_max)
+        queue->max = c->queue_max;
+    a->result->has_more = rows.count == OUTBOX_STEP ||
+                          outbox_expire(a, c->peer_id, queue, c->expire_before_us, false);
+    apply_outbox_queue_put(a, c->peer_id, queue);
+}
+
+bool apply_outbox_drain(struct apply *a, uint64_t peer)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+
+    if (!queue)
+        return true;
+    if (queue->max > 0) /* the first step: nothing more is taken, and all items expire */
+        queue->expired = queue->max = 0;
+    const bool has_more = outbox_expire(a, peer, queue, queue->last, true);
+    apply_outbox_queue_put(a, peer, queue);
+    return !has_more;
+}

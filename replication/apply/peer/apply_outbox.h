@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The durable queue to a peer cluster. An item is queued by the command that causes it, and
+ * stays until the peer has committed it.
+ *
+ * Messages are refused when the queue is full, and expire. Other items never expire and may
+ * fill the queue to twice its limit; the parts of a moving user are not limited. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "replication/apply/apply.h"
+
+enum {
+    APPLY_OUTBOX_COUNT_DEFAULT = 100000,
+    APPLY_OUTBOX_SIZE_MAX = 256 << 20,
+    APPLY_OUTBOX_ITEM_MAX = 900 << 10, /* bytes; the receiver's command must fit its log */
+};
+
+/* NULL: no such peer, or it is being removed. */
+Store__PeerRow *apply_outbox_peer(struct apply *a, uint64_t peer);
+void apply_outbox_peer_put(struct apply *a, const Store__PeerRow *row);
+Store__PeerQueueRow *apply_outbox_queue(struct apply *a, uint64_t peer);
+void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQueueRow *row);
+
+/* Queues an item with this body, one of the messages of Item.body. Returns false if there is no
+ * room. */
+bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body);
+
+/* Whether a message would be taken; and queues the entry's message. */
+bool apply_outbox_has_room(struct apply *a, uint64_t peer, const Store__MessagePut *c);
+void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
+                          bool is_archived);
+
+/* Conversions that borrow from their argument. */
+Peering__Stanza apply_outbox_stanza(const Store__MessagePut *c);
+Peering__Stanza apply_outbox_stanza_of_row(const Store__MessageRow *row);
+Store__MessagePut apply_outbox_put(const Peering__Stanza *stanza);
+
+/* Returns a refused message to its sender at the peer. */
+void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,
+                         const char *reason);
+
+/* Removes acknowledged items, and expired messages. Each message that goes back to its sender
+ * needs a log entry of its own; Result.number counts it, and has_more asks for another step. */
+void apply_outbox_trim(struct apply *a, const Store__PeerChange *c);
+
+/* One step of emptying the queue; messages bounce. Returns whether it is empty. */
+bool apply_outbox_drain(struct apply *a, uint64_t peer);

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_peer.h"
+
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_inbound.h"
+#include "replication/apply/peer/apply_move.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/read/read_peer.h"
+
+/* ---- This cluster ----------------------------------------------------------------------- */
+
+static Store__PeeringRow *peering_row_get(struct apply *a)
+{
+    read_peer_key(&a->key, READ_PEER_IDENTITY, 0, SPAN_NONE);
+    return apply_get(a, KEYSPACE_MENTIONS, &store__peering_row__descriptor);
+}
+
+static void peering_row_put(struct apply *a, const Store__PeeringRow *row)
+{
+    read_peer_key(&a->key, READ_PEER_IDENTITY, 0, SPAN_NONE);
+    apply_put(a, KEYSPACE_MENTIONS, &row->base);
+}
+
+static void peer_step_identity(struct apply *a, const Store__PeerChange *c)
+{
+    if (!c->identity)
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    else if (!peering_row_get(a))
+        peering_row_put(a, c->identity);
+}
+
+static void peer_step_token(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeeringRow *row = peering_row_get(a);
+    size_t count = 0;
+
+    if (!row || !c->token) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__PeerToken **tokens = arena_zeroed(a->arena, (row->n_tokens + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_tokens; i++)
+        if (row->tokens[i]->expires_us > a->stamp_us)
+            tokens[count++] = row->tokens[i];
+    if (count >= APPLY_PEER_TOKENS_MAX) {
+        apply_refuse(a, "too-many-tokens");
+        return;
+    }
+    tokens[count++] = c->token;
+    row->tokens = tokens;
+    row->n_tokens = count;
+    peering_row_put(a, row);
+}
+
+static void peer_step_endpoint(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeeringRow *row = peering_row_get(a);
+    size_t count = 0;
+
+    if (!row || !c->endpoint || !c->endpoint->endpoint) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    Store__PeerEndpoint **all = arena_zeroed(a->arena, (row->n_endpoints + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_endpoints; i++)
+        if (row->endpoints[i]->node_id != c->endpoint->node_id)
+            all[count++] = row->endpoints[i];
+    all[count++] = c->endpoint;
+    row->endpoints = all;
+    row->n_endpoints = count;
+    peering_row_put(a, row);
+}
+
+/* ---- Adding and removing ---------------------------------------------------------------- */
+
+static Store__PeerRow *peer_row_find(struct apply *a, uint64_t id)
+{
+    read_peer_key(&a->key, READ_PEER_ROW, id, SPAN_NONE);
+    return apply_get(a, KEYSPACE_MENTIONS, &store__peer_row__descriptor);
+}
+
+static void peer_list_change(struct apply *a, uint64_t id, bool is_added)
+{
+    Store__PeerListRow *list = apply_peers(a);
+    uint64_t *ids = arena_zeroed(a->arena, (list->n_ids + 1) * sizeof(*ids));
+    size_t count = 0;
+
+    for (size_t i = 0; i < list->n_ids; i++)
+        if (list->ids[i] != id)
+            ids[count++] = list->ids[i];
+    if (is_added)
+        ids[count++] = id;
+    list->ids = ids;
+    list->n_ids = count;
+    read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
+    if (count > 0)
+        apply_put(a, KEYSPACE_MENTIONS, &list->base);
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+static Store__PeerToken *peer_find_token(struct apply *a, const Store__PeeringRow *row,
+                                         const Store__PeerChange *c)
+{
+    const struct span hash = span_of(c->token->hash.data, c->token->hash.len);
+
+    for (size_t i = 0; row && i < row->n_tokens; i++) {
+        Store__PeerToken *token = row->tokens[i];
+        if (span_equal(hash, span_of(token->hash.data, token->hash.len)) &&
+            token->expires_us > a->stamp_us &&
+            (token->peer_id == 0 || token->peer_id == c->peer_id))
+            return token;
+    }
+    return NULL;
+}
+
+static const char *peer_add_refusal(struct apply *a, const Store__PeerChange *c,
+                                    const char *name)
+{
+    const Store__PeerListRow *list = apply_peers(a);
+
+    for (size_t i = 0; i < list->n_ids; i++) {
+        const Store__PeerRow *other = peer_row_find(a, list->ids[i]);
+        if (other && other->id == c->peer_id && other->is_removing)
+            return "removing";
+        if (other && other->id != c->peer_id && strcmp(other->name, name) == 0)
+            return "name-taken";
+    }
+    return list->n_ids >= READ_PEER_COUNT_MAX ? "too-many-peers" : NULL;
+}
+
+/* Adding a known peer again keeps its queue. It may have removed us, so a full sync follows. */
+static void peer_step_add(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeeringRow *identity = peering_row_get(a);
+    Store__PeerToken *token = c->token ? peer_find_token(a, identity, c) : NULL;
+    char *name = token && token->name[0] ? token->name : c->name;
+    Store__PeerRow fresh = STORE__PEER_ROW__INIT;
+    Store__PeerQueueRow queue = STORE__PEER_QUEUE_ROW__INIT;
+
+    if (!c->cluster || !c->peer_id) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    const char *refusal = c->token && !token ? "token-unknown" : peer_add_refusal(a, c, name);
+    if (refusal) {
+        apply_refuse(a, refusal);
+        return;
+    }
+    if (token) {
+        token->peer_id = c->peer_id;
+        peering_row_put(a, identity);
+    }
+    Store__PeerRow *row = peer_row_find(a, c->peer_id);
+    if (!row) {
+        row = &fresh;
+        row->id = c->peer_id;
+        row->created_us = row->changed_us = a->stamp_us;
+        queue.max = APPLY_OUTBOX_COUNT_DEFAULT;
+        apply_outbox_queue_put(a, row->id, &queue);
+        peer_list_change(a, row->id, true);
+    }
+    const Peering__ClusterInfo *former = row->cluster;
+    row->name = name;
+    row->cluster = c->cluster;
+    row->seed = c->seed;
+    apply_homes_begin_scan(row);
+    apply_outbox_peer_put(a, row);
+    apply_homes_domains(a, row, former);
+}
+
+static void peer_step_remove(struct apply *a, Store__PeerRow *row)
+{
+    if (!row->is_removing) {
+        row->is_removing = true;
+        apply_outbox_peer_put(a, row);
+        apply_homes_domains(a, row, NULL);
+        apply_roommirror_forget_peer(a, row->id);
+        apply_move_forget_peer(a, row->id);
+    }
+    a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row);
+    apply_outbox_peer_put(a, row);
+    if (a->result->has_more)
+        return;
+    apply_delete(a, KEYSPACE_MENTIONS);
+    read_peer_key(&a->key, READ_PEER_QUEUE, row->id, SPAN_NONE);
+    apply_delete(a, KEYSPACE_MENTIONS);
+    peer_list_change(a, row->id, false);
+}
+
+/* ---- A known peer ----------------------------------------------------------------------- */
+
+static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
+{
+    const Peering__ClusterInfo *former = row->cluster;
+
+    if (!c->cluster)
+        return;
+    Peering__ClusterInfo *cluster = arena_zeroed(a->arena, sizeof(*cluster));
+    *cluster = *c->cluster;
+    cluster->authority = former->authority;
+    row->cluster = cluster;
+    apply_outbox_peer_put(a, row);
+    apply_homes_domains(a, row, former);
+}
+
+static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
+{
+    if (row->is_up != !c->error[0])
+        row->changed_us = a->stamp_us;
+    row->is_up = !c->error[0];
+    row->error = c->error;
+    apply_outbox_peer_put(a, row);
+}
+
+static void peer_step_sync(struct apply *a, Store__PeerRow *row)
+{
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+
+    page.wants_sync = true;
+    (void)apply_outbox_add(a, row->id, &page);
+    row->synced_us = 0;
+    apply_homes_begin_scan(row);
+    apply_outbox_peer_put(a, row);
+}
+
+static void peer_step_known(struct apply *a, const Store__PeerChange *c)
+{
+    Store__PeerRow *row = peer_row_find(a, c->peer_id);
+
+    if (!row || (row->is_removing && c->step != STORE__PEER_CHANGE__STEP__REMOVE)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    switch (c->step) {
+    case STORE__PEER_CHANGE__STEP__DESCRIBE:
+        peer_step_describe(a, row, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__REMOVE:
+        peer_step_remove(a, row);
+        break;
+    case STORE__PEER_CHANGE__STEP__LINK:
+        peer_step_link(a, row, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__TRIM:
+        apply_outbox_trim(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__SYNC:
+        peer_step_sync(a, row);
+        break;
+    case STORE__PEER_CHANGE__STEP__SCAN:
+        apply_homes_scan(a, row);
+        apply_outbox_peer_put(a, row);
+        break;
+    case STORE__PEER_CHANGE__STEP__MOVE:
+        apply_move_offer(a, row->id, c->name);
+        break;
+    default:
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    }
+}
+
+void apply_peer_change(struct apply *a, const Store__PeerChange *c)
+{
+    switch (c->step) {
+    case STORE__PEER_CHANGE__STEP__IDENTITY:
+        peer_step_identity(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__TOKEN:
+        peer_step_token(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__ENDPOINT:
+        peer_step_endpoint(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__ADD:
+        peer_step_add(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__RECEIVE:
+        apply_inbound_receive(a, c);
+        break;
+    default:
+        peer_step_known(a, c);
+    }
+}

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_peer.h"
+
+#include "base/util/cleanup.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
+
+enum { PEER_TAG_SIZE = sizeof(uint32_t) + 3 }; /* group, empty name, 'P', tag */
+
+void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
+                   struct span address)
+{
+    keyspace_text(key, KEYSPACE_GROUP, SPAN(""));
+    strbuf_add_byte(key, 'P');
+    strbuf_add_byte(key, (char)tag);
+    if (peer)
+        strbuf_add_u64be(key, peer);
+    if (span_is_none(address))
+        return;
+    strbuf_add(key, address);
+    strbuf_add_byte(key, '\0');
+}
+
+void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEntry__Kind kind,
+                         struct span address)
+{
+    read_peer_key(key, READ_PEER_ENTRY, peer, SPAN_NONE);
+    strbuf_add_byte(key, (char)kind);
+    if (span_is_none(address))
+        return;
+    strbuf_add(key, address);
+    strbuf_add_byte(key, '\0');
+}
+
+static void *peer_row_allocate(void *arena, size_t size)
+{
+    return arena_zeroed(arena, size);
+}
+
+static void peer_row_deallocate(void *arena, void *pointer)
+{
+    (void)arena, (void)pointer;
+}
+
+static void *peer_row_unpack(const ProtobufCMessageDescriptor *type, struct span bytes,
+                             struct arena *arena)
+{
+    ProtobufCAllocator allocator = {peer_row_allocate, peer_row_deallocate, arena};
+    return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
+}
+
+static void *peer_row_at(const struct statedb_view *view, const struct strbuf *key,
+                         const ProtobufCMessageDescriptor *type, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+    if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(key), &value) != 1)
+        return NULL;
+    return peer_row_unpack(type, strbuf_span(&value), arena);
+}
+
+static void *peer_row_get(const struct statedb_view *view, enum read_peer_tag tag,
+                          uint64_t peer, const ProtobufCMessageDescriptor *type,
+                          struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    read_peer_key(&key, tag, peer, SPAN_NONE);
+    return peer_row_at(view, &key, type, arena);
+}
+
+Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena)
+{
+    return peer_row_get(view, READ_PEER_IDENTITY, 0, &store__peering_row__descriptor, arena);
+}
+
+Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena)
+{
+    return peer_row_get(view, READ_PEER_ROW, peer, &store__peer_row__descriptor, arena);
+}
+
+Store__PeerQueueRow *read_peer_queue(const struct statedb_view *view, uint64_t peer,
+                                     struct arena *arena)
+{
+    return peer_row_get(view, READ_PEER_QUEUE, peer, &store__peer_queue_row__descriptor, arena);
+}
+
+Store__PeerMoveRow *read_peer_move(const struct statedb_view *view, struct span user,
+                                   struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    read_peer_key(&key, READ_PEER_MOVE, 0, user);
+    return peer_row_at(view, &key, &store__peer_move_row__descriptor, arena);
+}
+
+Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64_t peer,
+                                         Peering__DirectoryEntry__Kind kind,
+                                         struct span address, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    read_peer_entry_key(&key, peer, kind, address);
+    return peer_row_at(view, &key, &peering__directory_entry__descriptor, arena);
+}
+
+struct read_peer_list read_peer_all(const struct statedb_view *view, struct arena *arena)
+{
+    struct read_peer_list all = {0};
+    const Store__PeerListRow *list =
+        peer_row_get(view, READ_PEER_LIST, 0, &store__peer_list_row__descriptor, arena);
+
+    for (size_t i = 0; list && i < list->n_ids && i < READ_PEER_COUNT_MAX; i++) {
+        all.rows[all.count] = read_peer(view, list->ids[i], arena);
+        all.count += all.rows[all.count] != NULL;
+    }
+    return all;
+}
+
+uint64_t read_peer_home(const struct statedb_view *view, struct span address)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    read_peer_key(&key, READ_PEER_HOME, 0, address);
+    if (statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) != 1)
+        return 0;
+    return keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t));
+}
+
+/* ---- Scans ------------------------------------------------------------------------------ */
+
+/* From a key on, over the keys that share its first prefix_size bytes. NULL on an error. */
+static struct statedb_scan *peer_scan_open(const struct statedb_view *view,
+                                           const struct strbuf *from, size_t prefix_size)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    struct statedb_scan *scan = NULL;
+
+    strbuf_add(&upper, span_first(strbuf_span(from), prefix_size));
+    keyspace_after_prefix(&upper);
+    (void)statedb_scan_open(view, KEYSPACE_MENTIONS, strbuf_span(from), strbuf_span(&upper),
+                            false, &scan);
+    return scan;
+}
+
+void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
+                      struct arena *arena, read_peer_item_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    struct span key, value;
+
+    read_peer_key(&from, READ_PEER_OUTBOX, peer, SPAN_NONE);
+    strbuf_add_u64be(&from, after + 1);
+    struct statedb_scan *scan = peer_scan_open(view, &from, from.size - sizeof(after));
+    while (scan && statedb_scan_next(scan, &key, &value)) {
+        const Store__PeerOutboxRow *row =
+            peer_row_unpack(&store__peer_outbox_row__descriptor, value, arena);
+        if (!row || !row->item || !each(row->item, value.size, arg))
+            break;
+    }
+    (void)statedb_scan_close(scan);
+}
+
+void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,
+                       struct span prefix, read_peer_entry_fn each, void *arg)
+{
+    CLEANUP(arena_done) struct arena peers = {0}, arena = {0};
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    const struct read_peer_list all = read_peer_all(view, &peers);
+    bool wants_more = true;
+    struct span key, value;
+
+    for (size_t i = 0; i < all.count && wants_more; i++) {
+        const uint64_t peer = all.rows[i]->id;
+        read_peer_entry_key(&from, peer, kind, SPAN_NONE);
+        strbuf_add(&from, prefix);
+        struct statedb_scan *scan = peer_scan_open(view, &from, from.size);
+        while (scan && wants_more && statedb_scan_next(scan, &key, &value)) {
+            arena_reset(&arena);
+            const Peering__DirectoryEntry *entry =
+                peer_row_unpack(&peering__directory_entry__descriptor, value, &arena);
+            if (entry && read_peer_home(view, span_text(entry->address)) == peer)
+                wants_more = each(peer, entry, arg);
+        }
+        (void)statedb_scan_close(scan);
+    }
+}
+
+void read_peer_search(const struct statedb_view *view, enum read_peer_tag index,
+                      struct span text, read_peer_entry_fn each, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    struct span key, value;
+
+    read_peer_key(&from, index, 0, text);
+    from.size -= index == READ_PEER_WORD;
+    struct statedb_scan *scan = peer_scan_open(view, &from, from.size);
+    while (scan && statedb_scan_next(scan, &key, &value)) {
+        const struct span address = keyspace_text_at(key, 2);
+        const uint64_t peer = keyspace_tail_u64(key, sizeof(peer));
+        arena_reset(&arena);
+        const Peering__DirectoryEntry *entry =
+            read_peer_entry(view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER, address, &arena);
+        if (entry && read_peer_home(view, address) == peer && !each(peer, entry, arg))
+            break;
+    }
+    (void)statedb_scan_close(scan);
+}
+
+void read_peer_duplicates(const struct statedb_view *view, struct span after,
+                          read_peer_address_fn each, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    struct span key, value;
+
+    read_peer_key(&from, READ_PEER_DUPLICATE, 0, after);
+    strbuf_add_byte(&from, '\0');
+    struct statedb_scan *scan = peer_scan_open(view, &from, PEER_TAG_SIZE);
+    while (scan && statedb_scan_next(scan, &key, &value))
+        if (!each(span_from(span_first(key, key.size - 1), PEER_TAG_SIZE), arg))
+            break;
+    (void)statedb_scan_close(scan);
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads of peer clusters, their directories and their queues (peering_store.proto).
+ *
+ * All rows are in the column family `mentions`, under the empty name and the tag 'P':
+ *
+ *   'i'                          PeeringRow
+ *   'l'                          PeerListRow; absent without peers
+ *   'p' peer:u64                 PeerRow
+ *   'q' peer:u64                 PeerQueueRow
+ *   'o' peer:u64 position:u64    PeerOutboxRow
+ *   'e' peer:u64 kind address\0  DirectoryEntry, as the peer sent it
+ *   'h' address\0                u64: the peer that is home to a user, room or domain
+ *   'x' address\0                empty: more than one cluster claims the address
+ *   'w' word\0 address\0 peer    empty: a search word of an entry
+ *   'k' key\0 address\0 peer     empty: a user ID, mail address or directory URI
+ *   'm' user\0                   PeerMoveRow
+ *
+ * Rows live in the given arena. A row that cannot be read counts as absent; the replica stops
+ * the node on storage errors. Callbacks return false to stop. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/arena.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+enum read_peer_tag {
+    READ_PEER_IDENTITY = 'i',
+    READ_PEER_LIST = 'l',
+    READ_PEER_ROW = 'p',
+    READ_PEER_QUEUE = 'q',
+    READ_PEER_OUTBOX = 'o',
+    READ_PEER_ENTRY = 'e',
+    READ_PEER_HOME = 'h',
+    READ_PEER_DUPLICATE = 'x',
+    READ_PEER_WORD = 'w',
+    READ_PEER_KEY = 'k',
+    READ_PEER_MOVE = 'm',
+};
+
+enum { READ_PEER_COUNT_MAX = 64 };
+
+/* Key encoders; they clear `key`. A peer of 0 and an address of SPAN_NONE are left out. */
+void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
+                   struct span address);
+void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEntry__Kind kind,
+                         struct span address);
+
+/* NULL: there is none. */
+Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena);
+Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena);
+Store__PeerQueueRow *read_peer_queue(const struct statedb_view *view, uint64_t peer,
+                                     struct arena *arena);
+Store__PeerMoveRow *read_peer_move(const struct statedb_view *view, struct span user,
+                                   struct arena *arena);
+Peering__DirectoryEntry *read_peer_entry(const struct statedb_view *view, uint64_t peer,
+                                         Peering__DirectoryEntry__Kind kind,
+                                         struct span address, struct arena *arena);
+
+struct read_peer_list {
+    Store__PeerRow *rows[READ_PEER_COUNT_MAX];
+    size_t count;
+};
+struct read_peer_list read_peer_all(const struct statedb_view *view, struct arena *arena);
+
+/* The peer that is home to a bare address or a domain, or 0. */
+uint64_t read_peer_home(const struct statedb_view *view, struct span address);
+
+/* Queued items after a position. size: of the stored row. */
+typedef bool (*read_peer_item_fn)(Peering__Item *item, size_t size, void *arg);
+void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
+                      struct arena *arena, read_peer_item_fn each, void *arg);
+
+/* The entries of one kind that begin with a prefix and that their peer is home to: by peer,
+ * then by address. Entries are borrowed. */
+typedef bool (*read_peer_entry_fn)(uint64_t peer, const Peering__DirectoryEntry *entry,
+                                   void *arg);
+void read_peer_entries(const struct statedb_view *view, Peering__DirectoryEntry__Kind kind,
+                       struct span prefix, read_peer_entry_fn each, void *arg);
+
+/* The users with a word that begins with `text` (READ_PEER_WORD), or with exactly that key
+ * (READ_PEER_KEY). */
+void read_peer_search(const struct statedb_view *view, enum read_peer_tag index,
+                      struct span text, read_peer_entry_fn each, void *arg);
+
+/* Addresses that several clusters claim, after one (empty: from the first). */
+typedef bool (*read_peer_address_fn)(struct span address, void *arg);
+void read_peer_duplicates(const struct statedb_view *view, struct span after,
+                          read_peer_address_fn each, void *arg);

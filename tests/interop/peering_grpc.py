@@ -1,0 +1,201 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""python3-grpcio as a peer cluster, written from peering.proto and docs/peering.md alone."""
+
+import functools
+import itertools
+import pathlib
+import queue
+import re
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import grpc
+from cases import case, expect, wait_for
+from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from peers import peers_of
+from people import bare, bodies, presence_of, sync
+from server import DOMAIN, ROOT, Server, make_authority, make_certificate
+from wire import signed_in
+
+CODE = grpc.StatusCode
+SERVICE = "/presenced.peering.v1.PeeringService/"
+CROCKFORD = "0123456789abcdefghjkmnpqrstvwxyz"
+POOL = descriptor_pool.DescriptorPool()
+FACTORY = message_factory.MessageFactory(POOL)
+positions = itertools.count(1)
+servers = []
+
+
+def message_type(name):
+    return FACTORY.GetPrototype(POOL.FindMessageTypeByName(f"presenced.peering.v1.{name}"))
+
+
+def secret_of(token):
+    bits = "".join(f"{CROCKFORD.index(letter):05b}" for letter in token.lower()[3:])
+    return int(bits[256:384], 2).to_bytes(16, "big")
+
+
+def server_ca(server, port):
+    """The last certificate of the port's chain."""
+    command = ["openssl", "s_client", "-showcerts", "-connect", f"{server.address}:{port}"]
+    text = subprocess.run(command, input=b"", capture_output=True, check=False).stdout
+    found = re.findall(rb"-----BEGIN CERT.*?END CERTIFICATE-----\n", text, re.DOTALL)
+    return found[-1] if found else None
+
+
+def channel(server, has_certificate=True, port=7400, ca=None):
+    own = [(server.folder / "peer" / n).read_bytes() for n in ("own.key", "own.pem")]
+    credentials = grpc.ssl_channel_credentials(
+        ca or wait_for("open port", lambda: server_ca(server, port)), *(own if has_certificate else ())
+    )
+    options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
+    return grpc.secure_channel(f"{server.address}:{port}", credentials, options)
+
+
+def call(line, path, request):
+    """The packed reply, or the status code."""
+    try:
+        return line.unary_unary(path)(request.SerializeToString() if request else b"", timeout=60)
+    except grpc.RpcError as error:
+        return error.code()
+
+
+def join(server, token, version=1):
+    cluster = {"name": "stock", "authority": (server.folder / "peer/ca.pem").read_text(), "domains": [DOMAIN]}
+    request = message_type("JoinRequest")(version=version, secret=secret_of(token), cluster=cluster)
+    return call(channel(server, False), SERVICE + "Join", request)
+
+
+def deliver(*frames, has_certificate=True):
+    """The last acknowledgement of a stream of frames (fields, or bytes), or the status code."""
+    packed = [
+        f if isinstance(f, bytes) else message_type("Frame")(**{"version": 1, **f}).SerializeToString()
+        for f in frames
+    ]
+    try:
+        line = channel(servers[0], has_certificate)
+        acks = list(line.stream_stream(SERVICE + "Deliver")(iter(packed), timeout=60))
+    except grpc.RpcError as error:
+        return error.code()
+    return message_type("Ack").FromString(acks[-1])
+
+
+def chat(text, sender="zed", body=None):
+    stanza = {
+        "from": f"{bare(sender)}/r",
+        "to": bare("alice"),
+        "kind": 1,
+        "is_archived": True,
+        "body": (body or f"<body>{text}</body>").encode(),
+    }
+    return {"position": next(positions), "stanza": stanza}
+
+
+@functools.cache
+def node():
+    servers.append(Server().start())
+    server = servers[0]
+    server.add_users("alice", "bob")
+    with tempfile.NamedTemporaryFile() as out:
+        command = ["protoc", f"-o{out.name}", "--include_imports", "-I.", "-I/usr/include"]
+        subprocess.run([*command, "presenced/peering/v1/peering.proto"], cwd=ROOT / "proto/rpc", check=True)
+        for file in descriptor_pb2.FileDescriptorSet.FromString(out.read()).file:
+            POOL.Add(file)
+    make_authority(server.folder / "peer")
+    make_certificate(server.folder / "peer", "own", "/CN=stock/OU=admin", "extendedKeyUsage=clientAuth")
+    info = message_type("ClusterInfo").FromString(join(server, server.ctl("peer", "token").stdout.strip()))
+    expect(DOMAIN in info.domains, info)
+    entries = [{"address": bare(name)} for name in ("zed", "bob")]
+    deliver({"items": [{"position": next(positions), "directory": {"entries": entries}}]})
+    return server
+
+
+def close():
+    for server in servers:
+        server.close()
+
+
+@case
+def a_token_admits_a_stock_client():
+    server = node()
+    expect(peers_of(server)["stock"]["userCount"] == 2)
+    info = message_type("ClusterInfo").FromString(call(channel(server), SERVICE + "Describe", None))
+    expect(info.authority.encode() == server_ca(server, 7400), info)
+    expect(join(server, "pj1" + "0" * 84) == CODE.PERMISSION_DENIED)
+    expect(join(server, server.ctl("peer", "token").stdout.strip(), 2) == CODE.FAILED_PRECONDITION)
+    expect(call(channel(server, False), SERVICE + "Describe", None) == CODE.UNAUTHENTICATED)
+    expect(deliver({}, has_certificate=False) == CODE.UNAUTHENTICATED)
+
+
+@case
+def a_peer_certificate_opens_no_other_port():
+    server = node()
+    admin = channel(server, port=9443, ca=(server.pki / "ca.pem").read_bytes())
+    for line, path in (
+        (admin, "/presenced.admin.v1.PeerService/List"),
+        (channel(server, port=7500), "/presenced.link.v1.LinkService/Greet"),
+    ):
+        answer = call(line, path, None)
+        expect(answer in (CODE.UNAUTHENTICATED, CODE.UNAVAILABLE), path, answer)
+    expect(call(channel(server), "/presenced.admin.v1.PeerService/List", None) == CODE.UNIMPLEMENTED)
+
+
+@case
+def a_repeated_item_takes_effect_once():
+    alice = signed_in(node(), "alice")
+    items = [chat("one"), chat("two"), chat("three")]
+    deliver({"items": items[:2]})
+    ack = deliver({"items": items[:1]}, {"items": items[1:]})
+    expect((ack.frames, ack.position, ack.refused) == (2, items[-1]["position"], 0), ack)
+    seen = []
+    alice.until(lambda e: seen.append(e) or "three" in bodies(seen))
+    expect(bodies(seen) == ["one", "two", "three"], bodies(seen))
+    alice.leave()
+
+
+@case
+def a_peer_speaks_only_for_its_own_users():
+    alice = signed_in(node(), "alice")
+    refused = [
+        chat("a local user", sender="bob"),
+        chat("nobody", sender="stranger"),
+        chat("", body="</message><message from='bob@im.test'><body>injected</body>"),
+        chat("", body="<body>open"),
+        chat("unprepared", sender="ZED"),
+        {"presence": {"from": f"{bare('bob')}/r", "to": [bare("alice")]}},
+        {"position": next(positions), "move": {"kind": "CONTACT", "user": bare("alice"), "contact": bare("zed")}},
+        {"position": next(positions), "room_update": {"room": f"r@conference.{DOMAIN}"}},
+    ]
+    shown = {"presence": {"from": f"{bare('zed')}/r", "to": [bare("alice")]}}
+    ack = deliver({"items": [*refused, shown]})
+    expect(ack.refused == len(refused), ack)
+    seen = []
+    alice.until(lambda e: seen.append(e) or e.get("from") == f"{bare('zed')}/r")
+    expect(len(seen + sync(alice)) == 1, [e.attrib for e in seen])
+    alice.leave()
+
+
+@case
+def a_bad_frame_ends_only_its_stream():
+    alice = signed_in(node(), "alice")
+    frames = queue.SimpleQueue()
+    acks = channel(node()).stream_stream(SERVICE + "Deliver")(iter(frames.get, None), timeout=120)
+    expect(deliver(b"\xff\xff\xff") == CODE.INVALID_ARGUMENT)
+    expect(deliver(bytes((2 << 20) + 1)) == CODE.RESOURCE_EXHAUSTED)
+    expect(deliver({"version": 2}) == CODE.FAILED_PRECONDITION)
+    expect(deliver({"cluster": {"authority": "none"}}) == CODE.INVALID_ARGUMENT)
+    shown = {"presence": {"from": f"{bare('zed')}/later", "to": [bare("alice")]}}
+    frames.put(message_type("Frame")(version=1, items=[shown]).SerializeToString())
+    expect(message_type("Ack").FromString(next(acks)).frames == 1)
+    presence_of(alice, f"{bare('zed')}/later")
+    node().ctl("peer", "remove", "stock", "--yes")
+    frames.put(None)
+    expect(deliver({}) == CODE.UNAUTHENTICATED)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))
