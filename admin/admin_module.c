@@ -10,12 +10,13 @@
 #include "admin/object/object_rpc.h"
 #include "admin/peering/peer_module.h"
 #include "admin/phone/phone_module.h"
+#include "admin/sip/sip_admin.h"
 #include "admin/telephony/telephony_module.h"
 #include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
-    &directory_module, &job_module,  &ldapsync_module, &oauth_module,
-    &telephony_module, &peer_module, &phone_module,
+    &directory_module, &job_module,  &ldapsync_module,  &oauth_module,
+    &telephony_module, &peer_module, &sip_admin_module, &phone_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -10,6 +10,7 @@ extern const struct cli_verb_table cli_bulk_verbs;
 extern const struct cli_verb_table cli_ldap_verbs;
 extern const struct cli_verb_table cli_oauth_verbs;
 extern const struct cli_verb_table cli_peer_verbs;
+extern const struct cli_verb_table cli_sip_verbs;
 extern const struct cli_verb_table cli_telephony_verbs;
 
 int cli_cluster_init(struct cli_command *command);
