@@ -4,6 +4,7 @@
 #include "admin/admin_methods.h"
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
+#include "admin/http/grpc_reflection.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapsync_module.h"
 #include "admin/oauth/oauth_module.h"
@@ -15,8 +16,9 @@
 #include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
-    &directory_module, &job_module,  &ldapsync_module,  &oauth_module,
-    &telephony_module, &peer_module, &sip_admin_module, &phone_module,
+    &directory_module, &job_module,       &ldapsync_module,
+    &oauth_module,     &telephony_module, &peer_module,
+    &sip_admin_module, &phone_module,     &grpc_reflection_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

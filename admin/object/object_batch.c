@@ -217,7 +217,8 @@ bool object_batch_outcome(const struct object_batch *batch, const Store__Result 
                                  kind->title, name);
     case STORE__RESULT__OUTCOME__STALE:
         return object_value_fail(ret_error, RPC_STATUS_ABORTED, "read it again and repeat",
-                                 "%s %.200s was changed by someone else", kind->title, name);
+                                 "%s %.200s was changed by someone else: the version is stale",
+                                 kind->title, name);
     case STORE__RESULT__OUTCOME__REFUSED:
         return object_value_fail(ret_error, RPC_STATUS_ABORTED, NULL,
                                  "skipped, because an earlier change was refused");

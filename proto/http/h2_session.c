@@ -66,10 +66,9 @@ static void h2_session_wrote(struct h2_session *s)
 
 enum { ANSWER_FIELDS_MAX = 16 };
 
-static void h2_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
-                    size_t count)
+static void h2_respond(struct h2_stream *t, int status, const struct httpmsg_field *fields,
+                       size_t count)
 {
-    struct h2_stream *t = h2_stream_of(x);
     assert(count < ANSWER_FIELDS_MAX);
     char digits[12];
     (void)snprintf(digits, sizeof(digits), "%d", status);
@@ -78,8 +77,23 @@ static void h2_head(struct http_exchange *x, int status, const struct httpmsg_fi
     for (size_t i = 0; i < count; i++)
         head[i + 1] = h2_transfer_field(fields[i].name, fields[i].value);
     const nghttp2_data_provider provider = h2_transfer_provider(&t->output);
-    (void)nghttp2_submit_response(t->session->session, t->id, head, count + 1, &provider);
+    (void)nghttp2_submit_response(t->session->session, t->id, head, count + 1,
+                                  t->is_ended ? NULL : &provider);
     h2_session_wrote(t->session);
+}
+
+static void h2_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+                    size_t count)
+{
+    h2_respond(h2_stream_of(x), status, fields, count);
+}
+
+static void h2_head_only(struct http_exchange *x, int status,
+                         const struct httpmsg_field *fields, size_t count)
+{
+    x->is_head_sent = true;
+    h2_stream_of(x)->is_ended = true;
+    h2_respond(h2_stream_of(x), status, fields, count);
 }
 
 static void h2_go_on(struct h2_stream *t)
@@ -131,7 +145,8 @@ static const struct http_exchange_ops h2_ops = {.head = h2_head,
                                                 .end = h2_end,
                                                 .reset = h2_reset,
                                                 .consumed = h2_consumed,
-                                                .queued = h2_queued};
+                                                .queued = h2_queued,
+                                                .head_only = h2_head_only};
 
 /* ---- What nghttp2 tells --------------------------------------------------------------- */
 

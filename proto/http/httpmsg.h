@@ -73,6 +73,9 @@ struct http_exchange_ops {
     void (*reset)(struct http_exchange *x);
     void (*consumed)(struct http_exchange *x, size_t size); /* may be NULL */
     size_t (*queued)(struct http_exchange *x);              /* may be NULL */
+    /* HTTP/2 only, otherwise NULL: the whole response in one HEADERS frame. */
+    void (*head_only)(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+                      size_t count);
 };
 
 struct http_exchange {

@@ -31,12 +31,19 @@ static void call_answer(struct http_exchange *x, enum rpc_status status, const c
     rpc_status_escape(&text, span_text(message ? message : ""));
     rpc_status_escape(&next, span_text(hint ? hint : ""));
 
-    struct httpmsg_field trailers[3] = {{SPAN("grpc-status"), span_text(code)}};
+    struct httpmsg_field fields[4] = {{SPAN("content-type"), SPAN("application/grpc")},
+                                      {SPAN("grpc-status"), span_text(code)}};
+    struct httpmsg_field *trailers = fields + 1;
     size_t count = 1;
     if (text.size > 0)
         trailers[count++] = (struct httpmsg_field){SPAN("grpc-message"), strbuf_span(&text)};
     if (next.size > 0)
         trailers[count++] = (struct httpmsg_field){SPAN("presenced-hint"), strbuf_span(&next)};
+    if (!x->is_head_sent &&
+        x->ops->head_only) { /* clients retry only Trailers-Only (gRFC A6) */
+        x->ops->head_only(x, 200, fields, count + 1);
+        return;
+    }
     call_head(x);
     httpmsg_end(x, trailers, count);
 }
