@@ -26,8 +26,8 @@ struct hub_receiver {
     struct hub_receiver_config config; /* without the spans */
     struct hub_receiver_item *first, *last;
     uint64_t id;
-    bool is_busy;     /* the first item was passed on */
-    bool *is_stopped; /* of the hub_receiver_pump() that is running */
+    bool is_busy;                /* the first item was passed on */
+    bool is_pumping, is_stopped; /* if both, hub_receiver_pump() frees it */
 };
 
 /* The worker's half. */
@@ -232,11 +232,10 @@ static void hub_receiver_confirm(struct hub_receiver *r)
 
 static void hub_receiver_pump(struct hub_receiver *r)
 {
-    bool is_stopped = false;
-    if (r->is_stopped)
+    if (r->is_pumping)
         return; /* called from a callback: the loop below continues */
-    r->is_stopped = &is_stopped;
-    while (!is_stopped && r->first && !r->is_busy) {
+    r->is_pumping = true;
+    while (r->first && !r->is_busy) {
         r->is_busy = true;
         if (r->first->packet)
             r->config.message(r->config.arg, r->first->packet);
@@ -245,9 +244,10 @@ static void hub_receiver_pump(struct hub_receiver *r)
         else
             hub_receiver_confirm(r);
     }
-    if (!is_stopped)
-        r->is_stopped = NULL;
-} /* NOLINT(clang-analyzer-core.StackAddressEscape): a stopped receiver is freed */
+    r->is_pumping = false;
+    if (r->is_stopped)
+        free(r);
+}
 
 static void hub_receiver_stanza_done(struct hub_link_call *call, bool is_closed)
 {
@@ -319,7 +319,7 @@ void hub_receiver_stop(struct hub_receiver *r)
     hashmap_remove(&r->hub->receivers, hub_receiver_key(&r->id));
     while (r->first)
         hub_receiver_drop_first(r);
-    if (r->is_stopped)
-        *r->is_stopped = true;
-    free(r);
+    r->is_stopped = true;
+    if (!r->is_pumping)
+        free(r);
 }
