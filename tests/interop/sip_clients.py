@@ -1,0 +1,224 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""baresip and linphone register, publish, watch and chat with an XMPP user, directly and through
+Kamailio as a proxy. linphone runs with `./tests/run interop sip_clients`."""
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import Skip, case, expect, wait_for
+from kamailio import proxy_to
+from server import DOMAIN, Server, free_address
+from sip import SIP_PASSWORD, set_password
+from wire import CLIENT, signed_in
+
+LIMIT_S = 40
+to_close, numbers = contextlib.ExitStack(), iter(range(100))
+
+
+@functools.cache
+def node():
+    server = to_close.enter_context(contextlib.closing(Server())).start()
+    server.add_users(*(f"{kind}{n}" for kind in "sx" for n in range(5)))
+    return server
+
+
+@functools.cache
+def proxy():
+    return to_close.enter_context(contextlib.closing(proxy_to(node())))
+
+
+class Client:
+    """A program with a home folder and a log."""
+
+    def __init__(self, user, contact, first_hop, transport):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="sip-client-"))
+        self.address, self.contact = free_address(), f"sip:{contact}@{DOMAIN}"
+        command = self.configure(user, f"sip:{first_hop}:5060;transport={transport}", transport)
+        with open(self.folder / "log", "wb") as log:
+            self.process = subprocess.Popen(
+                ["stdbuf", "-oL", *command], stdin=subprocess.PIPE, stdout=log, stderr=log,
+                env={**os.environ, "HOME": str(self.folder)})
+
+    def output(self):
+        return (self.folder / "log").read_text(errors="replace")
+
+    def expect(self, what, condition):
+        try:
+            return wait_for(what, condition, LIMIT_S)
+        except AssertionError as failure:
+            raise AssertionError(f"{failure}\n{self.output()[-3000:]}") from None
+
+    def has_message(self, text):
+        return text in self.output()
+
+    def close(self):
+        self.process.kill()
+        self.process.wait()
+        shutil.rmtree(self.folder)
+
+
+class Baresip(Client):
+    def configure(self, user, outbound, _):
+        modules = ("module stdio", "module g711", "module_tmp account", "module_app contact", "module_app menu",
+                   "module_app presence", "module_app ctrl_tcp")
+        (self.folder / "config").write_text(
+            f"sip_listen {self.address}:5080\nctrl_tcp_listen {self.address}:4444\n"
+            f"dns_server {self.address}:5353\nmodule_path /usr/lib/baresip/modules\n" +
+            "".join(f"{module}.so\n" for module in modules))
+        (self.folder / "accounts").write_text(
+            f'<sip:{user}@{DOMAIN}>;auth_pass={SIP_PASSWORD.format(user)};outbound="{outbound}";'
+            "regint=600;pubint=600\n")
+        (self.folder / "contacts").write_text(f"<{self.contact}>;presence=p2p\n")
+        return ["baresip", "-4", "-f", self.folder]
+
+    def command(self, name, parameter=""):
+        """JSON in a netstring."""
+        request = json.dumps({"command": name, "params": parameter}).encode()
+        with socket.create_connection((self.address, 4444), LIMIT_S) as line, line.makefile("rb") as lines:
+            line.sendall(b"%d:%s," % (len(request), request))
+            while True:
+                size = b"".join(iter(lambda: lines.read(1) or b":", b":"))
+                answer = json.loads(lines.read(int(size) + 1)[:-1])
+                if answer.get("response"):
+                    return answer["data"]
+
+    def go_online(self):
+        self.expect("registration", lambda: "200 OK" in self.output())
+        self.command("presence_online")
+
+    def sees_online(self):
+        return "Online" in self.command("contacts")
+
+    def say(self, text):
+        self.command("message", text)
+
+    def quit(self):
+        self.process.terminate()
+
+
+class Linphone(Client):
+    def configure(self, user, outbound, transport):
+        if not cases.is_long or not shutil.which("linphonec"):
+            raise Skip("./tests/run interop sip_clients")
+        (self.folder / ".local/share/linphone").mkdir(parents=True)
+        (self.folder / "rc").write_text(f"""[sip]
+bind_address={self.address}
+sip_port={5080 if transport == "udp" else 0}
+sip_tcp_port={5080 if transport == "tcp" else 0}
+sip_tls_port=0
+use_ipv6=0
+default_proxy=0
+ping_with_options=0
+[net]
+dns_srv_enabled=0
+[misc]
+version_check_url_root=
+[proxy_0]
+reg_proxy=<{outbound}>
+reg_route=<{outbound};lr>
+reg_identity=sip:{user}@{DOMAIN}
+reg_expires=600
+reg_sendregister=1
+publish=1
+[auth_info_0]
+username={user}
+passwd={SIP_PASSWORD.format(user)}
+domain={DOMAIN}
+""")
+        return ["linphonec", "-c", self.folder / "rc"]
+
+    def command(self, line):
+        self.process.stdin.write(line.encode() + b"\n")
+        self.process.stdin.flush()
+
+    def go_online(self):
+        self.expect("registration", lambda: self.command("status register") or
+                    "registered, identity" in self.output())
+        self.command(f"friend add contact {self.contact}")
+
+    def sees_online(self):
+        return self.output().rpartition("Friend ")[2].partition("\n")[0].endswith("Online")
+
+    def say(self, text):
+        self.command(f"chat {self.contact} {text}")
+
+    def quit(self):
+        self.command("quit")
+
+
+def talk(kind, first_hop, transport):
+    number = next(numbers)
+    user, other = f"s{number}", f"x{number}"
+    set_password(node(), user)
+    node().ctl("user", "link", user, other)
+    wire = signed_in(node(), other)
+    wire.message(f"{user}@{DOMAIN}", "while you were away")
+
+    def presence(wanted):
+        wire.until(lambda e: e.tag == CLIENT + "presence" and e.get("type") == wanted and
+                   e.get("from") == f"{user}@{DOMAIN}/published", LIMIT_S)
+
+    with contextlib.closing(kind(user, other, first_hop.address, transport)) as client:
+        client.go_online()
+        presence(None)
+        client.expect("offline message", lambda: client.has_message("while you were away"))
+        client.expect("contact online", client.sees_online)
+        client.say("hello from SIP")
+        wire.wait_message("hello from SIP", LIMIT_S)
+        wire.message(f"{user}@{DOMAIN}", "hello from XMPP")
+        client.expect("message", lambda: client.has_message("hello from XMPP"))
+        wire.send("<presence type='unavailable'/>")
+        client.expect("contact offline", lambda: not client.sees_online())
+        wire.send("<presence/>")
+        presence(None)
+        client.quit()
+        presence("unavailable")
+    expect(len(wire.archive(f"{user}@{DOMAIN}")) == 3, "the archive lacks a message")
+
+
+@case
+def baresip_over_tcp():
+    talk(Baresip, node(), "tcp")
+
+
+@case
+def baresip_through_kamailio():
+    talk(Baresip, proxy(), "udp")
+
+
+@case
+def linphone_over_udp():
+    talk(Linphone, node(), "udp")
+
+
+@case
+def linphone_through_kamailio():
+    talk(Linphone, proxy(), "tcp")
+
+
+def isolate():
+    """Restarts the script in a network namespace, where a client's default servers are out of
+    reach. The clients want an interface with a route besides loopback."""
+    if os.environ.get("PRESENCED_ISOLATED") or "--list" in sys.argv:
+        return
+    setup = ("ip link set lo up && ip link add v0 type veth peer name v1 && ip link set v0 up && "
+             "ip link set v1 up && ip address add 192.0.2.1/24 dev v0 && "
+             'ip route add default via 192.0.2.2 && exec "$@"')
+    user = [] if os.geteuid() == 0 else ["--map-root-user"]
+    os.execvpe("unshare", ["unshare", "--net", *user, "sh", "-c", setup, "sh", sys.executable, "-B",
+                           *sys.argv], {**os.environ, "PRESENCED_ISOLATED": "1"})
+
+
+if __name__ == "__main__":
+    isolate()
+    sys.exit(cases.main(to_close.close))
