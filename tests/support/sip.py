@@ -44,13 +44,29 @@ def pidf(user, basic="open", note="", activity="", tuple_id="t1"):
             f'xmlns:dm="urn:ietf:params:xml:ns:pidf:data-model" '
             f'xmlns:r="urn:ietf:params:xml:ns:pidf:rpid" entity="{uri(user)}">'
             f'<tuple id="{tuple_id}"><status><basic>{basic}</basic></status>'
-            f'{f"<note>{escape(note)}</note>" if note else ""}</tuple>'
+            f'{f"<note>{escape(str(note))}</note>" if note else ""}</tuple>'
             f'<dm:person id="p1">{activities}</dm:person></presence>')
 
 
 def param(value, name):
     found = re.search(rf'[;, ]{name}=(?:"([^"]*)"|([^;, ]*))', value or "")
     return found and (found[1] or found[2])
+
+
+def listen(address, port=0):
+    """A TCP and a UDP socket on one port."""
+    while True:
+        listener = socket.create_server((address, port))
+        udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
+        try:
+            udp.bind(listener.getsockname())
+            return listener, udp
+        except OSError:
+            listener.close()
+            udp.close()
+            if port:
+                raise
 
 
 class Message:
@@ -94,11 +110,8 @@ class Agent:
         self.username = user
         self.password = SIP_PASSWORD.format(user) if password is None else password
         self.address = address or free_address()
-        self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
-        self.udp.bind((self.address, port))
+        self.listener, self.udp = listen(self.address, port)
         self.port = self.udp.getsockname()[1]
-        self.listener = socket.create_server((self.address, self.port))
         self.streams = {}  # socket: what it has received of the next message
         self.stream = None
         self.requests, self.responses = [], []  # received, and not yet taken
