@@ -195,7 +195,8 @@ struct span sip_digest_nonce(const uint8_t key[SIP_DIGEST_KEY_SIZE], struct span
     char mac[SIP_DIGEST_HEX_MAX];
     (void)snprintf(ret_nonce, SIP_DIGEST_NONCE_SIZE, "%016llx%016llx",
                    (unsigned long long)issued, (unsigned long long)random);
-    digest_sign(key, client, ret_nonce, mac);
+    const char *stamp = ret_nonce;
+    digest_sign(key, client, stamp, mac);
     memcpy(ret_nonce + DIGEST_STAMP_SIZE, mac, SIP_DIGEST_NONCE_SIZE - DIGEST_STAMP_SIZE);
     return span_of(ret_nonce, SIP_DIGEST_NONCE_SIZE);
 }

@@ -32,7 +32,8 @@ struct sip_digest {
 /* "MD5" or "SHA-256". */
 const char *sip_digest_name(enum sip_digest_algorithm algorithm);
 
-/* H(username:realm:password), which is what the server stores. Returns a span within ret_hex. */
+/* H(username:realm:password), which is what the server stores. Returns a span within ret_hex.
+ */
 struct span sip_digest_ha1(enum sip_digest_algorithm algorithm, struct span username,
                            struct span realm, struct span password,
                            char ret_hex[SIP_DIGEST_HEX_MAX]);

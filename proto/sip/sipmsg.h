@@ -45,9 +45,9 @@ enum sipmsg_method {
 enum sipmsg_scheme { SIPMSG_OTHER, SIPMSG_SIP, SIPMSG_SIPS, SIPMSG_PRES, SIPMSG_IM };
 
 struct sipmsg_uri {
-    struct span text; /* all of it, without angle brackets */
-    struct span user; /* still %-escaped */
-    struct span host; /* an IPv6 address has its brackets */
+    struct span text;   /* all of it, without angle brackets */
+    struct span user;   /* still %-escaped */
+    struct span host;   /* an IPv6 address has its brackets */
     struct span params; /* "transport=tcp;lr", for sip_text_param() */
     enum sipmsg_scheme scheme;
     uint16_t port; /* 0: absent */

@@ -136,6 +136,7 @@ class Balancer(threading.Thread):
         self.client = (self.address, 5070)
         self.refreshes = collections.Counter()  # answered, by Call-ID
         self.newest = {}  # the NOTIFY with the highest CSeq, by dialog
+        self.paths = collections.defaultdict(lambda: collections.deque(maxlen=8))  # by Call-ID
         self.faults = []
         self.is_ending = False
 
@@ -148,16 +149,23 @@ class Balancer(threading.Thread):
             elif message.status:
                 self.socket.sendto(data, (message["Via"].split()[1].partition(":")[0], 5060))
             else:
-                nodes = self.nodes
-                self.socket.sendto(
-                    data, (nodes[zlib.crc32(message["Call-ID"].encode()) % len(nodes)], 5060))
+                self.socket.sendto(data, (self.choose(message), 5060))
+
+    def choose(self, request):
+        """A retransmission goes to the same node as long as that is alive."""
+        nodes, call = self.nodes, request["Call-ID"]
+        cseq, node = self.paths[call][-1] if self.paths[call] else (0, None)
+        if cseq != request.cseq or node not in nodes:
+            node = nodes[zlib.crc32(call.encode()) % len(nodes)]
+        self.paths[call].append((request.cseq, node))
+        return node
 
     def from_node(self, message, source):
         data = message.data
         if message.method:
             self.check_notify(message)
         elif message.status != 200:
-            self.faults.append(message)
+            self.faults.append((message, "after", list(self.paths[message["Call-ID"]])))
         elif "SUBSCRIBE" in message["CSeq"]:
             self.refreshes[message["Call-ID"]] += 1
             if self.is_ending:

@@ -8,8 +8,8 @@
 #include "node/sip/core/sip_client.h"
 
 struct sip_registrar_binding { /* borrowed for the callback */
-    struct span id;   /* hexadecimal; the same after a refresh and on every node */
-    struct span user; /* prepared bare address */
+    struct span id;            /* hexadecimal; the same after a refresh and on every node */
+    struct span user;          /* prepared bare address */
     struct span contact, path, user_agent;
     struct sip_hop flow;
     bool is_from_trunk;
@@ -27,8 +27,8 @@ struct sip_registrar_events {
     void *arg;
 };
 
-/* Sets the one observer; copied. NULL removes it, after removed() for each binding. Call it from
- * the open and the close function of a module that follows the registrar. */
+/* Sets the one observer; copied. NULL removes it, after removed() for each binding. Call it
+ * from the open and the close function of a module that follows the registrar. */
 void sip_registrar_observe(struct sip_registrar *registrar,
                            const struct sip_registrar_events *events);
 
