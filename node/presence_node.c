@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/presence_node.h"
 
-#include <stdio.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
@@ -22,13 +21,14 @@
 #include "node/loop_call.h"
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
+#include "node/node_hooks.h"
 #include "node/node_identity.h"
 #include "node/node_jobs.h"
 #include "node/node_monitor.h"
 #include "node/node_ports.h"
 #include "node/node_report.h"
-#include "node/node_xep0227.h"
-#include "node/sip/sip_server.h"
+#include "node/presence_node_core.h"
+#include "node/sip_thread/sip_server.h"
 #include "node/web/web_server.h"
 #include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -43,50 +43,7 @@ enum {
     NODE_DEBUG_MS = 600000,    /* of debug level after USR1 */
 };
 
-enum node_phase {
-    NODE_WAITING, /* for the replica, or for `cluster init` */
-    NODE_OPENING, /* workers start */
-    NODE_SERVING,
-    NODE_VOTING, /* a witness is all it will be */
-    NODE_STOPPING,
-};
-
-struct presence_node {
-    const struct node_config *config;
-    const char *version;
-    struct atomic_cell phase; /* enum node_phase; set on the main thread, read by the admin's */
-    struct atomic_cell still_ms; /* the watch's, read by the cluster's */
-    enum presence_node_exit exit;
-    bool is_waiting_told; /* that `cluster init` is missing */
-    struct node_report report;
-    uint64_t started_ms;
-
-    struct loop *main;
-    struct node_monitor *watch;
-    struct wheel_timer stop_deadline, session_teardown_end, debug_end;
-    bool is_cluster_closed, is_replica_closed;
-    struct pool *pool;
-    struct tlsctx *tls[C2S_DOORS];
-    struct cluster *cluster;
-    struct replica *replica;
-    struct admin_hooks hooks;
-    struct admin_server *admin;
-
-    struct credentials *credentials;
-    struct worker_set *crew;
-    struct web_server *web;
-    struct sip_server *sip;
-    struct strbuf listener_warning; /* of web and sip; unchanged once they are open */
-    unsigned front_end_count;       /* of crew and web, those that are still closing */
-    struct node_jobs *jobs;         /* while it serves */
-};
-
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
-
-static enum node_phase node_phase_of(const struct presence_node *node)
-{
-    return (enum node_phase)atomic_cell_get(&node->phase);
-}
 
 /* ---- Serving ----------------------------------------------------------------------------- */
 
@@ -178,56 +135,6 @@ static void node_cluster_initialised(const char *domain, void *arg)
 {
     (void)domain;
     node_replica_changed(arg);
-}
-
-static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
-{
-    const struct presence_node *node = arg;
-    const enum node_phase phase = node_phase_of(node);
-    *ret_clients = 0;
-    if (phase != NODE_SERVING && phase != NODE_STOPPING)
-        return 0;
-    return worker_set_session_count(node->crew, ret_clients);
-}
-
-static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
-{
-    const enum node_phase phase = node_phase_of(arg);
-    if (max == 0 || phase == NODE_VOTING)
-        return 0;
-    rows[0] = (struct admin_hooks_check){.name = "workers", .is_ok = phase == NODE_SERVING};
-    (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s",
-                   phase == NODE_SERVING    ? "serving"
-                   : phase == NODE_STOPPING ? "stopping"
-                   : phase == NODE_OPENING  ? "starting"
-                                            : "waiting for presencectl cluster init");
-    return 1;
-}
-
-static const char *node_listener_warning(void *arg)
-{
-    const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_WAITING ? "" : strbuf_span(&node->listener_warning).ptr;
-}
-
-static int node_ask(struct admin_hooks_ask *ask, void *arg)
-{
-    const struct presence_node *node = arg;
-    if (node_phase_of(node) != NODE_SERVING)
-        return ERR_CLOSED;
-    return worker_set_ask(node->crew, ask);
-}
-
-static int node_trace(struct admin_hooks_trace *ask, void *arg)
-{
-    const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->crew, ask) : ERR_CLOSED;
-}
-
-static int node_list_sip(struct sip_admin_query *query, void *arg)
-{
-    const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_SERVING ? sip_server_list(node->sip, query) : ERR_CLOSED;
 }
 
 /* ---- Signals and certificates ------------------------------------------------------------ */
@@ -596,16 +503,8 @@ int presence_node_run(const struct node_config *config, const char *version)
 {
     struct presence_node node = {
         .config = config, .version = version, .started_ms = monoclock_ms()};
-    node.hooks = (struct admin_hooks){.arg = &node,
-                                      .ask = node_ask,
-                                      .session_count = node_session_count,
-                                      .checks = node_checks,
-                                      .listener_warning = node_listener_warning,
-                                      .write_piece = node_xep0227_write,
-                                      .read_piece = node_xep0227_read,
-                                      .trace = node_trace,
-                                      .list_sip = node_list_sip,
-                                      .cluster_initialised = node_cluster_initialised};
+    node.hooks = node_hooks_make(&node);
+    node.hooks.cluster_initialised = node_cluster_initialised;
     CLEANUP(strbuf_done) struct strbuf why = {0};
 
     node.stop_deadline = (struct wheel_timer){.expired = node_stop_overdue, .arg = &node};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Callbacks from the admin layer into the running node. The node provides one struct
- * admin_hooks (node/presence_node.c), so admin/ does not depend on it.
+ * admin_hooks (node/node_hooks.c), so admin/ does not depend on it.
  *
  * A session query is a message that the node passes from worker to worker, each adding its
  * rows. The node then calls admin_hooks_answer() exactly once, on any thread. There are no

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/sip/sip_server.h"
+#include "node/sip_thread/sip_server.h"
 
 #include <assert.h>
 

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/node_hooks.h"
+
+#include <stdio.h>
+
+#include "base/util/err.h"
+#include "node/node_xep0227.h"
+#include "node/presence_node_core.h"
+#include "node/sip_thread/sip_server.h"
+#include "node/worker_set.h"
+
+static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
+{
+    const struct presence_node *node = arg;
+    const enum node_phase phase = node_phase_of(node);
+    *ret_clients = 0;
+    if (phase != NODE_SERVING && phase != NODE_STOPPING)
+        return 0;
+    return worker_set_session_count(node->crew, ret_clients);
+}
+
+static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
+{
+    const enum node_phase phase = node_phase_of(arg);
+    if (max == 0 || phase == NODE_VOTING)
+        return 0;
+    rows[0] = (struct admin_hooks_check){.name = "workers", .is_ok = phase == NODE_SERVING};
+    (void)snprintf(rows[0].text, sizeof(rows[0].text), "%s",
+                   phase == NODE_SERVING    ? "serving"
+                   : phase == NODE_STOPPING ? "stopping"
+                   : phase == NODE_OPENING  ? "starting"
+                                            : "waiting for presencectl cluster init");
+    return 1;
+}
+
+static const char *node_listener_warning(void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_WAITING ? "" : strbuf_span(&node->listener_warning).ptr;
+}
+
+static int node_ask(struct admin_hooks_ask *ask, void *arg)
+{
+    const struct presence_node *node = arg;
+    if (node_phase_of(node) != NODE_SERVING)
+        return ERR_CLOSED;
+    return worker_set_ask(node->crew, ask);
+}
+
+static int node_trace(struct admin_hooks_trace *ask, void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->crew, ask) : ERR_CLOSED;
+}
+
+static int node_list_sip(struct sip_admin_query *query, void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? sip_server_list(node->sip, query) : ERR_CLOSED;
+}
+
+struct admin_hooks node_hooks_make(struct presence_node *node)
+{
+    return (struct admin_hooks){.arg = node,
+                                .ask = node_ask,
+                                .session_count = node_session_count,
+                                .checks = node_checks,
+                                .listener_warning = node_listener_warning,
+                                .write_piece = node_xep0227_write,
+                                .read_piece = node_xep0227_read,
+                                .trace = node_trace,
+                                .list_sip = node_list_sip};
+}

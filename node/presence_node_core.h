@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of a running node, for presence_node.c and node_hooks.c. */
+#pragma once
+
+#include "admin/core/admin_hooks.h"
+#include "base/event/atomic_cell.h"
+#include "node/node_report.h"
+#include "node/presence_node.h"
+#include "node/xmpp/c2s/c2s.h"
+
+enum node_phase {
+    NODE_WAITING, /* for the replica, or for `cluster init` */
+    NODE_OPENING, /* workers start */
+    NODE_SERVING,
+    NODE_VOTING, /* a witness is all it will be */
+    NODE_STOPPING,
+};
+
+struct presence_node {
+    const struct node_config *config;
+    const char *version;
+    struct atomic_cell phase; /* enum node_phase; set on the main thread, read by the admin's */
+    struct atomic_cell still_ms; /* the watch's, read by the cluster's */
+    enum presence_node_exit exit;
+    bool is_waiting_told; /* that `cluster init` is missing */
+    struct node_report report;
+    uint64_t started_ms;
+
+    struct loop *main;
+    struct node_monitor *watch;
+    struct wheel_timer stop_deadline, session_teardown_end, debug_end;
+    bool is_cluster_closed, is_replica_closed;
+    struct pool *pool;
+    struct tlsctx *tls[C2S_DOORS];
+    struct cluster *cluster;
+    struct replica *replica;
+    struct admin_hooks hooks;
+    struct admin_server *admin;
+
+    struct credentials *credentials;
+    struct worker_set *crew;
+    struct web_server *web;
+    struct sip_server *sip;
+    struct strbuf listener_warning; /* of web and sip; unchanged once they are open */
+    unsigned front_end_count;       /* of crew and web, those that are still closing */
+    struct node_jobs *jobs;         /* while it serves */
+};
+
+static inline enum node_phase node_phase_of(const struct presence_node *node)
+{
+    return (enum node_phase)atomic_cell_get(&node->phase);
+}
