@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Cuts a TCP or TLS stream into SIP messages (RFC 3261, 18.3) and keep-alives (RFC
+/* Cuts a TCP or TLS stream into SIP messages (RFC 3261, 18.3) and pings (RFC
  * 5626, 4.4.1).
  *
  * The result does not depend on how the bytes are split. Whole messages are not copied, and an

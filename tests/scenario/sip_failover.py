@@ -80,7 +80,8 @@ def dialogs_outlive_nodes_and_quorum():
     made = cluster()
     first, second, last = made.nodes
     alice_name, bob_name = friends(made)
-    alice, bob, phone = Agent(first, alice_name), Agent(first, bob_name), Agent(first, bob_name, "tcp")
+    alice, bob = Agent(first, alice_name), Agent(first, bob_name)
+    phone = Agent(first, bob_name, "tcp")
     bob.register()
     etag = alice.publish(pidf(alice.user, note="before"))["SIP-ETag"]
     watches = [bob.subscribe(alice.user), phone.subscribe(alice.user),

@@ -28,7 +28,8 @@ def agents(*roles, transport="udp"):
 
 
 def publish_note(agent, note):
-    agent.etag = agent.publish(pidf(agent.user, note=note), getattr(agent, "etag", None))["SIP-ETag"]
+    former = getattr(agent, "etag", None)
+    agent.etag = agent.publish(pidf(agent.user, note=note), former)["SIP-ETag"]
 
 
 def noted(note):
@@ -301,7 +302,8 @@ def notification_rates():
 
 
 def watchers_in(notify):
-    return {w.text: w.get("status") for w in ElementTree.fromstring(notify.body).iter(WINFO + "watcher")}
+    root = ElementTree.fromstring(notify.body)
+    return {watcher.text: watcher.get("status") for watcher in root.iter(WINFO + "watcher")}
 
 
 @case
@@ -356,7 +358,8 @@ def list_in_request():
     (alice, bob), (carol,) = agents("alice", "bob"), agents("carol")
     members = [uri(bob.user), uri(carol.user), uri("nobody"), "tel:+15550100"]
     body = ('<resource-lists xmlns="urn:ietf:params:xml:ns:resource-lists"><list>'
-            + "".join(f'<entry uri="{member}"/>' for member in members) + "</list></resource-lists>")
+            + "".join(f'<entry uri="{member}"/>' for member in members)
+            + "</list></resource-lists>")
     headers = {**LIST, "Require": "recipient-list-subscribe", "Content-Disposition":
                "recipient-list", "Content-Type": "application/resource-lists+xml"}
     alice.subscribe("rls", headers=headers, body=body[:-3], status=400)
@@ -364,7 +367,8 @@ def list_in_request():
         alice.subscribe("rls", headers=headers, body=body, status=503)
     watch = alice.subscribe("rls", headers=headers, body=body)
     _, resources = resources_in(watch.next())
-    expect([resources[m] for m in members[1:]] == ["pending", "terminated", "terminated"], resources)
+    expect([resources[m] for m in members[1:]] == ["pending", "terminated", "terminated"],
+           resources)
     publish_note(carol, "approved")
     befriend(carol.user, alice.user)
     expect(list(resources_in(watch.until(noted("approved")))[1]) == [uri(carol.user)], watch.last)
@@ -405,6 +409,54 @@ def trunks_watch():
     watch = watching(partner, alice)
     expect(watch.last.state == "pending" and "private" not in watch.last.body, watch.last)
     partner.subscribe(alice.user, headers={"From": f"<{uri('nobody')}>;tag=1"}, status=403)
+
+
+@case
+def our_own_subscriptions():
+    """As the subscriber to a gateway, the server refreshes, recovers and unsubscribes."""
+    (alice,) = sip_users(wait_sip(server()), "alice")
+    gateway = trunk(server(), alice)
+    gateway.status_for = lambda request: None if alice in request["To"] else 404
+    server().ctl("gateway", "add", "cucm", "--address", gateway.address, "--port", gateway.port,
+                 "--transport", "udp", "--mirror-dnd", "false")
+
+    def subscribe():
+        return gateway.receive("SUBSCRIBE", lambda request: alice in request["To"])
+
+    def notify(request, state, status=200, **headers):
+        gateway.request("NOTIFY", request["Contact"].strip("<>"), {
+            "From": f"<{uri(alice)}>;tag=ua", "To": request["From"], "Call-ID": request["Call-ID"],
+            "Event": "presence", "Subscription-State": state, "Contact": gateway.contact,
+            **headers}, status=status)
+
+    client = online(alice)
+    gateway.answer(subscribe(), 423, {"Min-Expires": 7200})
+    first = subscribe()
+    expect(first["Expires"] == "7200", first)
+    notify(first, "active;expires=7200")  # before the 200
+    gateway.answer(first, 200, {"Expires": 1, "Contact": gateway.contact})
+    notify(first, "active", 500, CSeq="0 NOTIFY")
+    notify(first, "active", 481, From=f"<{uri(alice)}>;tag=forked")
+    refresh = subscribe()
+    expect(refresh["Call-ID"] == first["Call-ID"] and refresh.cseq > first.cseq
+           and param(refresh["To"], "tag") == "ua", refresh)
+    expect(f"<{refresh.uri}>" == gateway.contact, refresh)
+
+    gateway.answer(refresh, 481)
+    second = subscribe()
+    expect(second["Call-ID"] != first["Call-ID"] and not param(second["To"], "tag"), second)
+    gateway.answer(second, 200, {"Expires": 600})
+    notify(second, "terminated;reason=probation;retry-after=1")
+    notify(second, "active", 481)
+    third = subscribe()
+    gateway.answer(third, 200, {"Expires": 600})
+    notify(third, "active;expires=600")
+    client.leave()
+    last = subscribe()
+    expect((last["Call-ID"], last["Expires"]) == (third["Call-ID"], "0"), last)
+    gateway.answer(last)
+    notify(last, "terminated;reason=timeout")
+    server().ctl("gateway", "remove", "cucm", "--yes")
 
 
 if __name__ == "__main__":

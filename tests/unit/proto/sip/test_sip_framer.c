@@ -33,7 +33,7 @@ static void any_split(void **state)
         const char *name, *stream, *want;
     } rows[] = {
         {"two messages", FIRST SECOND, FIRST "|" SECOND "|"},
-        {"keep-alives", "\r\n\r\n" FIRST "\r\n" SECOND "\r\n\r\n\r\n",
+        {"pings", "\r\n\r\n" FIRST "\r\n" SECOND "\r\n\r\n\r\n",
          "ping|" FIRST "|" SECOND "|ping|"},
         {"incomplete", SECOND "A sip:a SIP/2.0\r\nl: 5\r\n\r\nab", SECOND "|inside"},
         {"no length", "A sip:a SIP/2.0\r\n\r\n" FIRST, "bad length"},
