@@ -6,6 +6,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/phone/phone_users.h"
+#include "base/event/atomic_cell.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
@@ -34,6 +35,8 @@ struct sip_server {
     size_t open_count;
     struct wheel_timer tick;
     struct strbuf warning;
+    struct atomic_cell may_serve; /* set by the main thread */
+    bool is_opened;               /* on the SIP thread: the modules are or were open */
     bool is_started, is_closing;
     struct loop *home;
     void (*closed)(void *arg);
@@ -42,10 +45,15 @@ struct sip_server {
 
 /* ---- On the SIP thread ------------------------------------------------------------------ */
 
+static void sip_server_open_modules(void *arg);
+
 static void sip_server_received(struct span bytes, unsigned fault, const struct sip_hop *source,
                                 void *arg)
 {
-    const struct sip_server *server = arg;
+    struct sip_server *server = arg;
+    /* A client that has seen the node ready may be faster than the main thread's message. */
+    if (!server->is_opened && atomic_cell_get(&server->may_serve))
+        sip_server_open_modules(server);
     sip_dispatch_received(server->context.dispatch, bytes, fault, source);
 }
 
@@ -71,6 +79,9 @@ static void sip_server_open_modules(void *arg)
     struct sip_server *server = arg;
     struct sip_context *context = &server->context;
     const bool is_central = context->node->kind == NODE_CONFIG_CENTRAL;
+    if (server->is_opened)
+        return;
+    server->is_opened = true;
     sip_context_refresh(context);
     context->hub = im_hub_open(context->im, context->loop);
     for (const struct sip_module *const *each = sip_modules; *each; each++) {
@@ -176,6 +187,7 @@ void sip_server_serve(struct sip_server *server, struct im *im, const char *doma
 {
     server->context.im = im;
     server->context.domain = domain;
+    atomic_cell_set(&server->may_serve, 1);
     if (server->context.loop)
         loop_call_send(server->context.loop, sip_server_open_modules, server);
 }

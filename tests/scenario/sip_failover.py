@@ -15,7 +15,7 @@ import cases
 from cases import Skip, case, expect, wait_for
 from server import Cluster, free_address
 from sip import Agent, Message, pidf
-from sip_site import add_gateway, metric, records, sip_users, wait_sip
+from sip_site import add_gateway, metric, records, sip_users
 
 LIMIT_S = 60
 shared = []
@@ -29,7 +29,7 @@ def cluster():
     for node in stopped:
         node.spawn()
     for node in shared[0].nodes:
-        wait_sip(node.wait_clients())
+        node.wait_clients()
     shared[0].wait_well()
     return shared[0]
 

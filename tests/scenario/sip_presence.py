@@ -12,7 +12,7 @@ import cases
 from cases import case, expect, wait_for
 from people import bare, befriend, close, online, presence_of, server
 from sip import PIDF, Agent, param, pidf, uri
-from sip_site import metric, records, setting, sip_users, trunk, wait_sip
+from sip_site import metric, records, setting, sip_users, trunk
 from wire import CLIENT
 
 RLMI = "{urn:ietf:params:xml:ns:rlmi}"
@@ -22,7 +22,7 @@ LIST = {"Supported": "eventlist", "Accept": f"{PIDF}, application/rlmi+xml, mult
 
 def agents(*roles, transport="udp"):
     """Fresh users; the first is a mutual contact of all the others."""
-    names = sip_users(wait_sip(server()), *roles)
+    names = sip_users(server(), *roles)
     befriend(*names)
     return [Agent(server(), name, transport) for name in names]
 
@@ -414,7 +414,7 @@ def trunks_watch():
 @case
 def our_own_subscriptions():
     """As the subscriber to a gateway, the server refreshes, recovers and unsubscribes."""
-    (alice,) = sip_users(wait_sip(server()), "alice")
+    (alice,) = sip_users(server(), "alice")
     gateway = trunk(server(), alice)
     gateway.status_for = lambda request: None if alice in request["To"] else 404
     server().ctl("gateway", "add", "cucm", "--address", gateway.address, "--port", gateway.port,

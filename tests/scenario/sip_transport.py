@@ -13,7 +13,7 @@ from dnsmasq import Dnsmasq
 from provisioning import findings
 from server import DOMAIN, Server, make_authority, make_certificate
 from sip import LIMIT_S, PIDF, Agent, param, pidf, uri
-from sip_site import metric, records, setting, sip_users, trunk, wait_sip
+from sip_site import metric, records, setting, sip_users, trunk
 
 shared = []
 
@@ -23,7 +23,7 @@ def node():
         shared.append(Server())
         shared[0].write_config(f'  client_ca: "{shared[0].pki}/ca.pem"\n'
                                "limits: {connections_per_address_max: 5}\n")
-        wait_sip(shared[0].start())
+        shared[0].start()
     return shared[0]
 
 
@@ -158,10 +158,12 @@ def route_set_and_srv_failover():
 def contact_host():
     alice = agent("tcp")
     expect(node().ctl("setting", "set", "sip.contact_host", "a>b", may_fail=True).returncode == 1)
-    with setting(node(), "sip.contact_host", "sip.im.test"):
+    with setting(node(), "sip.contact_host", "sip.im.test:5080"):
         watch = alice.subscribe(alice.user)
         expect(watch.response["Contact"] == watch.next()["Contact"]
-               == "<sip:sip.im.test;transport=tcp>", watch.last)
+               == "<sip:sip.im.test:5080;transport=tcp>", watch.last)
+        secure = Agent(node(), alice.user, "tls").subscribe(alice.user).response
+        expect(secure["Contact"] == "<sip:sip.im.test;transport=tls>", secure)
 
 
 @case
@@ -344,7 +346,7 @@ def taken_port():
             other.start()
             expect("UDP port 5060 (listeners.sip)" in findings(other, "ports")["ports.skipped"])
             with Agent(other, "alice", "tcp") as alice:
-                wait_for("SIP", lambda: alice.request("OPTIONS", "alice").status == 200, LIMIT_S)
+                alice.request("OPTIONS", "alice", status=200)
             expect(other.stop() == 0)
             other.write_config("listeners: {sip: {port: 5060}}\n")
             other.spawn()
@@ -359,7 +361,7 @@ def slow_connections_are_closed():
     """One that sends no admitted request, and one that stops within a message."""
     other = Server(extra="limits: {header_seconds: 5}\n")
     try:
-        (name,) = sip_users(wait_sip(other.start()), "alice")
+        (name,) = sip_users(other.start(), "alice")
         quiet, slow, silent = (Agent(other, name, "tcp") for _ in range(3))
         quiet.register()
         slow.register()

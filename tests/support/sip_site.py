@@ -7,7 +7,6 @@ import ssl
 import urllib.request
 import uuid
 
-from cases import wait_for
 from server import ADMIN_PORT
 from sip import LIMIT_S, Agent, set_password
 
@@ -20,14 +19,6 @@ def sip_users(node, *roles):
     for name in names:
         set_password(node, name)
     return names
-
-
-def wait_sip(node):
-    """Until its SIP thread serves, which is a moment after the node says that it is ready."""
-    with Agent(node, "probe") as agent:
-        wait_for("SIP", lambda: agent.request("OPTIONS", "sip:probe.invalid").status == 200,
-                 LIMIT_S)
-    return node
 
 
 def trunk(node, sender, transport="udp", is_gateway=False):

@@ -171,7 +171,11 @@ void sip_transport_add_contact(const struct sip_transport *transport, struct str
                                enum sip_hop_transport over, bool is_secure)
 {
     static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n"};
-    const struct span host = span_text(transport->context->settings->sip_contact_host);
+    struct span host = span_text(transport->context->settings->sip_contact_host);
+    if (over == SIP_HOP_TLS && host.size > 0) /* a port in the setting is not that of TLS */
+        host.size = host.ptr[0] == '['
+                        ? strcspn(host.ptr, "]") + (strchr(host.ptr, ']') != NULL)
+                        : strcspn(host.ptr, ":");
     is_secure = is_secure && over == SIP_HOP_TLS;
     strbuf_add_text(out, is_secure ? "Contact: <sips:" : "Contact: <sip:");
     strbuf_add(out, host.size ? host : strbuf_span(&transport->sent_by[over]));
