@@ -167,6 +167,30 @@ step_telephony() {
     finish "t1 with UDS, OAuth and phones, DNS $(dns_server)"
 }
 
+is_peered() { # NODE PEER; up, and with nothing queued
+    ctl_on "$1" peer list | grep -E "^$2 +up +[0-9]+ +0 "
+}
+
+step_peer() {
+    begin peer
+    if [ ! -f "$state/p1/member" ]; then
+        run_on p1 cluster init --domain "$domain"
+        touch "$state/p1/member"
+    fi
+    wait_until ctl_on p1 cluster status
+    ctl_on p1 user show grace >/dev/null 2>&1 || run_on p1 user add grace --password-stdin <<<"$password"
+    if ! ctl_on p1 peer show central >/dev/null 2>&1; then
+        ctl_on n1 peer token p1 2>>"$step_log" >"$state/token" || run_on n1 peer token p1
+        run_on p1 peer add "$(address_of n1)" --name central --token - <"$state/token"
+        rm "$state/token"
+    fi
+    wait_until is_peered n1 p1
+    wait_until is_peered p1 central
+    run_on n1 user link alice grace
+    run_on p1 user link grace alice
+    finish "p1 with grace@$domain, a contact of alice"
+}
+
 call() { # USER on|off
     local line_state
     case ${2:-} in

@@ -6,6 +6,7 @@
 #include "admin/core/cluster_settings.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
+#include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
 /* ---- Link ----------------------------------------------------------------------------- */
@@ -26,6 +27,7 @@ struct roster_link {
     const char *user, *contact;
     uint32_t items_max;
     size_t step;
+    bool is_remote; /* the contact's half is up to its own cluster */
 };
 
 static void roster_link_next(struct rpc_call *call);
@@ -39,7 +41,8 @@ static void roster_linked(struct rpc_call *call, const Store__Result *result)
                       result->reason);
         return;
     }
-    if (++link->step < sizeof(link_steps) / sizeof(link_steps[0])) {
+    link->step += link->is_remote ? 3 : 1;
+    if (link->step < sizeof(link_steps) / sizeof(link_steps[0])) {
         roster_link_next(call);
         return;
     }
@@ -72,8 +75,10 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
     const char *user = admin_api_account(call, ask->user);
     if (!user)
         return;
-    const char *contact = admin_api_account(call, ask->contact);
-    if (!contact)
+    const char *contact = admin_api_user(call, ask->contact);
+    const bool is_remote = contact && read_peer_home(replica_view(admin_api_of(call)->replica),
+                                                     span_text(contact));
+    if (!contact || (!is_remote && !admin_api_account(call, ask->contact)))
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
@@ -85,6 +90,7 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
     struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
     link->user = user;
     link->contact = contact;
+    link->is_remote = is_remote;
     link->items_max = settings.roster_max;
     call->user = link;
     roster_link_next(call);

@@ -174,8 +174,12 @@ def walk():
     demo("down")
     shown = environment()
     expect(all(shown[f"DEMO_PID_N{i}"] in ("", "''") for i in (1, 2, 3)), "a pid after down", shown)
-    demo()  # all of it comes back
-    sign_in("alice", "127.0.1.3").leave()
+    demo("up", "--peer")  # all of it comes back
+    expect(environment()["DEMO_P1"] == "127.0.4.1", "no peer cluster")
+    alice, grace = sign_in("alice", "127.0.1.3"), sign_in("grace", "127.0.4.1")
+    alice.until(lambda e: e.tag == CLIENT + "presence" and e.get("from") == grace.jid, 60)
+    alice.message("grace@demo.example", "across")
+    grace.wait_message("across", 60)
     demo("login", "erin")
 
 

@@ -112,6 +112,10 @@ void load_client_init(struct load_client *client, struct load_client_crowd *crow
                                    .account = account,
                                    .resource = resource,
                                    .place = account % crowd->options->place_count};
+    const char *homes = crowd->options->homes;
+    if (homes && homes[0])
+        client->place =
+            (unsigned)(homes[account % strlen(homes)] - '0') % crowd->options->place_count;
     load_line_init(&client->line, &crowd->hub);
 }
 

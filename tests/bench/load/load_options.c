@@ -37,6 +37,7 @@ struct option_row {
 
 static const struct option_row rows[] = {
     TEXT("address", address, "127.0.0.1", "IPv4 address of the server; ADDRESS,...: in turn"),
+    TEXT("homes", homes, NULL, "digits that give the accounts their addresses, in turn"),
     NUMBER("port", port, "5222", 1, 65535, "its port"),
     CHOICE("tls", is_direct, "starttls", "how TLS begins", "starttls", "direct"),
     TEXT("ca", ca, NULL, "PEM file that the server's certificate is held against"),
