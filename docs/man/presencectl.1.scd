@@ -214,6 +214,18 @@ and *update*.
 *job list*, *job show*|*wait*|*cancel* _JOB_
 	LDAP syncs and bulk jobs, with their errors by line.
 
+*peer token* [_NAME_] [--valid _DURATION_]
+	Create a single-use token with which another central cluster becomes a peer.
+
+*peer add* _ADDRESS_[:_PORT_] --token _TOKEN_|- [--name _NAME_]
+	Peer with the cluster that created the token.
+
+*peer list*, *peer show*|*sync*|*remove* _PEER_, *peer duplicates*
+	Peer clusters with their state and queue; addresses that several clusters claim.
+
+*user move* _USER_ _PEER_
+	Move a user, with roster and archive, to a peer cluster.
+
 *telephony sync* _NAME_
 	Fetch the token keys of a telephony cluster now; exit status 4 unless it is synchronized.
 

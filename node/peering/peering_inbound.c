@@ -402,5 +402,6 @@ void peering_inbound_open(struct peering_context *context, struct rpc_call *call
     peering__ack__init(&s->ack);
     call->user = s;
     call->gone = inbound_gone;
+    httpmsg_widen(call->exchange, 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE);
     peering_context_hold(context);
 }

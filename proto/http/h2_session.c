@@ -126,6 +126,15 @@ static void h2_reset(struct http_exchange *x)
     h2_session_wrote(t->session);
 }
 
+static void h2_widen(struct http_exchange *x, size_t size)
+{
+    struct h2_stream *t = h2_stream_of(x);
+    assert(size <= H2_SESSION_BODIES_MAX);
+    (void)nghttp2_session_set_local_window_size(t->session->session, NGHTTP2_FLAG_NONE, t->id,
+                                                (int32_t)size);
+    h2_session_wrote(t->session);
+}
+
 static void h2_consumed(struct http_exchange *x, size_t size)
 {
     struct h2_stream *t = h2_stream_of(x);
@@ -145,6 +154,7 @@ static const struct http_exchange_ops h2_ops = {.head = h2_head,
                                                 .end = h2_end,
                                                 .reset = h2_reset,
                                                 .consumed = h2_consumed,
+ .widen = h2_widen,
                                                 .queued = h2_queued,
                                                 .head_only = h2_head_only};
 

@@ -176,6 +176,12 @@ void httpmsg_consumed(struct http_exchange *x, size_t size)
         x->ops->consumed(x, size);
 }
 
+void httpmsg_widen(struct http_exchange *x, size_t size)
+{
+    if (x->ops->widen)
+        x->ops->widen(x, size);
+}
+
 size_t httpmsg_queued(struct http_exchange *x)
 {
     return x->ops->queued ? x->ops->queued(x) : 0;

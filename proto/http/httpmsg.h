@@ -72,6 +72,7 @@ struct http_exchange_ops {
     void (*end)(struct http_exchange *x, const struct httpmsg_field *trailers, size_t count);
     void (*reset)(struct http_exchange *x);
     void (*consumed)(struct http_exchange *x, size_t size); /* may be NULL */
+    void (*widen)(struct http_exchange *x, size_t size);    /* may be NULL */
     size_t (*queued)(struct http_exchange *x);              /* may be NULL */
     /* HTTP/2 only, otherwise NULL: the whole response in one HEADERS frame. */
     void (*head_only)(struct http_exchange *x, int status, const struct httpmsg_field *fields,
@@ -118,6 +119,9 @@ void httpmsg_abort(struct http_exchange *x);
 
 /* Releases size bytes delivered by received(), so the peer may send as many more. */
 void httpmsg_consumed(struct http_exchange *x, size_t size);
+
+/* HTTP/2: raises the window of a streamed body to size bytes, for a long round trip. */
+void httpmsg_widen(struct http_exchange *x, size_t size);
 
 /* HTTP/2: bytes of the answer that wait because the client does not read. */
 size_t httpmsg_queued(struct http_exchange *x);

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A frame from a peer cluster is validated, and its durable items are applied. Whatever they
+ * say, the local users stay local, and removing the peer leaves none of its rows. */
+#include "node/peering/peering_item.h"
+#include "proto/rpc/rpc_message.h"
+#include "tests/support/store_peer.h"
+
+enum { PEER = 7, FRAME_MAX = 2 << 20 };
+
+static struct store store;
+
+static void fuzz_close(void)
+{
+    store_close(&store);
+}
+
+static void fuzz_open(void)
+{
+    if (store.db)
+        return;
+    store_populate(&store);
+    (void)store_upgrade(&store);
+    (void)store_peer_add(&store, PEER, "west");
+    (void)atexit(fuzz_close);
+}
+
+static void fuzz_check(void)
+{
+    struct strbuf key = {0};
+    Store__UserRow *row = NULL;
+
+    if (read_peer_home(store_view(&store), SPAN(STORE_ALICE)) != 0 ||
+        read_user(store_view(&store), SPAN(STORE_ALICE), &row) != 1)
+        abort();
+    store__user_row__free_unpacked(row, NULL);
+    store_peer_remove(&store, PEER);
+    for (const char *tag = "lpqoehxwk"; *tag; tag++) {
+        struct statedb_scan *scan = NULL;
+        struct span found, value;
+        read_peer_key(&key, (enum read_peer_tag) * tag, 0, SPAN_NONE);
+        if (statedb_scan_open(store_view(&store), KEYSPACE_MENTIONS, strbuf_span(&key),
+                              SPAN_NONE, false, &scan) < 0 ||
+            (statedb_scan_next(scan, &found, &value) && found.size >= key.size &&
+             memcmp(found.ptr, key.data, key.size) == 0) ||
+            statedb_scan_close(scan) < 0)
+            abort();
+    }
+    strbuf_done(&key);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    ProtobufCMessage *message = NULL;
+
+    fuzz_open();
+    const uint64_t index = store.index, stamp_us = store.stamp_us;
+    if (rpc_message_unpack_large(&peering__frame__descriptor, span_of(data, size), FRAME_MAX,
+                                 &store.arena, &message) == 0) {
+        const Peering__Frame *frame = (const Peering__Frame *)message;
+        store.batch = statedb_batch_begin(store.db);
+        for (size_t i = 0; i < frame->n_items; i++)
+            if (!peering_item_fault(frame->items[i]) && frame->items[i]->position)
+                (void)store_peer_receive(&store, PEER, frame->items[i], 0);
+        fuzz_check();
+        statedb_batch_abandon(store.batch);
+    }
+    arena_reset(&store.arena);
+    store.batch = NULL;
+    store.index = index;
+    store.stamp_us = stamp_us;
+    return 0;
+}

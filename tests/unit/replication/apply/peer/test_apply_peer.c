@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Two stores as peer clusters; the test carries the queue of one to the other. */
+#include "tests/support/unit.h"
+
+#include "tests/support/store_peer.h"
+
+#define GRACE "grace@demo.example"
+#define ROOM  "lobby@conference.demo.example"
+
+enum {
+    DONE = STORE__RESULT__OUTCOME__DONE,
+    DUPLICATE = STORE__RESULT__OUTCOME__DUPLICATE,
+    GAP = STORE__RESULT__OUTCOME__GAP,
+    NOT_FOUND = STORE__RESULT__OUTCOME__NOT_FOUND,
+    PEER = 7, /* each store's number for the other */
+    QUEUED_MAX = 64,
+};
+
+static struct store east, west;
+
+struct queued {
+    Peering__Item *items[QUEUED_MAX];
+    size_t count;
+};
+
+static bool queued_add(Peering__Item *item, size_t size, void *arg)
+{
+    struct queued *q = arg;
+    (void)size;
+    q->items[q->count++] = item;
+    return q->count < QUEUED_MAX;
+}
+
+static struct queued queued(struct store *s)
+{
+    struct queued q = {0};
+    read_peer_outbox(store_view(s), PEER, 0, &s->arena, queued_add, &q);
+    return q;
+}
+
+static size_t carry(struct store *from, struct store *to)
+{
+    const struct queued q = queued(from);
+    Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER);
+
+    for (size_t i = 0; i < q.count; i++) {
+        (void)store_peer_receive(to, PEER, q.items[i], trim.position);
+        trim.position = q.items[i]->position;
+    }
+    (void)store_peer_apply(from, trim);
+    return q.count;
+}
+
+static void scan(struct store *s)
+{
+    while (read_peer(store_view(s), PEER, &s->arena)->is_scanning)
+        (void)store_peer_apply(s, STORE_PEER_STEP(SCAN, PEER));
+}
+
+static void settle(void)
+{
+    do {
+        scan(&east);
+        scan(&west);
+    } while (carry(&east, &west) + carry(&west, &east) > 0);
+}
+
+static uint64_t home(const struct store *s, const char *address)
+{
+    return read_peer_home(store_view(s), span_text(address));
+}
+
+static size_t waiting(struct store *s, const char *user)
+{
+    const char *indexes = store_inbox(s, user);
+    size_t count = indexes[0] != '\0';
+    for (; *indexes; indexes++)
+        count += *indexes == ' ';
+    return count;
+}
+
+static Store__Result write_to_grace(void)
+{
+    return store_message(&east, (struct store_message){.from = STORE_ALICE, .to = GRACE});
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    store_populate(&east);
+    store_open(&west);
+    (void)store_init(&west);
+    (void)store_user(&west, GRACE);
+    (void)store_upgrade(&east);
+    (void)store_upgrade(&west);
+    (void)store_peer_add(&east, PEER, "west");
+    (void)store_peer_add(&west, PEER, "east");
+    settle();
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    store_close(&east);
+    store_close(&west);
+    return 0;
+}
+
+static void the_directory_follows_changes(void **state)
+{
+    (void)state;
+    assert_int_equal(home(&east, GRACE), PEER);
+    assert_int_equal(read_peer(store_view(&west), PEER, &west.arena)->user_count, 3);
+    (void)store_remove(&east, STORE_BOB);
+    settle();
+    assert_int_equal(home(&west, STORE_BOB), 0);
+    assert_int_equal(store_count_keys(&west, STORE_BOB), 0);
+}
+
+static void a_local_user_wins_until_it_is_removed(void **state)
+{
+    (void)state;
+    (void)store_user(&west, "dave@demo.example");
+    (void)store_user(&east, "dave@demo.example");
+    settle();
+    assert_int_equal(home(&east, "dave@demo.example"), 0);
+    (void)store_remove(&east, "dave@demo.example");
+    assert_int_equal(home(&east, "dave@demo.example"), PEER);
+}
+
+static void an_item_takes_effect_once_and_in_order(void **state)
+{
+    (void)state;
+    (void)write_to_grace();
+    (void)write_to_grace();
+    const struct queued q = queued(&east);
+    assert_int_equal(q.count, 2);
+    assert_int_equal(store_peer_receive(&west, PEER, q.items[1], q.items[0]->position).outcome,
+                     GAP);
+    assert_int_equal(store_peer_receive(&west, PEER, q.items[0], 0).outcome, DONE);
+    assert_int_equal(store_peer_receive(&west, PEER, q.items[0], 0).outcome, DUPLICATE);
+    settle();
+    assert_int_equal(waiting(&west, GRACE), 2);
+    assert_int_equal(read_peer_queue(store_view(&east), PEER, &east.arena)->size, 0);
+}
+
+static void a_peer_speaks_only_for_its_users(void **state)
+{
+    (void)state;
+    (void)write_to_grace();
+    Peering__Item *item = queued(&east).items[0];
+    item->stanza->from = store_text(&east, GRACE);
+    assert_string_equal(store_peer_receive(&west, PEER, item, 0).reason, "not-home");
+    assert_int_equal(waiting(&west, GRACE), 0);
+    assert_int_equal(store_peer_receive(&west, PEER + 1, item, 0).outcome, NOT_FOUND);
+}
+
+static void a_full_queue_and_expiry_bounce(void **state)
+{
+    Store__PeerChange trim = STORE_PEER_STEP(TRIM, PEER);
+    (void)state;
+
+    trim.queue_max = 1;
+    (void)store_peer_apply(&east, trim);
+    (void)write_to_grace();
+    assert_string_equal(write_to_grace().reason, "queue-full");
+    assert_int_equal(queued(&east).count, 1);
+    trim.expire_before_us = queued(&east).items[0]->position;
+    assert_int_equal(store_peer_apply(&east, trim).number, 1);
+    assert_int_equal(queued(&east).count, 0);
+    assert_int_equal(waiting(&east, STORE_ALICE), 1);
+}
+
+static void removing_a_peer_bounces_its_queue(void **state)
+{
+    (void)state;
+    (void)write_to_grace();
+    store_peer_remove(&east, PEER);
+    assert_int_equal(waiting(&east, STORE_ALICE), 1);
+    assert_int_equal(home(&east, GRACE), 0);
+    assert_int_equal(read_peer_all(store_view(&east), &east.arena).count, 0);
+}
+
+static void a_user_moves_with_waiting_messages(void **state)
+{
+    Store__PeerChange move = STORE_PEER_STEP(MOVE, PEER);
+    (void)state;
+
+    (void)store_message(&east, (struct store_message){.from = STORE_ALICE, .to = STORE_BOB});
+    move.name = store_text(&east, STORE_BOB);
+    assert_int_equal(store_peer_apply(&east, move).outcome, DONE);
+    settle();
+    assert_int_equal(read_peer_move(store_view(&east), SPAN(STORE_BOB), &east.arena)->state,
+                     STORE__PEER_MOVE_ROW__STATE__DONE);
+    assert_int_equal(home(&east, STORE_BOB), PEER);
+    assert_int_equal(home(&west, STORE_BOB), 0);
+    assert_int_equal(waiting(&west, STORE_BOB), 1);
+}
+
+static void a_room_is_announced_and_mirrored(void **state)
+{
+    Peering__RoomRequest enter = PEERING__ROOM_REQUEST__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    (void)state;
+
+    enter.room = store_text(&east, ROOM);
+    enter.from = store_text(&east, GRACE "/desk");
+    enter.session_id = store_bytes(store_id(&east, 'g'));
+    enter.nick = store_text(&east, "grace");
+    enter.is_joining = true;
+    item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
+    item.room_request = &enter;
+    item.position = west.stamp_us + STORE_SECOND_US;
+    assert_int_equal(store_peer_receive(&east, PEER, &item, 0).outcome, DONE);
+    assert_int_not_equal(carry(&east, &west), 0);
+    assert_int_equal(home(&west, ROOM), PEER);
+    store_peer_remove(&west, PEER);
+    assert_int_equal(store_count_keys(&west, ROOM), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_directory_follows_changes),
+        TEST(a_local_user_wins_until_it_is_removed),
+        TEST(an_item_takes_effect_once_and_in_order),
+        TEST(a_peer_speaks_only_for_its_users),
+        TEST(a_full_queue_and_expiry_bounce),
+        TEST(removing_a_peer_bounces_its_queue),
+        TEST(a_user_moves_with_waiting_messages),
+        TEST(a_room_is_announced_and_mirrored),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
