@@ -168,15 +168,25 @@ def settings_page(program: Path, socket: Path) -> str:
         table(("Setting", "Default", "Range", "Description"), sorted(rows)))
 
 
+def described_gauges(sources: str) -> str:
+    """Gauges that need a peer cluster or a SIP trunk, in exposition format from their calls."""
+    call = (r'metric_gauge\(\s*"((?:peer|phone)_\w+)",\s*"([^"]*)"'
+            r'(?:,\s*"(\w+)",\s*\w+)?\)')
+    return "".join(
+        f"# HELP presenced_{name} {text}\n# TYPE presenced_{name} gauge\n"
+        + (f'presenced_{name}{{{label}=""}} 0\n' if label else "")
+        for name, text, label in re.findall(call, sources))
+
+
 def scrape(socket: Path) -> str:
     """Waits until every metric that the sources name is exposed: some are registered late."""
     call = r'metric_(?:counter|gauge|histogram)(?:_fn)?\(\s*"(\w+)"'
-    wanted = {name for layer in LAYERS for path in (ROOT / layer).rglob("*.c")
-              for name in re.findall(call, path.read_text())}
+    sources = "".join(path.read_text() for layer in LAYERS for path in (ROOT / layer).rglob("*.c"))
+    wanted = set(re.findall(call, sources))
     deadline = time.monotonic() + LIMIT_S
     while True:
         text = run("curl", "-sSf", "--noproxy", "*", "--unix-socket", socket,
-                   "http://localhost/metrics")
+                   "http://localhost/metrics") + described_gauges(sources)
         missing = wanted - set(re.findall(r"(?m)^# TYPE (?:presenced_)?(\w+)", text))
         if not missing:
             return text
@@ -188,7 +198,7 @@ def scrape(socket: Path) -> str:
 def metrics_page(text: str) -> str:
     helps = dict(re.findall(r"(?m)^# HELP (\w+) (.*)", text))
     rows = []
-    for name, kind in sorted(re.findall(r"(?m)^# TYPE (\w+) (\w+)", text)):
+    for name, kind in sorted(set(re.findall(r"(?m)^# TYPE (\w+) (\w+)", text))):
         samples = " ".join(re.findall(rf"(?m)^{name}(?:_count)?\{{(.*)\}}", text))
         labels = sorted(set(re.findall(r'(\w+)="', samples)))
         rows.append((code(name), kind, ", ".join(map(code, labels)), prose(helps[name])))

@@ -154,7 +154,7 @@ static const struct http_exchange_ops h2_ops = {.head = h2_head,
                                                 .end = h2_end,
                                                 .reset = h2_reset,
                                                 .consumed = h2_consumed,
- .widen = h2_widen,
+                                                .widen = h2_widen,
                                                 .queued = h2_queued,
                                                 .head_only = h2_head_only};
 

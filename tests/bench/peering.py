@@ -83,7 +83,9 @@ def provision(node, numbers, has_contacts=False):
     def import_part(part):
         users = "".join(user_xml(n, has_contacts) for n in numbers[part::32])
         file = node.folder / f"users{part}.xml"
-        file.write_text(f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>{users}</host></server-data>")
+        file.write_text(
+            f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>{users}</host></server-data>"
+        )
         node.ctl("user", "import", file, "--format", "xep0227")
 
     with ThreadPoolExecutor(32) as pool:
@@ -109,7 +111,12 @@ def generate(scenario, nodes, homes, first, users, **options):
             **options,
         }
         words = [str(word) for key, value in options.items() for word in (f"--{key}", value)]
-        done = subprocess.run([nodes[0].build / "xmpp_load", scenario, *words], capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            [nodes[0].build / "xmpp_load", scenario, *words],
+            capture_output=True,
+            text=True,
+            check=False,
+        )
     result = load_run.read(scenario, done.returncode, done.stdout, done.stderr)
     expect(not any(result.get(key) for key in FAULTS), scenario, result)
     return result
@@ -144,7 +151,8 @@ def message_cost_and_round_trip():
 
 def insert_users(node, prefix, count):
     rows = "".join(
-        f"{prefix}{n},First{n % 997},Last{n % 9973},{prefix}{n}@mail.test,+1 555 {n:07}\n" for n in range(count)
+        f"{prefix}{n},First{n % 997},Last{n % 9973},{prefix}{n}@mail.test,+1 555 {n:07}\n"
+        for n in range(count)
     )
     file = node.folder / "people.csv"
     file.write_text("USER ID,FIRST NAME,LAST NAME,MAIL ID,TELEPHONE NUMBER\n" + rows)
@@ -155,7 +163,9 @@ def footprint(node):
     """Bytes of memory, and of the state on disk, after a restart has flushed it."""
     node.stop()
     node.start()
-    disk = sum(f.stat().st_size for f in (node.folder / "data/statedb").iterdir() if f.suffix == ".sst")
+    disk = sum(
+        f.stat().st_size for f in (node.folder / "data/statedb").iterdir() if f.suffix == ".sst"
+    )
     return pss_kb([node.process.pid]) * 1024, disk
 
 
@@ -195,13 +205,19 @@ def mesh():
         for node in nodes:
             wait_for(
                 f"whole directory at {node.name}",
-                lambda node=node: [(p["state"], p.get("userCount")) for p in peers_of(node).values()]
-                == [("up", MESH_USERS)] * (CLUSTERS - 1),
+                lambda node=node: (
+                    [(p["state"], p.get("userCount")) for p in peers_of(node).values()]
+                    == [("up", MESH_USERS)] * (CLUSTERS - 1)
+                ),
                 120,
             )
         took = time.monotonic() - begun
         growth = pss_kb([node.process.pid for node in nodes]) - before
-    record(mesh_clusters=CLUSTERS, mesh_converged_s=round(took, 1), mesh_kb_per_peer=round(growth / CLUSTERS / (CLUSTERS - 1)))
+    record(
+        mesh_clusters=CLUSTERS,
+        mesh_converged_s=round(took, 1),
+        mesh_kb_per_peer=round(growth / CLUSTERS / (CLUSTERS - 1)),
+    )
 
 
 @case

@@ -50,7 +50,8 @@ def server_ca(server, port):
 def channel(server, has_certificate=True, port=7400, ca=None):
     own = [(server.folder / "peer" / n).read_bytes() for n in ("own.key", "own.pem")]
     credentials = grpc.ssl_channel_credentials(
-        ca or wait_for("open port", lambda: server_ca(server, port)), *(own if has_certificate else ())
+        ca or wait_for("open port", lambda: server_ca(server, port)),
+        *(own if has_certificate else ()),
     )
     options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
     return grpc.secure_channel(f"{server.address}:{port}", credentials, options)
@@ -65,7 +66,11 @@ def call(line, path, request):
 
 
 def join(server, token, version=1):
-    cluster = {"name": "stock", "authority": (server.folder / "peer/ca.pem").read_text(), "domains": [DOMAIN]}
+    cluster = {
+        "name": "stock",
+        "authority": (server.folder / "peer/ca.pem").read_text(),
+        "domains": [DOMAIN],
+    }
     request = message_type("JoinRequest")(version=version, secret=secret_of(token), cluster=cluster)
     return call(channel(server, False), SERVICE + "Join", request)
 
@@ -73,7 +78,9 @@ def join(server, token, version=1):
 def deliver(*frames, has_certificate=True):
     """The last acknowledgement of a stream of frames (fields, or bytes), or the status code."""
     packed = [
-        f if isinstance(f, bytes) else message_type("Frame")(**{"version": 1, **f}).SerializeToString()
+        f
+        if isinstance(f, bytes)
+        else message_type("Frame")(**{"version": 1, **f}).SerializeToString()
         for f in frames
     ]
     try:
@@ -102,12 +109,18 @@ def node():
     server.add_users("alice", "bob")
     with tempfile.NamedTemporaryFile() as out:
         command = ["protoc", f"-o{out.name}", "--include_imports", "-I.", "-I/usr/include"]
-        subprocess.run([*command, "presenced/peering/v1/peering.proto"], cwd=ROOT / "proto/rpc", check=True)
+        subprocess.run(
+            [*command, "presenced/peering/v1/peering.proto"], cwd=ROOT / "proto/rpc", check=True
+        )
         for file in descriptor_pb2.FileDescriptorSet.FromString(out.read()).file:
             POOL.Add(file)
     make_authority(server.folder / "peer")
-    make_certificate(server.folder / "peer", "own", "/CN=stock/OU=admin", "extendedKeyUsage=clientAuth")
-    info = message_type("ClusterInfo").FromString(join(server, server.ctl("peer", "token").stdout.strip()))
+    make_certificate(
+        server.folder / "peer", "own", "/CN=stock/OU=admin", "extendedKeyUsage=clientAuth"
+    )
+    info = message_type("ClusterInfo").FromString(
+        join(server, server.ctl("peer", "token").stdout.strip())
+    )
     expect(DOMAIN in info.domains, info)
     entries = [{"address": bare(name)} for name in ("zed", "bob")]
     deliver({"items": [{"position": next(positions), "directory": {"entries": entries}}]})
@@ -141,7 +154,9 @@ def a_peer_certificate_opens_no_other_port():
     ):
         answer = call(line, path, None)
         expect(answer in (CODE.UNAUTHENTICATED, CODE.UNAVAILABLE), path, answer)
-    expect(call(channel(server), "/presenced.admin.v1.PeerService/List", None) == CODE.UNIMPLEMENTED)
+    expect(
+        call(channel(server), "/presenced.admin.v1.PeerService/List", None) == CODE.UNIMPLEMENTED
+    )
 
 
 @case
@@ -167,7 +182,10 @@ def a_peer_speaks_only_for_its_own_users():
         chat("", body="<body>open"),
         chat("unprepared", sender="ZED"),
         {"presence": {"from": f"{bare('bob')}/r", "to": [bare("alice")]}},
-        {"position": next(positions), "move": {"kind": "CONTACT", "user": bare("alice"), "contact": bare("zed")}},
+        {
+            "position": next(positions),
+            "move": {"kind": "CONTACT", "user": bare("alice"), "contact": bare("zed")},
+        },
         {"position": next(positions), "room_update": {"room": f"r@conference.{DOMAIN}"}},
     ]
     shown = {"presence": {"from": f"{bare('zed')}/r", "to": [bare("alice")]}}

@@ -144,7 +144,8 @@ def walk():
     frank.leave()
     expect("no line" in demo("call", "alice", "on", code=1), "alice has a phone")
     with Agent(DemoServer(), "alice@demo.example", password="demo", address="127.0.0.1") as agent:
-        agent.request("REGISTER", "sip:demo.example", {"To": "<sip:alice@demo.example>"}, status=200)
+        agent.request("REGISTER", "sip:demo.example", {"To": "<sip:alice@demo.example>"},
+                      status=200)
         expect(agent.challenge, "127.0.0.1 is a trusted trunk")
 
     chat = Chat("alice")

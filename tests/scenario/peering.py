@@ -85,7 +85,9 @@ def refusal(node, *arguments, stdin=""):
 def items_sent(node):
     text = web_session(node).get(f"https://{node.address}:9443/metrics", timeout=30).text
     return next(
-        int(float(row.split()[-1])) for row in text.splitlines() if 'peer_items_total{direction="out"' in row
+        int(float(row.split()[-1]))
+        for row in text.splitlines()
+        if 'peer_items_total{direction="out"' in row
     )
 
 
@@ -169,7 +171,9 @@ def login_at_the_wrong_cluster_is_redirected():
     unnamed.open()
     unnamed.features()
     for error, port in ((named.next(), 5223), (unnamed.plain("early"), 5222)):
-        expect(error.tag == STREAM + "error" and error[0].text == f"{east.address}:{port}", show(error))
+        expect(
+            error.tag == STREAM + "error" and error[0].text == f"{east.address}:{port}", show(error)
+        )
 
 
 @case
@@ -183,9 +187,7 @@ def requests_and_chat_states_cross_in_order():
     expect(alice.until(lambda e: e.get("id") == "v").get("type") == "result")
     gone = alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=f"{bare_of(grace)}/gone")
     expect(condition(gone) == "service-unavailable", show(gone))
-    sent = [
-        chat(alice, grace.jid, f"<body>{n}</body>" if n % 2 else state()) for n in range(40)
-    ]
+    sent = [chat(alice, grace.jid, f"<body>{n}</body>" if n % 2 else state()) for n in range(40)]
     came = [e.get("id") for e in fence(alice, grace) if e.tag == CLIENT + "message"]
     expect(came == sent, came, sent)
 
@@ -239,7 +241,9 @@ def pep_items_and_events_cross():
     events.event(alice, TUNE, "last")
     publish(grace, "next")
     events.event(alice, TUNE, "next")
-    items = alice.ask(f"<pubsub xmlns='{PUBSUB}'><items node='{TUNE}'/></pubsub>", to=bare_of(grace))
+    items = alice.ask(
+        f"<pubsub xmlns='{PUBSUB}'><items node='{TUNE}'/></pubsub>", to=bare_of(grace)
+    )
     expect('id="next"' in show(items), show(items))
 
 
@@ -252,13 +256,18 @@ def rooms_at_a_peer_work_like_local_ones():
     alice.send(f"<message to='{room}' type='groupchat'><subject>Plans</subject></message>")
     alice.until(occupant.is_subject)
     wait_drained(east)
-    rooms = grace.ask("<query xmlns='http://jabber.org/protocol/disco#items'/>", to=occupant.SERVICE)
+    rooms = grace.ask(
+        "<query xmlns='http://jabber.org/protocol/disco#items'/>", to=occupant.SERVICE
+    )
     expect(room in show(rooms), show(rooms))
     password = "<password>pw</password>"
     expect(occupant.enter(grace, room, "Grace").error == "not-authorized")
     expect(occupant.enter(grace, room, "Alice", password).error == "conflict")
     welcome = occupant.entered(grace, room, "Grace", password)
-    expect((list(welcome.others), bodies(welcome.history), welcome.subject) == (["Alice"], ["before"], "Plans"))
+    expect(
+        (list(welcome.others), bodies(welcome.history), welcome.subject)
+        == (["Alice"], ["before"], "Plans")
+    )
     expect(occupant.item(occupant.told(alice, room, "Grace"))["jid"] == grace.jid)
 
     occupant.say(grace, room, "hello")
@@ -291,7 +300,8 @@ def remote_users_are_invited_and_banned():
     alice, grace = couple()
     room = occupant.create(alice, "Alice", membersonly=1)
     alice.send(
-        f"<message to='{room}'><x xmlns='{occupant.MUC}#user'><invite to='{bare_of(grace)}'/></x></message>"
+        f"<message to='{room}'><x xmlns='{occupant.MUC}#user'>"
+        f"<invite to='{bare_of(grace)}'/></x></message>"
     )
     grace.until(lambda e: e.get("from") == room and "invite" in show(e))
     occupant.entered(grace, room, "Grace")
@@ -326,7 +336,10 @@ def a_moved_user_keeps_roster_archive_and_subscriptions():
     moved.wait_message("waiting")
     presence_of(bob, moved.jid)
     presence_of(grace, moved.jid)
-    expect({j: i.get("subscription") for j, i in roster(moved).items()} == dict.fromkeys((bare_of(bob), bare_of(grace)), "both"))
+    expect(
+        {j: i.get("subscription") for j, i in roster(moved).items()}
+        == dict.fromkeys((bare_of(bob), bare_of(grace)), "both")
+    )
     expect(bodies(m for _, m in moved.archive()) == ["one", "two", "waiting"])
     expect(bodies(m for _, m in bob.archive(bare_of(alice))) == ["one", "waiting"])
     expect("Alice A" in show(bob.ask("<vCard xmlns='vcard-temp'/>", to=bare_of(alice))))
@@ -369,7 +382,10 @@ def an_outage_queues_bounces_and_heals():
     presence_of(alice, grace.jid, "unavailable", 60)
     wait_state(east, "west", "down")
     expect("west is down" in findings(east, "peers")["peers.link"])
-    expect(condition(alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=grace.jid)) == "remote-server-timeout")
+    expect(
+        condition(alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=grace.jid))
+        == "remote-server-timeout"
+    )
 
     east.ctl("setting", "set", "peering.queue_max", "10")
     east.ctl("setting", "set", "peering.expiry", "1s")

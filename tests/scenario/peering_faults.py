@@ -39,7 +39,7 @@ class Site(Cluster):
 
 def sites():
     if not clusters:
-        for prefix, users in zip("ab", USERS):
+        for prefix, users in zip("ab", USERS, strict=True):
             clusters.append(Site(prefix, clusters[0].pki if clusters else None))
             clusters[-1].nodes[0].add_users(*users)
             clusters[-1].nodes[0].insist("setting", "set", "peering.outage_after", "1m")
@@ -57,7 +57,10 @@ def close():
 @case
 def presence_survives_the_loss_of_both_leaders():
     one, other = sites()
-    ada, bea = (signed_in(site.followers()[0], users[2]) for site, users in zip((one, other), USERS))
+    ada, bea = (
+        signed_in(site.followers()[0], users[2])
+        for site, users in zip((one, other), USERS, strict=True)
+    )
     subscribe(ada, bea)
     second = signed_in(other.followers()[1], "bea", "second")
     presence_of(ada, second.jid)
@@ -80,7 +83,10 @@ def wait_more(roamers, what, count):
     before = [count(r) for r in roamers]
     wait_for(
         what,
-        lambda: any(r.fault for r in roamers) or all(count(r) > b + 5 for r, b in zip(roamers, before)),
+        lambda: (
+            any(r.fault for r in roamers)
+            or all(count(r) > b + 5 for r, b in zip(roamers, before, strict=True))
+        ),
         LIMIT_S,
     )
 
@@ -90,8 +96,12 @@ def strike(chance, roamers, number):
     site = chance.choice(clusters)
     kinds = ("kill leader", "cut", "kill", "cut and kill leader", "cut one way")
     kind = kinds[number] if number < 3 else chance.choice(kinds)
-    cut = [n for c in ([site] if kind == "cut one way" else clusters) for n in c.nodes if "cut" in kind]
-    victim = site.leader() if "leader" in kind else chance.choice(site.nodes) if kind == "kill" else None
+    cut = [
+        n for c in ([site] if kind == "cut one way" else clusters) for n in c.nodes if "cut" in kind
+    ]
+    victim = (
+        site.leader() if "leader" in kind else chance.choice(site.nodes) if kind == "kill" else None
+    )
     print(f"# {number + 1}: {kind} {victim.name if victim else ''}", flush=True)
     for node in cut:
         node.relay.cut()
@@ -126,8 +136,13 @@ def kills_and_cuts_lose_double_and_reorder_nothing():
             roamer.is_silent.set()
         wait_for(
             "delivery of all",
-            lambda: any(r.fault for r in roamers)
-            or all(d.safe == len(d.sent) and d.sent[-1] in diaries[d.to].got for d in diaries.values()),
+            lambda: (
+                any(r.fault for r in roamers)
+                or all(
+                    d.safe == len(d.sent) and d.sent[-1] in diaries[d.to].got
+                    for d in diaries.values()
+                )
+            ),
             LIMIT_S,
         )
     finally:
@@ -138,13 +153,15 @@ def kills_and_cuts_lose_double_and_reorder_nothing():
         roamer.join()
         diary, receiver = roamer.diary, diaries[roamer.diary.to]
         home = clusters[receiver.user in USERS[1]]
-        archive = bodies(m for _, m in signed_in(home.leader(), receiver.user, has_presence=False).archive())
+        archive = bodies(
+            m for _, m in signed_in(home.leader(), receiver.user, has_presence=False).archive()
+        )
         faults += history.message_faults(diary, receiver.got, receiver.user, receiver)
         faults += history.message_faults(diary, archive, f"archive of {receiver.user}")
         faults += [f"{text} bounced: {why}" for text, why in diary.refused.items()]
     expect(not faults, *faults[:20])
     print(f"# {sum(len(d.sent) for d in diaries.values())} messages", flush=True)
-    for site, name in zip(clusters, ("b1", "a1")):
+    for site, name in zip(clusters, ("b1", "a1"), strict=True):
         wait_drained(site.nodes[0])
         wait_state(site.nodes[0], name, "up")
 

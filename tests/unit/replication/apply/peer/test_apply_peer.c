@@ -57,7 +57,7 @@ static void scan(struct store *s)
         (void)store_peer_apply(s, STORE_PEER_STEP(SCAN, PEER));
 }
 
-static void settle(void)
+static void exchange_all(void)
 {
     do {
         scan(&east);
@@ -95,7 +95,7 @@ static int set_up(void **state)
     (void)store_upgrade(&west);
     (void)store_peer_add(&east, PEER, "west");
     (void)store_peer_add(&west, PEER, "east");
-    settle();
+    exchange_all();
     return 0;
 }
 
@@ -113,7 +113,7 @@ static void the_directory_follows_changes(void **state)
     assert_int_equal(home(&east, GRACE), PEER);
     assert_int_equal(read_peer(store_view(&west), PEER, &west.arena)->user_count, 3);
     (void)store_remove(&east, STORE_BOB);
-    settle();
+    exchange_all();
     assert_int_equal(home(&west, STORE_BOB), 0);
     assert_int_equal(store_count_keys(&west, STORE_BOB), 0);
 }
@@ -123,7 +123,7 @@ static void a_local_user_wins_until_it_is_removed(void **state)
     (void)state;
     (void)store_user(&west, "dave@demo.example");
     (void)store_user(&east, "dave@demo.example");
-    settle();
+    exchange_all();
     assert_int_equal(home(&east, "dave@demo.example"), 0);
     (void)store_remove(&east, "dave@demo.example");
     assert_int_equal(home(&east, "dave@demo.example"), PEER);
@@ -140,7 +140,7 @@ static void an_item_takes_effect_once_and_in_order(void **state)
                      GAP);
     assert_int_equal(store_peer_receive(&west, PEER, q.items[0], 0).outcome, DONE);
     assert_int_equal(store_peer_receive(&west, PEER, q.items[0], 0).outcome, DUPLICATE);
-    settle();
+    exchange_all();
     assert_int_equal(waiting(&west, GRACE), 2);
     assert_int_equal(read_peer_queue(store_view(&east), PEER, &east.arena)->size, 0);
 }
@@ -190,7 +190,7 @@ static void a_user_moves_with_waiting_messages(void **state)
     (void)store_message(&east, (struct store_message){.from = STORE_ALICE, .to = STORE_BOB});
     move.name = store_text(&east, STORE_BOB);
     assert_int_equal(store_peer_apply(&east, move).outcome, DONE);
-    settle();
+    exchange_all();
     assert_int_equal(read_peer_move(store_view(&east), SPAN(STORE_BOB), &east.arena)->state,
                      STORE__PEER_MOVE_ROW__STATE__DONE);
     assert_int_equal(home(&east, STORE_BOB), PEER);
