@@ -478,14 +478,14 @@ def lines_by_bulk_job():
 def phone_state_survives_failures():
     """Only the trunk carries state here."""
     cluster, remote = site()
-    first, _, last = cluster.nodes
-    first.ctl("gateway", "update", "t1", "--subscribe=false", "--transport=tcp")
+    central().ctl("gateway", "update", "t1", "--subscribe=false", "--transport=tcp")
     point_trunk("tcp", *cluster.nodes)
-    wait_trunk("Up", f"{first.address};transport=tcp")
-    with Watcher(last) as watcher, online("frank", last):
+    hop = wait_trunk("Up", "transport=tcp")["reason"]
+    in_use, _, other = sorted(cluster.nodes, key=lambda node: f":{node.address};" not in hop)
+    with Watcher(other) as watcher, online("frank", other):
         set_line("frank", "busy")
         watcher.sees("frank", "On the phone")
-        first.kill()
+        in_use.kill()
         set_line("frank", "idle")
         watcher.sees("frank", "available")
         set_line("frank", "busy")
