@@ -475,6 +475,28 @@ def lines_by_bulk_job():
 
 
 @case
+def another_node_takes_over_subscription_and_dnd():
+    cluster = site()[0]
+
+    def sent_by_other(request):
+        return request.source[0] != responsible.address
+
+    with gateway("cucm") as peer:
+        with online("kim"):
+            source = peer.wait("SUBSCRIBE", "kim").source[0]
+        responsible, other, _ = sorted(cluster.nodes, key=lambda node: node.address != source)
+        with online("kim", other) as kim:
+            kim.send("<presence><show>dnd</show></presence>")
+            peer.wait("PUBLISH", "kim")
+            responsible.kill()
+            peer.wait("SUBSCRIBE", "kim", sent_by_other)
+            peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:dnd/>" in r.body)
+        peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:available/>" in r.body)
+        responsible.start()
+        cluster.wait_well()
+
+
+@case
 def phone_state_survives_failures():
     """Only the trunk carries state here."""
     cluster, remote = site()
