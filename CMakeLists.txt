@@ -32,10 +32,10 @@ endfunction()
 
 add_floor(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
-          PkgConfig::JANSSON PkgConfig::CJOSE PkgConfig::SOFIA)
+          PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_floor(cluster replication PkgConfig::CURL)
-add_floor(admin cluster PkgConfig::YAML PkgConfig::LDAP)
+add_floor(admin cluster PkgConfig::LDAP)
 add_floor(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 

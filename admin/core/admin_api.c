@@ -141,3 +141,15 @@ const char *admin_api_account(struct rpc_call *call, const char *text)
                   "presencectl user list", "there is no user %s", name);
     return NULL;
 }
+
+struct span admin_api_page_start(struct rpc_call *call, const char *token, const char *prefix)
+{
+    const size_t size = strlen(prefix);
+    if (token[0] || size == 0)
+        return span_text(token);
+    char *key = arena_zeroed(&call->arena, size + 2);
+    memcpy(key, prefix, size + 1);
+    key[size - 1]--;
+    key[size] = '\xff'; /* above every byte of UTF-8 */
+    return span_of(key, size + 1);
+}

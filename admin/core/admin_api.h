@@ -76,3 +76,7 @@ const char *admin_api_user_of(const struct statedb_view *view, struct arena *are
 /* The same within one domain, whether or not the cluster serves it. */
 const char *admin_api_user_in(struct arena *arena, const char *domain, const char *text,
                               const char **ret_wrong);
+
+/* The key after which a page of a list begins: the page token, or for the first page the last
+ * key that can precede the prefix. Empty: the list's start. In the call's arena. */
+struct span admin_api_page_start(struct rpc_call *call, const char *token, const char *prefix);

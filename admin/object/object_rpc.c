@@ -2,6 +2,7 @@
 #include "admin/object/object_rpc.h"
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "admin/admin_module.h"
 #include "admin/core/admin_api.h"
@@ -111,6 +112,7 @@ static void object_call_get(struct rpc_call *call, const ProtobufCMessage *reque
 }
 
 struct object_page {
+    const char *key_field, *prefix;
     struct rpc_call *call;
     void **objects;
     size_t count, max, size;
@@ -121,6 +123,10 @@ static bool object_page_add(const void *object, void *arg)
 {
     struct object_page *page = arg;
 
+    const int order = strncasecmp(object_value_text(object, page->key_field, 0, NULL),
+                                  page->prefix, strlen(page->prefix));
+    if (order != 0)
+        return order < 0;
     page->has_more = page->count == page->max || page->size > OBJECT_PAGE_BYTES;
     if (page->has_more)
         return false;
@@ -136,13 +142,17 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
     const struct object_kind *kind = call->method->data;
     const char *key_field = admin_module_hooks(kind)->key_field;
     const size_t wished = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
-    struct object_page page = {.call = call,
+    struct object_page page = {.key_field = key_field ? key_field : "name",
+                               .prefix =
+                                   object_rules_fold(span_text(ask->prefix), &call->arena),
+                               .call = call,
                                .max = wished < OBJECT_PAGE_MAX ? wished : OBJECT_PAGE_MAX};
 
     if (!admin_api_has_directory(call))
         return;
     page.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc = object_edit_list(object_call_view(call), kind, span_text(ask->page_token),
+    const int rc = object_edit_list(object_call_view(call), kind,
+                                    admin_api_page_start(call, ask->page_token, page.prefix),
                                     object_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -153,8 +163,8 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
     memcpy(object_value_at(list, "objects"), &page.objects, sizeof(page.objects));
     *object_value_count_at(list, "objects") = page.count;
     if (page.has_more)
-        *(char **)object_value_at(list, "next_page_token") = *(char **)object_value_at(
-            page.objects[page.count - 1], key_field ? key_field : "name");
+        *(char **)object_value_at(list, "next_page_token") =
+            *(char **)object_value_at(page.objects[page.count - 1], page.key_field);
     rpc_call_finish(call, list);
 }
 

@@ -104,6 +104,9 @@ static void setting_answer(struct rpc_call *call, const struct settings_key *key
     rpc_call_finish(call, &setting_make(call, key, &values)->base);
 }
 
+static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
+                            const char *value);
+
 void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__GetSettingRequest *ask = (const void *)request;
@@ -112,8 +115,16 @@ void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     const struct settings_key *key = setting_find(call, ask->name);
-    if (key)
+    struct cluster_settings values;
+    if (key && !ask->candidate[0]) {
         setting_answer(call, key);
+    } else if (key && setting_accepts(call, key, ask->candidate)) {
+        CLEANUP(strbuf_done) struct strbuf why = {0};
+        settings_reset(&cluster_settings_table, &values);
+        (void)settings_set(&cluster_settings_table, &values, span_text(key->name),
+                           span_text(ask->candidate), &why);
+        rpc_call_finish(call, &setting_make(call, key, &values)->base);
+    }
 }
 
 void admin_setting_apply_log(const struct admin_api *api)
@@ -224,6 +235,20 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
     return true;
 }
 
+/* Fails the call if not. The empty value restores the default. */
+static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
+                            const char *value)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (!value[0] || (settings_check(&cluster_settings_table, span_text(key->name),
+                                     span_text(value), &why) == 0 &&
+                      setting_is_meant(key, value, &why)))
+        return true;
+    rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl setting list -o wide", "%s",
+                  why.data ? why.data : "the value is not allowed");
+    return false;
+}
+
 void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__SetSettingRequest *ask = (const void *)request;
@@ -232,16 +257,8 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     const struct settings_key *key = setting_find(call, ask->name);
-    if (!key)
+    if (!key || !setting_accepts(call, key, ask->value))
         return;
-    CLEANUP(strbuf_done) struct strbuf why = {0};
-    if (ask->value[0] && (settings_check(&cluster_settings_table, span_text(ask->name),
-                                         span_text(ask->value), &why) < 0 ||
-                          !setting_is_meant(key, ask->value, &why))) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl setting list -o wide",
-                      "%s", why.data ? why.data : "the value is not allowed");
-        return;
-    }
     call->user = (void *)(uintptr_t)key;
     Store__SettingSet body = STORE__SETTING_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;

@@ -12,6 +12,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -84,6 +85,7 @@ void admin_users_get(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 struct user_page {
+    struct span prefix;
     struct arena *arena;
     bool is_disabled; /* only these are wished */
     struct span last; /* the last that was looked at */
@@ -95,6 +97,8 @@ struct user_page {
 static bool user_page_add(struct span name, const Store__UserRow *row, void *arg)
 {
     struct user_page *page = arg;
+    if (!span_has_prefix(name, page->prefix))
+        return false;
     if (page->seen++ == page->max) {
         page->has_more = true;
         return false;
@@ -112,13 +116,16 @@ void admin_users_list(struct rpc_call *call, const ProtobufCMessage *request)
     if (!admin_api_has_people(call))
         return;
     const size_t wished = ask->page_size ? ask->page_size : PAGE_SIZE_STANDARD;
-    struct user_page page = {.arena = &call->arena,
+    const char *prefix = object_rules_fold(span_text(ask->prefix), &call->arena);
+    struct user_page page = {.prefix = span_text(prefix),
+                             .arena = &call->arena,
                              .is_disabled = ask->is_disabled,
                              .max = wished < PAGE_SIZE_MAX ? wished : PAGE_SIZE_MAX};
     page.users = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const struct span after = ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE;
-    const int rc = read_users(replica_view(admin_api_of(call)->replica), after, page.max + 1,
-                              user_page_add, &page);
+    const struct span after = admin_api_page_start(call, ask->page_token, prefix);
+    const int rc =
+        read_users(replica_view(admin_api_of(call)->replica), after.size ? after : SPAN_NONE,
+                   page.max + 1, user_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;

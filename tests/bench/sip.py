@@ -64,7 +64,7 @@ def presenced(nodes, users):
         listing = node.folder / "users.xml"
         listing.write_text(f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>" + "".join(
             f"<user name='u{n}'/>" for n in range(users + 1)) + "</host></server-data>")
-        node.ctl("user", "import", listing)
+        node.ctl("user", "import", listing, "--format", "xep0227")
         node.ctl("acl", "add", SOURCE)
         node.ctl("setting", "set", "presence.show_offline_phones", "true")
         node.ctl("setting", "set", "roster.auto_accept", "true")

@@ -220,7 +220,7 @@ const char *cli_command_flag(const struct cli_command *command, const char *name
 /* Returns -1 to go on, or an exit code. */
 static int option_add(struct cli_command *command, struct arguments *a, const char *argument)
 {
-    int rc = option_of_verb(command, a, argument);
+    int rc = option_of_verb(command, a, strcmp(argument, "-f") == 0 ? "--file" : argument);
     if (rc == 0)
         rc = option_flag(command, argument) ? 1 : option_with_value(command, a, argument);
     /* Only its name: the value may be a secret put in the wrong place. */
@@ -326,7 +326,7 @@ static void command_defaults(struct cli_command *command)
 int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs, size_t count,
                       int argc, char **argv)
 {
-    *command = (struct cli_command){0};
+    *command = (struct cli_command){.all_verbs = {verbs, count}};
     command_defaults(command);
     struct arguments a = {.argv = argv, .count = argc, .next = 1};
     const char *noun = NULL;

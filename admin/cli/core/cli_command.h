@@ -27,9 +27,15 @@ struct cli_given {
     const char *value; /* "true" for an option without one */
 };
 
+struct cli_verb_table {
+    const struct cli_verb *verbs;
+    size_t count;
+};
+
 /* The parsed command line. Strings point into argv and the environment. */
 struct cli_command {
     const struct cli_verb *verb;
+    struct cli_verb_table all_verbs;
     const char *args[CLI_ARGS_MAX]; /* after the verb */
     size_t arg_count;
     enum cli_format format;
@@ -75,11 +81,6 @@ struct cli_verb {
     const void *data;
     /* Alternative to flags for a computed list, allocated in the arena. */
     const struct cli_flag *(*make_flags)(struct arena *arena);
-};
-
-struct cli_verb_table {
-    const struct cli_verb *verbs;
-    size_t count;
 };
 
 #define CLI_VERBS(array)                                                                       \

@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/config/cli_change.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/object/object_rules.h"
+
+enum {
+    CLI_CHANGE_SECRETS = OBJECT_SECRET | OBJECT_PASSWORD,
+    CLI_CHANGE_REFERENCE_MAX = 256 * 1024,
+};
+
+void cli_change_report(struct cli_change *c, const char *format, ...)
+{
+    va_list arguments;
+    c->count++;
+    if (c->is_quiet)
+        return;
+    va_start(arguments, format);
+    (void)vprintf(format, arguments);
+    va_end(arguments);
+    (void)putchar('\n');
+}
+
+const char *cli_change_noun(const struct config_file_item *item)
+{
+    if (item->kind)
+        return item->kind->noun;
+    return item->group ? "group" : "setting";
+}
+
+static bool cli_change_refuse(struct cli_change *c, const char *text, const char *more)
+{
+    cli_client_reply_done(&c->reply);
+    c->reply.status = RPC_STATUS_INVALID_ARGUMENT;
+    strbuf_printf(&c->reply.message, "%s%s", text, more);
+    return false;
+}
+
+static bool cli_change_call(struct cli_change *c, const char *service, const char *method,
+                            const void *request, const ProtobufCMessageDescriptor *type)
+{
+    return c->is_dry ||
+           cli_config_call(c->command, service, method, request, type, c->arena, &c->reply);
+}
+
+/* ---- References ------------------------------------------------------------------------- */
+
+int cli_change_read_file(const char *path, size_t size_max, struct strbuf *out)
+{
+    const bool is_input = strcmp(path, "-") == 0;
+    FILE *file = is_input ? stdin : fopen(path, "re");
+    if (!file)
+        return errno;
+    for (int byte = 0; out->size <= size_max && (byte = getc(file)) != EOF;)
+        strbuf_add_byte(out, (char)byte);
+    const int failure = ferror(file) ? errno : 0;
+    if (!is_input)
+        (void)fclose(file);
+    return out->size > size_max ? EFBIG : failure;
+}
+
+const char *cli_change_path(const struct cli_change *c, const char *path)
+{
+    CLEANUP(strbuf_done) struct strbuf whole = {0};
+    if (!path || path[0] == '/')
+        return path;
+    strbuf_printf(&whole, "%s%s", c->folder, path);
+    return arena_text(c->arena, strbuf_span(&whole));
+}
+
+/* Sets *ret_text, to NULL if an optional one is missing. Only a multi-line field gets more than
+ * the first line. */
+static bool cli_change_resolve(struct cli_change *c, const struct config_file_reference *r,
+                               char **ret_text)
+{
+    CLEANUP(strbuf_wipe) struct strbuf text = {0};
+    CLEANUP(strbuf_done) struct strbuf cause = {0};
+    const char *variable = r->variable ? getenv(r->variable) : NULL;
+    int failure = r->variable && !variable ? ENOENT : 0;
+    *ret_text = NULL;
+    if (r->file)
+        failure =
+            cli_change_read_file(cli_change_path(c, r->file), CLI_CHANGE_REFERENCE_MAX, &text);
+    else if (variable)
+        strbuf_add_text(&text, variable);
+    if (failure == ENOENT && r->is_optional)
+        return true;
+    if (r->file)
+        strbuf_printf(&cause, "cannot read %s: ", cli_change_path(c, r->file));
+    else
+        strbuf_printf(&cause, "the environment variable %s ", r->variable);
+    if (failure)
+        return cli_change_refuse(c, cause.data, r->file ? strerror(failure) : "is not set");
+    const struct span all = strbuf_span(&text);
+    const bool is_multiline = r->field && (r->field->flags & OBJECT_FILE);
+    char *out = *ret_text = arena_zeroed(c->arena, all.size + 1);
+    for (size_t i = span_has_prefix(all, SPAN("\xef\xbb\xbf")) ? 3 : 0;
+         i < all.size && (is_multiline || all.ptr[i] != '\n'); i++)
+        if (all.ptr[i] != '\r')
+            *out++ = all.ptr[i];
+    if (memchr(all.ptr, '\0', all.size))
+        return cli_change_refuse(c, cause.data, "it is not UTF-8 text");
+    return **ret_text || cli_change_refuse(c, cause.data, r->file ? "it is empty" : "is empty");
+}
+
+/* ---- Settings and groups ---------------------------------------------------------------- */
+
+static bool cli_change_setting(struct cli_change *c, const struct config_file_item *item)
+{
+    const ProtobufCMessageDescriptor *type = &presenced__admin__v1__setting__descriptor;
+    Presenced__Admin__V1__GetSettingRequest get =
+        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    Presenced__Admin__V1__SetSettingRequest set =
+        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    get.name = set.name = item->name;
+    const Presenced__Admin__V1__Setting *now =
+        cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena, &c->reply);
+    if (!now && (c->reply.status != RPC_STATUS_NOT_FOUND || item->value)) /* a new component */
+        return false;
+    if (!item->value && now && strcmp(now->value, "(secret)") == 0 && !c->sets_secrets)
+        return true;
+    set.value = item->value;
+    if (!item->value && !cli_change_resolve(c, item->references, &set.value))
+        return false;
+    if (!set.value)
+        return true;
+    get.candidate = set.value;
+    const Presenced__Admin__V1__Setting *then =
+        now ? cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena,
+                              &c->reply)
+            : NULL;
+    if (now && !then)
+        return false;
+    const bool is_secret = !then || strcmp(then->value, "(secret)") == 0;
+    const char *value = is_secret ? "(secret)" : then->value;
+    if (is_secret && item->value)
+        return cli_change_refuse(c, "it is a secret: use {file: PATH} or {env: NAME}", "");
+    if (!set.value[0] ? now && !now->is_set : !is_secret && strcmp(now->value, value) == 0)
+        return true;
+    if (!cli_change_call(c, "SettingService", "Set", &set, type))
+        return false;
+    cli_change_report(c, "~ setting %s: %s -> %s", item->name, now ? now->value : "",
+                      set.value[0] || !now ? value : now->standard);
+    return true;
+}
+
+static bool cli_change_is_same_group(const Presenced__Admin__V1__GroupRequest *wanted,
+                                     const Presenced__Admin__V1__GroupRequest *now)
+{
+    return (!wanted->n_nodes || object_value_equal(wanted, now, "nodes")) &&
+           (!wanted->mode || wanted->mode == now->mode) &&
+           (!wanted->ha || wanted->ha == now->ha) &&
+           (!wanted->fallback_seconds || wanted->fallback_seconds == now->fallback_seconds);
+}
+
+static bool cli_change_group(struct cli_change *c, const struct config_file_item *item)
+{
+    struct config_file_section groups = {0};
+    if (!c->is_empty && cli_config_read_groups(c->command, c->arena, &groups) != CLI_EXIT_OK)
+        return cli_change_refuse(c, "the groups cannot be read", "");
+    const struct config_file_item *now = groups.items;
+    while (now && strcmp(now->name, item->name) != 0)
+        now = now->next;
+    if (now && cli_change_is_same_group(item->group, now->group))
+        return true;
+    if (!cli_change_call(c, "GroupService", now ? "Change" : "Create", item->group,
+                         &presenced__admin__v1__group__descriptor))
+        return false;
+    cli_change_report(c, "%c group %s", now ? '~' : '+', item->name);
+    return true;
+}
+
+/* ---- Objects ---------------------------------------------------------------------------- */
+
+struct cli_change_object {
+    const struct object_kind *kind;
+    const void *now; /* NULL: it is new */
+    void *wanted;
+    char **fields; /* to send */
+    size_t count;
+    struct strbuf details;
+};
+
+static void cli_change_add_values(struct cli_change *c, struct strbuf *out, const void *object,
+                                  const char *field)
+{
+    for (size_t i = 0; i < object_value_count(object, field); i++)
+        strbuf_printf(out, "%s%s", i ? ", " : "",
+                      object_value_text(object, field, i, c->arena));
+    if (object_value_count(object, field) == 0 ||
+        !*object_value_text(object, field, 0, c->arena))
+        strbuf_add_text(out, "(none)");
+}
+
+/* Keeps the fields that differ. Those that the server does not return count only at creation.
+ */
+static void cli_change_compare(struct cli_change *c, struct cli_change_object *o)
+{
+    const size_t count = o->count;
+    o->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        char *name = o->fields[i];
+        const unsigned flags = object_kind_field(o->kind, span_text(name))->flags;
+        if (!(flags & CLI_CHANGE_SECRETS) &&
+            ((flags & OBJECT_INPUT_ONLY) || object_value_equal(o->wanted, o->now, name)))
+            continue;
+        o->fields[o->count++] = name;
+        strbuf_printf(&o->details, "\n    %s: ", name);
+        if (flags & (CLI_CHANGE_SECRETS | OBJECT_FILE)) {
+            strbuf_add_text(&o->details, "replaced");
+            continue;
+        }
+        cli_change_add_values(c, &o->details, o->now, name);
+        strbuf_add_text(&o->details, " -> ");
+        cli_change_add_values(c, &o->details, o->wanted, name);
+    }
+}
+
+static bool cli_change_build(struct cli_change *c, const struct config_file_item *item,
+                             struct cli_change_object *o)
+{
+    const struct object_kind *kind = item->kind;
+    struct object_error error;
+    o->wanted =
+        o->now ? object_value_clone(o->now, c->arena) : object_rules_new(kind, c->arena);
+    o->fields =
+        arena_zeroed(c->arena, (item->field_count + 2 * kind->field_count) * sizeof(char *));
+    *object_value_name(o->wanted) = o->now ? *object_value_name(o->now) : item->name;
+    for (size_t i = 0; o->now && i < kind->field_count; i++) /* stored, but not returned */
+        if ((kind->fields[i].flags & OBJECT_SECRET) &&
+            (kind->fields[i].flags & OBJECT_REQUIRED))
+            (void)object_value_parse(o->wanted, kind->fields[i].name, SPAN("-"), c->arena,
+                                     &error);
+    for (size_t i = 0; i < item->field_count; i++)
+        object_value_copy(o->wanted, item->object, o->fields[o->count++] = item->fields[i]);
+    for (const struct config_file_reference *r = item->references; r; r = r->next) {
+        const bool is_secret = r->field->flags & CLI_CHANGE_SECRETS;
+        char *text = NULL;
+        if (is_secret && o->now && !c->sets_secrets)
+            continue;
+        if (!cli_change_resolve(c, r, &text))
+            return false;
+        if (!text && !o->now)
+            strbuf_printf(&o->details, "\n    without %s", r->field->name);
+        if (!text)
+            continue;
+        object_value_clear(o->wanted, r->field->name);
+        if (!object_value_parse(o->wanted, r->field->name, span_text(text), c->arena, &error))
+            return cli_change_refuse(c, error.text, "");
+        o->fields[o->count++] = arena_text(c->arena, span_text(r->field->name));
+    }
+    return object_rules_check(kind, o->wanted, c->arena, &error) ||
+           cli_change_refuse(c, error.text, "");
+}
+
+static bool cli_change_send(struct cli_change *c, const struct config_file_item *item,
+                            struct cli_change_object *o)
+{
+    const struct object_kind *kind = item->kind;
+    void *request = object_value_new(kind->request, c->arena);
+    if (!cli_change_build(c, item, o))
+        return false;
+    if (o->now)
+        cli_change_compare(c, o);
+    if (o->now && o->count == 0)
+        return true;
+    *object_value_name(request) = item->name;
+    *object_value_version(o->wanted) = 0; /* background work changes some objects */
+    memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
+    *(char ***)object_value_at(request, "fields") = o->fields;
+    *object_value_count_at(request, "fields") = o->count;
+    if (!cli_change_call(c, kind->service, o->now ? "Update" : "Create", request, kind->type))
+        return false;
+    cli_change_report(c, "%c %s%s%s%s", o->now ? '~' : '+', kind->noun, kind->list ? " " : "",
+                      kind->list ? item->name : "", strbuf_span(&o->details).ptr);
+    return true;
+}
+
+bool cli_change_item(struct cli_change *c, struct config_file_item *item)
+{
+    const struct object_kind *kind = item->kind;
+    Presenced__Admin__V1__ObjectRequest get = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    struct cli_change_object o = {.kind = kind};
+    if (!kind)
+        return item->group ? cli_change_group(c, item) : cli_change_setting(c, item);
+    get.name = item->name;
+    if (!c->is_empty)
+        o.now = cli_config_call(c->command, kind->service, "Get", &get, kind->type, c->arena,
+                                &c->reply);
+    if (!c->is_empty && !o.now && c->reply.status != RPC_STATUS_NOT_FOUND)
+        return false;
+    const bool is_done = cli_change_send(c, item, &o);
+    strbuf_done(&o.details);
+    return is_done;
+}
+
+bool cli_change_remove(struct cli_change *c, const struct config_file_item *item)
+{
+    /* The first field of each of these requests is the name. A setting without a value is
+     * reset. */
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    bool is_done = false;
+    request.name = item->name;
+    if (item->kind)
+        is_done = cli_change_call(c, item->kind->service, "Delete", &request, item->kind->type);
+    else if (item->group)
+        is_done = cli_change_call(c, "GroupService", "Remove", &request,
+                                  &presenced__admin__v1__remove_group_response__descriptor);
+    else
+        is_done = cli_change_call(c, "SettingService", "Set", &request,
+                                  &presenced__admin__v1__setting__descriptor);
+    if (is_done)
+        cli_change_report(c, "- %s %s", cli_change_noun(item), item->name);
+    return is_done;
+}

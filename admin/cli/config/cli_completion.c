@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/config/cli_completion.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CLI_COMPLETION_GENERAL                                                                 \
+    "--output --socket --node --cert --key --ca --timeout --consistent --help"
+
+/* Prints " --name" for the options in the usage line and in the table. */
+static void cli_completion_options(const struct cli_verb *verb)
+{
+    for (const char *at = strstr(verb->usage, "--"); at; at = strstr(at + 2, "--"))
+        (void)printf(" %.*s", (int)strspn(at, "-abcdefghijklmnopqrstuvwxyz"), at);
+    for (const struct cli_flag *flag = verb->flags; flag && flag->name; flag++)
+        (void)printf(" --%s", flag->name);
+}
+
+/* The verbs of a noun are adjacent. */
+static bool cli_completion_is_first(const struct cli_verb_table *t, size_t i)
+{
+    return i == 0 || strcmp(t->verbs[i].noun, t->verbs[i - 1].noun) != 0;
+}
+
+static void cli_completion_words(const struct cli_verb_table *t, const char *noun)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (noun ? strcmp(t->verbs[i].noun, noun) == 0 : cli_completion_is_first(t, i))
+            (void)printf(" %s", noun ? t->verbs[i].word : t->verbs[i].noun);
+}
+
+static void cli_completion_bash(const struct cli_verb_table *t)
+{
+    (void)fputs("_presencectl() {\n"
+                "    local word=${COMP_WORDS[COMP_CWORD]} words='' verb='' i\n"
+                "    for ((i = 1; i < COMP_CWORD; i++)); do\n"
+                "        case ${COMP_WORDS[i]} in\n"
+                "        -o | --output | --socket | --node | --cert | --key | --ca | "
+                "--timeout) ((i++)) ;;\n"
+                "        -*) ;;\n"
+                "        *) verb+=\"${COMP_WORDS[i]} \" ;;\n"
+                "        esac\n"
+                "    done\n"
+                "    case $verb in\n"
+                "    '') words='",
+                stdout);
+    cli_completion_words(t, NULL);
+    (void)puts("' ;;");
+    for (size_t i = 0; i < t->count; i++) {
+        const struct cli_verb *v = &t->verbs[i];
+        if (v->word[0] && cli_completion_is_first(t, i)) {
+            (void)printf("    '%s ') words='", v->noun);
+            cli_completion_words(t, v->noun);
+            (void)puts("' ;;");
+        }
+        (void)printf("    '%s %s%s'*) [[ $word != -* ]] || words='", v->noun, v->word,
+                     v->word[0] ? " " : "");
+        cli_completion_options(v);
+        (void)puts("' ;;");
+    }
+    (void)puts("    esac\n"
+               "    [[ $word != -* ]] || words+=' " CLI_COMPLETION_GENERAL "'\n"
+               "    case ${COMP_WORDS[COMP_CWORD - 1]} in\n"
+               "    -o | --output) words='table wide json yaml' ;;\n"
+               "    --socket | --node | --cert | --key | --ca | --timeout) words='' ;;\n"
+               "    esac\n"
+               "    # shellcheck disable=SC2207  # zsh has no mapfile\n"
+               "    COMPREPLY=($(compgen -W \"$words\" -- \"$word\"))\n"
+               "}\n"
+               "complete -o default -F _presencectl presencectl");
+}
+
+static void cli_completion_fish(const struct cli_verb_table *t)
+{
+    (void)fputs("complete -c presencectl -f -n __fish_use_subcommand -a '", stdout);
+    cli_completion_words(t, NULL);
+    (void)puts("'");
+    for (size_t i = 0; i < t->count; i++) {
+        const struct cli_verb *v = &t->verbs[i];
+        if (v->word[0] && cli_completion_is_first(t, i)) {
+            (void)printf(
+                "complete -c presencectl -f -n 'commandline -opc | string join \" \" | "
+                "string match -q \"* %s\"' -a '",
+                v->noun);
+            cli_completion_words(t, v->noun);
+            (void)puts("'");
+        }
+        (void)printf("complete -c presencectl -n 'commandline -pc | string match -q \"* %s "
+                     "%s*-*\"' -a '",
+                     v->noun, v->word);
+        cli_completion_options(v);
+        (void)puts(" " CLI_COMPLETION_GENERAL "'");
+    }
+}
+
+static int cli_completion_run(struct cli_command *command)
+{
+    const char *shell = command->args[0];
+    if (strcmp(shell, "fish") == 0) {
+        cli_completion_fish(&command->all_verbs);
+    } else if (strcmp(shell, "bash") == 0 || strcmp(shell, "zsh") == 0) {
+        (void)fputs(shell[0] == 'z' ? "autoload -U +X bashcompinit && bashcompinit\n" : "",
+                    stdout);
+        cli_completion_bash(&command->all_verbs);
+    } else {
+        cli_output_error(NULL, "the shell must be bash, zsh or fish");
+        return CLI_EXIT_USAGE;
+    }
+    return CLI_EXIT_OK;
+}
+
+static const struct cli_verb cli_completion_verb_rows[] = {
+    {"completion", "", "bash|zsh|fish", "Print a script that completes commands and options.",
+     CLI_OPTION_OFFLINE, 1, 1, .run = cli_completion_run},
+};
+
+const struct cli_verb_table cli_completion_verbs = CLI_VERBS(cli_completion_verb_rows);

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/config/cli_config.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "admin/cli/config/cli_apply.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "proto/config/config_writer.h"
+#include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
+
+void *cli_config_call(struct cli_command *command, const char *service, const char *method,
+                      const void *request, const ProtobufCMessageDescriptor *type,
+                      struct arena *arena, struct cli_reply *ret_reply)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0}, bytes = {0};
+    ProtobufCMessage *copy = NULL;
+    cli_client_reply_done(ret_reply);
+    strbuf_printf(&path, "/presenced.admin.v1.%s/%s", service, method);
+    cli_client_call(command->client, path.data, request, type, ret_reply);
+    if (ret_reply->status != RPC_STATUS_OK)
+        return NULL;
+    rpc_message_pack(ret_reply->answer, &bytes);
+    if (rpc_message_unpack(type, strbuf_span(&bytes), arena, &copy) == 0)
+        return copy;
+    ret_reply->status = RPC_STATUS_INTERNAL;
+    strbuf_add_text(&ret_reply->message, "the node's answer is malformed or too large");
+    return NULL;
+}
+
+int cli_config_fail(const char *context, const struct cli_reply *reply)
+{
+    cli_output_error(reply->hint.data, "%s: %s", context, strbuf_span(&reply->message).ptr);
+    return reply->status == RPC_STATUS_UNAVAILABLE ||
+                   reply->status == RPC_STATUS_DEADLINE_EXCEEDED
+               ? CLI_EXIT_UNREACHABLE
+               : CLI_EXIT_REFUSED;
+}
+
+bool cli_config_is_exported(const struct object_kind *kind)
+{
+    return kind->noun && strcmp(kind->noun, "enduser") != 0;
+}
+
+/* ---- Reading a cluster ------------------------------------------------------------------ */
+
+static struct config_file_item *cli_config_append(struct config_file_item ***last, char *name,
+                                                  struct arena *arena)
+{
+    struct config_file_item *item = **last = arena_zeroed(arena, sizeof(*item));
+    *last = &item->next;
+    item->name = name;
+    return item;
+}
+
+/* The variable is PRESENCED_ and the words, in capitals. */
+static void cli_config_add_secret(struct config_file_item *item,
+                                  const struct object_field *field, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    struct config_file_reference *reference = arena_zeroed(arena, sizeof(*reference));
+    if (!field)
+        strbuf_printf(&name, "PRESENCED_%s", item->name);
+    else
+        strbuf_printf(&name, "PRESENCED_%s%s%s_%s", item->kind->noun,
+                      item->kind->list ? "_" : "", item->kind->list ? item->name : "",
+                      field->name);
+    for (char *c = name.data; *c; c++)
+        *c = isalnum((unsigned char)*c) ? (char)toupper((unsigned char)*c) : '_';
+    *reference = (struct config_file_reference){
+        .next = item->references,
+        .field = field,
+        .variable = arena_text(arena, strbuf_span(&name)),
+        .is_optional = field && !(field->flags & OBJECT_REQUIRED)};
+    item->references = reference;
+}
+
+int cli_config_read_settings(struct cli_command *command, struct arena *arena,
+                             struct config_file_section *ret_section)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Presenced__Admin__V1__ListSettingsResponse *all = cli_config_call(
+        command, "SettingService", "List",
+        object_value_new(&presenced__admin__v1__list_settings_request__descriptor, arena),
+        &presenced__admin__v1__list_settings_response__descriptor, arena, &reply);
+    struct config_file_item **last = &ret_section->items;
+    *ret_section = (struct config_file_section){.name = "settings"};
+    for (size_t i = 0; all && i < all->n_settings; i++) {
+        const Presenced__Admin__V1__Setting *setting = all->settings[i];
+        struct config_file_item *item =
+            setting->is_set ? cli_config_append(&last, setting->name, arena) : NULL;
+        if (item && strcmp(setting->value, "(secret)") == 0)
+            cli_config_add_secret(item, NULL, arena);
+        else if (item)
+            item->value = setting->value;
+    }
+    return all ? CLI_EXIT_OK : cli_config_fail("settings", &reply);
+}
+
+int cli_config_read_groups(struct cli_command *command, struct arena *arena,
+                           struct config_file_section *ret_section)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    const Presenced__Admin__V1__ListGroupsResponse *all = cli_config_call(
+        command, "GroupService", "List",
+        object_value_new(&presenced__admin__v1__list_groups_request__descriptor, arena),
+        &presenced__admin__v1__list_groups_response__descriptor, arena, &reply);
+    struct config_file_item **last = &ret_section->items;
+    *ret_section = (struct config_file_section){.name = "groups"};
+    for (size_t i = 0; all && i < all->n_groups; i++) {
+        const Presenced__Admin__V1__Group *from = all->groups[i];
+        Presenced__Admin__V1__GroupRequest *to =
+            cli_config_append(&last, from->name, arena)->group =
+                object_value_new(&presenced__admin__v1__group_request__descriptor, arena);
+        to->name = from->name;
+        to->nodes = arena_zeroed(arena, from->n_nodes * sizeof(char *));
+        for (; to->n_nodes < from->n_nodes; to->n_nodes++)
+            to->nodes[to->n_nodes] = from->nodes[to->n_nodes]->name;
+        to->mode = from->mode;
+        to->ha = from->is_ha ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
+                             : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+        to->fallback_seconds = from->fallback_seconds;
+    }
+    return all ? CLI_EXIT_OK : cli_config_fail("groups", &reply);
+}
+
+/* Names the fields that differ from their defaults. */
+static void cli_config_describe(struct config_file_item *item, const struct object_kind *kind,
+                                void *object, struct arena *arena)
+{
+    const void *standard = object_rules_new(kind, arena);
+    item->kind = kind;
+    item->object = object;
+    item->fields = arena_zeroed(arena, kind->field_count * sizeof(char *));
+    for (size_t i = 0; i < kind->field_count; i++) {
+        const struct object_field *field = &kind->fields[i];
+        if ((field->flags & (OBJECT_READ_ONLY | OBJECT_INPUT_ONLY)) ||
+            !strcmp(field->name, "name"))
+            continue;
+        if (field->flags & (OBJECT_SECRET | OBJECT_PASSWORD))
+            cli_config_add_secret(item, field, arena);
+        else if (!object_value_equal(object, standard, field->name))
+            item->fields[item->field_count++] = arena_text(arena, span_text(field->name));
+    }
+}
+
+int cli_config_read_kind(struct cli_command *command, const struct object_kind *kind,
+                         struct arena *arena, struct config_file_section *ret_section)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT; /* when empty, also an ObjectRequest
+                                                           */
+    struct config_file_item **last = &ret_section->items;
+    *ret_section = (struct config_file_section){.name = kind->noun, .kind = kind};
+    do {
+        void *page =
+            cli_config_call(command, kind->service, kind->list ? "List" : "Get", &request,
+                            kind->list ? kind->list : kind->type, arena, &reply);
+        if (!page)
+            return cli_config_fail(kind->noun, &reply);
+        void **objects = kind->list ? *(void ***)object_value_at(page, "objects") : &page;
+        for (size_t i = 0; i < (kind->list ? object_value_count(page, "objects") : 1); i++)
+            cli_config_describe(cli_config_append(&last, *object_value_name(objects[i]), arena),
+                                kind, objects[i], arena);
+        if (kind->list)
+            request.page_token = *(char **)object_value_at(page, "next_page_token");
+    } while (request.page_token[0]);
+    return CLI_EXIT_OK;
+}
+
+/* ---- Verbs ------------------------------------------------------------------------------ */
+
+static int cli_config_export(struct cli_command *command)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    struct config_file_section settings, groups, **last = &groups.next;
+    const Presenced__Admin__V1__ClusterStatus *status = cli_config_call(
+        command, "ClusterService", "GetStatus",
+        object_value_new(&presenced__admin__v1__get_cluster_status_request__descriptor, &arena),
+        &presenced__admin__v1__cluster_status__descriptor, &arena, &reply);
+    if (!status)
+        return cli_config_fail("cluster", &reply);
+    int exit_code = cli_config_read_settings(command, &arena, &settings);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_config_read_groups(command, &arena, &groups);
+    for (size_t n = 0; exit_code == CLI_EXIT_OK && object_kind_at(n); n++) {
+        const struct object_kind *kind = object_kind_at(n);
+        struct config_file_section *section = arena_zeroed(&arena, sizeof(*section));
+        if (cli_config_is_exported(kind))
+            exit_code = cli_config_read_kind(command, kind, &arena, section);
+        if (!section->items || (!kind->list && section->items->field_count == 0))
+            continue;
+        *last = section;
+        last = &section->next;
+    }
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    settings.next = &groups;
+    config_writer_cluster(
+        &(struct config_file_cluster){.domain = status->domain, .sections = &settings}, &text);
+    (void)fputs(text.data, stdout);
+    return CLI_EXIT_OK;
+}
+
+static const struct cli_flag cli_config_flags[] = {
+    {"file", "FILE", "The YAML file, or - for standard input. Also -f.", NULL},
+    {"prune", NULL, "Also remove what the file's sections do not list.", NULL},
+    {"secrets", NULL, "Also set the secrets of what exists already.", NULL},
+    {0},
+};
+
+static const struct cli_verb cli_config_verb_rows[] = {
+    {"config", "export", "", "Print the cluster's settings, groups and objects as YAML.",
+     .run = cli_config_export},
+    {"config", "diff", "-f FILE", "Show what `config apply` would change; exit 4 if anything.",
+     CLI_OPTION_OFFLINE, .run = cli_apply_run, .flags = cli_config_flags},
+    {"config", "apply", "-f FILE", "Change one or several clusters to match a YAML file.",
+     CLI_OPTION_OFFLINE, .run = cli_apply_run, .flags = cli_config_flags},
+};
+
+const struct cli_verb_table cli_config_verbs = CLI_VERBS(cli_config_verb_rows);

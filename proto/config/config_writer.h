@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes a cluster's document of the file that config_file.h reads. Pure. */
+#pragma once
+
+#include "proto/config/config_file.h"
+
+/* Appends it, beginning with "---". Of the connection it writes only the domain. */
+void config_writer_cluster(const struct config_file_cluster *cluster, struct strbuf *out);
