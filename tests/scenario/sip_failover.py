@@ -36,6 +36,8 @@ def cluster():
 
 def close():
     for one in shared:
+        for node in one.living():
+            node.begin_stop()
         one.close()
 
 

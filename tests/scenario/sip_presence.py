@@ -248,6 +248,15 @@ def unreachable_watcher_is_dropped():
 
 
 @case
+def silent_watcher_is_dropped():
+    alice, bob = agents("alice", "bob")
+    bob.status_for = lambda request: None
+    watching(bob, alice)
+    wait_for("Timer F", lambda: not records(server(), "subscriptions", bob.user), 120)
+    expect(metric(server(), 'sip_request_failures_total{cause="timeout"}') > 0)
+
+
+@case
 def cseq_crosses_reserved_blocks():
     alice, bob = agents("alice", "bob", transport="tcp")
     watch = watching(bob, alice)
