@@ -12,6 +12,7 @@ set(our_warnings
 
 include(deploy/cmake/libraries.cmake)
 include(deploy/cmake/protos.cmake)
+include(deploy/cmake/console.cmake)
 
 # One static library a floor. Each links the floor right below and so, through it,
 # all those further down; nothing links upwards. Paths in #include start here.
@@ -35,7 +36,7 @@ add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_floor(cluster replication PkgConfig::CURL)
-add_floor(admin cluster PkgConfig::LDAP)
+add_floor(admin cluster console_files PkgConfig::LDAP)
 add_floor(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/console/console_assets.h"
 #include "admin/core/admin_api.h"
 #include "admin/http/rest_call.h"
 #include "admin/http/rest_openapi.h"
@@ -91,7 +92,7 @@ static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
     else if (span_is(m->path, "/openapi.json"))
         rest_openapi_answer(x, conn->home->host->table, &conn->home->openapi);
     else
-        httpmsg_answer(x, 404, "text/plain", SPAN("not found\n"));
+        console_assets_answer(x);
 }
 
 static bool conn_is_grpc(const struct httpmsg *m)
