@@ -11,11 +11,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import events
 import occupant
+import sip_site
 from cases import case, expect, wait_for
 from peers import RelayedServer, add_peer, peer, peers_of, subscribe, wait_drained, wait_state
 from people import bare, bodies, chat, condition, fence, presence_of, presences, roster, state
 from provisioning import ctl_json, findings, get_xml, uds_url, web_session
 from server import DOMAIN, PASSWORD, Server
+from sip import pidf
 from wire import CLIENT, STREAM, Wire, show, signed_in
 
 TUNE = "http://jabber.org/protocol/tune"
@@ -209,6 +211,18 @@ def presence_is_sent_once_for_all_watchers():
         return items_sent(east) - before == 1
 
     wait_for("update that is one item", costs_one_item, 30)
+
+
+@case
+def phone_state_crosses():
+    alice, grace = contacts()
+    trunk = sip_site.trunk(pair()[0], name_of(alice))
+    busy = pidf(name_of(alice), activity="on-the-phone")
+    etag = trunk.publish(busy)["SIP-ETag"]
+    phone = grace.until(lambda e: "on the phone" in show(e).lower())
+    expect(phone.get("from").startswith(bare_of(alice) + "/"), show(phone))
+    trunk.publish(etag=etag, expires=0)
+    grace.until(lambda e: (e.get("from"), e.get("type")) == (phone.get("from"), "unavailable"))
 
 
 @case

@@ -30,7 +30,7 @@ void apply_homes_claim(struct apply *a, Store__PeerRow *peer,
 void apply_homes_domains(struct apply *a, const Store__PeerRow *peer,
                          const Peering__ClusterInfo *former);
 
-void apply_homes_receive(struct apply *a, uint64_t peer, const Peering__DirectoryPage *page);
+void apply_homes_receive(struct apply *a, uint64_t id, const Peering__DirectoryPage *page);
 
 /* Begins a full sync to the peer; and queues its next page. The caller stores the row. */
 void apply_homes_begin_scan(Store__PeerRow *peer);

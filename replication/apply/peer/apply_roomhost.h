@@ -24,5 +24,5 @@ void apply_roomhost_count(struct apply *a, const struct apply_roomrow *room,
 /* Passes on a feed row of a room, and the entry's room message. */
 void apply_roomhost_event(struct apply *a, const struct apply_roomrow *room,
                           Store__FeedRow__Kind kind, const Store__RoomEvent *event);
-void apply_roomhost_message(struct apply *a, struct span room, const Store__MessagePut *c,
+void apply_roomhost_message(struct apply *a, struct span name, const Store__MessagePut *c,
                             const Store__RoomMessage *about);
