@@ -2,6 +2,7 @@
 #include "admin/admin_module.h"
 
 #include "admin/admin_methods.h"
+#include "admin/console/event_stream.h"
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
 #include "admin/http/grpc_reflection.h"
@@ -16,9 +17,9 @@
 #include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
-    &directory_module, &job_module,       &ldapsync_module,
-    &oauth_module,     &telephony_module, &peer_module,
-    &sip_admin_module, &phone_module,     &grpc_reflection_module,
+    &directory_module,       &job_module,          &ldapsync_module,  &oauth_module,
+    &telephony_module,       &peer_module,         &sip_admin_module, &phone_module,
+    &grpc_reflection_module, &event_stream_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -171,6 +171,11 @@ static void rest_call_reset(struct http_exchange *x)
     rest_call_end(x, NULL, 0);
 }
 
+static size_t rest_call_queued(struct http_exchange *x)
+{
+    return httpmsg_queued(((struct rest_call *)x)->outer);
+}
+
 /* ---- Requests --------------------------------------------------------------------------- */
 
 bool rest_call_has_path(const struct httpmsg *m)
@@ -221,7 +226,8 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
     static const struct http_exchange_ops ops = {.head = rest_call_head,
                                                  .body = rest_call_body,
                                                  .end = rest_call_end,
-                                                 .reset = rest_call_reset};
+                                                 .reset = rest_call_reset,
+                                                 .queued = rest_call_queued};
     static const char *const passed[] = {"presenced-consistent", "last-event-id",
                                          "grpc-timeout"};
     const struct span accept = httpmsg_find(&x->request, "accept");

@@ -122,13 +122,13 @@ static int by_name(const void *a, const void *b)
     return strcmp(one->name, other->name);
 }
 
-void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
+static void status_collect_nodes(const struct admin_api *api, struct arena *arena,
+                                 struct admin_status_nodes *ret_nodes)
 {
-    const struct admin_api *api = admin_api_of(call);
     struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
     const size_t known_count = known ? known->count : 0;
     const bool is_joined = known && known->is_joined;
-    struct cluster_node *nodes = arena_zeroed(&call->arena, (known_count + 1) * sizeof(*nodes));
+    struct cluster_node *nodes = arena_zeroed(arena, (known_count + 1) * sizeof(*nodes));
     struct replica_status status;
     size_t self = known_count;
     replica_status(api->replica, &status);
@@ -151,6 +151,11 @@ void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_
                        "presencectl cluster init --domain DOMAIN, or: presencectl node join "
                        "ADDRESS --token TOKEN");
     qsort(nodes, ret_nodes->count, sizeof(*nodes), by_name);
+}
+
+void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
+{
+    status_collect_nodes(admin_api_of(call), &call->arena, ret_nodes);
 }
 
 /* ---- GetStatus -------------------------------------------------------------------------- */
@@ -195,15 +200,15 @@ static void status_fill_node(const struct cluster_node *from,
     node->clock_ahead_ms = from->clock_ahead_ms;
 }
 
-static void status_fill_words(struct rpc_call *call, const struct clusterhealth *health,
+static void status_fill_words(struct arena *arena, const struct clusterhealth *health,
                               Presenced__Admin__V1__ClusterStatus *answer)
 {
     answer->is_degraded = health->is_degraded;
     answer->reason = status_text(health->worst.text);
     answer->hint = status_text(health->worst.hint);
-    answer->notes = arena_zeroed(&call->arena, health->note_count * sizeof(void *));
+    answer->notes = arena_zeroed(arena, health->note_count * sizeof(void *));
     for (size_t i = 0; i < health->note_count; i++) {
-        Presenced__Admin__V1__ClusterNote *note = arena_zeroed(&call->arena, sizeof(*note));
+        Presenced__Admin__V1__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
         presenced__admin__v1__cluster_note__init(note);
         note->text = status_text(health->notes[i].text);
         note->hint = status_text(health->notes[i].hint);
@@ -211,14 +216,13 @@ static void status_fill_words(struct rpc_call *call, const struct clusterhealth 
     }
 }
 
-void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
+Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_api *api,
+                                                           struct arena *arena)
 {
-    (void)request;
-    const struct admin_api *api = admin_api_of(call);
     CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
-    struct clusterhealth *health = arena_zeroed(&call->arena, sizeof(*health));
-    admin_status_collect(call, &all);
+    struct clusterhealth *health = arena_zeroed(arena, sizeof(*health));
+    status_collect_nodes(api, arena, &all);
     /* One without data yet cannot know a leader, and says so of itself. */
     clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
                         health);
@@ -227,21 +231,31 @@ void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
     answer.node_name = status_text(api->node->name);
     answer.version = status_text(api->version);
     answer.now_us = wallclock_us();
-    answer.nodes = arena_zeroed(&call->arena, all.count * sizeof(void *));
+    answer.nodes = arena_zeroed(arena, all.count * sizeof(void *));
     for (size_t i = 0; i < all.count; i++) {
-        Presenced__Admin__V1__NodeStatus *node = arena_zeroed(&call->arena, sizeof(*node));
+        Presenced__Admin__V1__NodeStatus *node = arena_zeroed(arena, sizeof(*node));
         presenced__admin__v1__node_status__init(node);
         status_fill_node(&all.nodes[i], &health->nodes[i], all.leader_id, answer.now_us, node);
         if (!all.is_initialised && !all.is_joined)
             node->vote = status_text("");
         answer.nodes[answer.n_nodes++] = node;
     }
-    status_fill_words(call, health, &answer);
+    status_fill_words(arena, health, &answer);
     if (read_cluster(replica_view(api->replica), &row) == 1) {
         answer.is_initialised = true;
-        answer.cluster_id = row->cluster_id;
-        answer.domain = row->domain;
+        answer.cluster_id.len = row->cluster_id.len;
+        answer.cluster_id.data =
+            (uint8_t *)arena_text(arena, span_of(row->cluster_id.data, row->cluster_id.len));
+        answer.domain = arena_text(arena, span_text(row->domain));
         answer.created_us = row->created_us;
     }
-    rpc_call_finish(call, &answer.base);
+    Presenced__Admin__V1__ClusterStatus *status = arena_zeroed(arena, sizeof(*status));
+    *status = answer;
+    return status;
+}
+
+void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    rpc_call_finish(call, &admin_status_describe(admin_api_of(call), &call->arena)->base);
 }

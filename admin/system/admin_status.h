@@ -7,8 +7,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
+struct admin_api;
 struct admin_hooks;
 struct cluster_node;
 struct cluster_report;
@@ -16,6 +18,10 @@ struct replica;
 
 /* A handler (admin_api.h). */
 void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request);
+
+/* Its answer, in the arena. */
+Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_api *api,
+                                                           struct arena *arena);
 
 /* All nodes as this node knows them, sorted by name. Its own row is current. */
 struct admin_status_nodes {

@@ -375,6 +375,19 @@ double metric_value(struct metric *m)
     return value;
 }
 
+double metric_sum(const char *name)
+{
+    double sum = 0;
+    (void)pthread_mutex_lock(&registry.lock);
+    const struct metric_family *family = registry.families;
+    while (family && strcmp(family->name, name) != 0)
+        family = family->next;
+    for (struct metric *m = family ? family->metrics : NULL; m; m = m->next)
+        sum += m->type == METRIC_HISTOGRAM ? (double)observation_count(m) : metric_scalar(m);
+    (void)pthread_mutex_unlock(&registry.lock);
+    return sum;
+}
+
 static void sample_add_double(struct strbuf *out, double value)
 {
     if (isnan(value))

@@ -58,6 +58,10 @@ void metric_observe(struct metric *m, double seconds);
 /* The sum over all threads: a counter's or gauge's value, a histogram's count. */
 double metric_value(struct metric *m);
 
+/* The sum of metric_value() over all labels of a full name ("presenced_stanzas_total"); 0 if
+ * there is none. */
+double metric_sum(const char *name);
+
 /* Takes a function metric out of the registry; when it returns fn is not called any more. */
 void metric_forget(struct metric *m);
 

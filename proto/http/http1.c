@@ -285,8 +285,16 @@ static void http1_reset(struct http_exchange *x)
         h->events.wrote(h->events.arg);
 }
 
-static const struct http_exchange_ops http1_ops = {
-    .head = http1_head, .body = http1_body, .end = http1_end, .reset = http1_reset};
+static size_t http1_queued(struct http_exchange *x)
+{
+    return http1_of(x)->out.size;
+}
+
+static const struct http_exchange_ops http1_ops = {.head = http1_head,
+                                                   .body = http1_body,
+                                                   .end = http1_end,
+                                                   .reset = http1_reset,
+                                                   .queued = http1_queued};
 
 /* A request that cannot be served: its status, and no further one on this connection. */
 static int http1_refuse(struct http1 *h, int status)

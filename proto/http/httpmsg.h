@@ -123,7 +123,7 @@ void httpmsg_consumed(struct http_exchange *x, size_t size);
 /* HTTP/2: raises the window of a streamed body to size bytes, for a long round trip. */
 void httpmsg_widen(struct http_exchange *x, size_t size);
 
-/* HTTP/2: bytes of the answer that wait because the client does not read. */
+/* Bytes of the answer that wait because the client does not read. */
 size_t httpmsg_queued(struct http_exchange *x);
 
 /* A whole answer at once. */

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/console/event_stream.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "admin/core/admin_api.h"
+#include "admin/core/node_config.h"
+#include "admin/object/object_store.h"
+#include "admin/system/admin_status.h"
+#include "base/event/loop.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/event.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum {
+    EVENT_INTERVAL_MS = 1000,
+    EVENT_HISTORY = 600,    /* samples */
+    EVENT_SECONDS_MAX = 60, /* of a stream */
+    EVENT_WATCHERS_MAX = 64,
+    EVENT_QUEUED_MAX =
+        64 << 10, /* bytes that wait for one client before events are held back */
+};
+
+struct event_watcher {
+    struct rpc_call *call; /* NULL: a free slot */
+    uint64_t tick;         /* the last one that it was sent */
+    uint64_t last_tick;
+};
+
+/* A kind of object, or the settings. */
+struct event_topic {
+    const char *name;
+    uint64_t version;
+    uint64_t changed_tick;
+};
+
+struct event_totals {
+    double seconds, commits, stanzas, logins, cpu_seconds;
+};
+
+struct event_stream {
+    struct admin_api *api;
+    struct wheel_timer timer;
+    uint64_t tick; /* samples taken; sample n is at n % EVENT_HISTORY */
+    Presenced__Admin__V1__MetricSample samples[EVENT_HISTORY];
+    struct event_totals totals;
+    struct event_topic *topics; /* one for each kind, then the settings */
+    size_t kind_count;
+    struct strbuf settings; /* as last seen */
+    struct event_watcher watchers[EVENT_WATCHERS_MAX];
+};
+
+/* ---- Sampling --------------------------------------------------------------------------- */
+
+static struct event_totals event_read_totals(const struct admin_api *api)
+{
+    return (struct event_totals){.seconds = (double)monoclock_us() / 1e6,
+                                 .commits = (double)replica_applied(api->replica),
+                                 .stanzas = metric_sum("presenced_stanzas_total"),
+                                 .logins = metric_sum("presenced_session_logins_total"),
+                                 .cpu_seconds = metric_sum("process_cpu_seconds_total")};
+}
+
+static void event_take_sample(struct event_stream *s,
+                              const Presenced__Admin__V1__ClusterStatus *status)
+{
+    Presenced__Admin__V1__MetricSample *sample = &s->samples[s->tick++ % EVENT_HISTORY];
+    const struct event_totals before = s->totals, now = event_read_totals(s->api);
+    const double seconds = now.seconds - before.seconds;
+    s->totals = now;
+    presenced__admin__v1__metric_sample__init(sample);
+    sample->time_us = status->now_us;
+    for (size_t i = 0; i < status->n_nodes; i++)
+        if (status->nodes[i]->health != PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__DOWN)
+            sample->sessions += status->nodes[i]->sessions;
+    sample->commit_rate = (now.commits - before.commits) / seconds;
+    sample->stanza_rate = (now.stanzas - before.stanzas) / seconds;
+    sample->login_rate = (now.logins - before.logins) / seconds;
+    sample->cpu_percent = 100 * (now.cpu_seconds - before.cpu_seconds) / seconds;
+    sample->resident_bytes = metric_sum("process_resident_memory_bytes");
+}
+
+static bool event_add_setting(struct span name, const Store__SettingRow *row, void *arg)
+{
+    strbuf_printf(arg, "%.*s=%s\n", SPAN_ARG(name), row->value);
+    return true;
+}
+
+static void event_find_changes(struct event_stream *s)
+{
+    const struct statedb_view *view = replica_view(s->api->replica);
+    for (size_t n = 0; n < s->kind_count; n++) {
+        const uint64_t version = object_store_version(view, object_kind_at(n));
+        if (version != s->topics[n].version)
+            s->topics[n].changed_tick = s->tick;
+        s->topics[n].version = version;
+    }
+    struct strbuf settings = {0};
+    (void)read_settings(view, event_add_setting, &settings);
+    if (!span_equal(strbuf_span(&settings), strbuf_span(&s->settings)))
+        s->topics[s->kind_count].changed_tick = s->tick;
+    strbuf_done(&s->settings);
+    s->settings = settings;
+}
+
+/* ---- Streams ---------------------------------------------------------------------------- */
+
+/* Sends the samples from number `first` on, and the changes since the watcher's last event. */
+static void event_send(struct event_stream *s, struct event_watcher *w, uint64_t first,
+                       Presenced__Admin__V1__ClusterStatus *status)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__Event event = PRESENCED__ADMIN__V1__EVENT__INIT;
+    const bool is_telephony = s->api->node->kind == NODE_CONFIG_TELEPHONY;
+    char id[24];
+    (void)snprintf(id, sizeof(id), "%" PRIu64, status->now_us);
+    event.event_id = id;
+    event.status = status;
+    event.cluster_kind = arena_text(&arena, span_text(is_telephony ? "telephony" : "central"));
+    event.samples = arena_zeroed(&arena, (s->tick - first + 1) * sizeof(void *));
+    for (uint64_t n = first; n < s->tick; n++)
+        event.samples[event.n_samples++] = &s->samples[n % EVENT_HISTORY];
+    event.changed = arena_zeroed(&arena, (s->kind_count + 1) * sizeof(void *));
+    for (size_t n = 0; n <= s->kind_count; n++)
+        if (s->topics[n].changed_tick > w->tick)
+            event.changed[event.n_changed++] = arena_text(&arena, span_text(s->topics[n].name));
+    w->tick = s->tick;
+    rpc_call_send(w->call, &event.base);
+}
+
+static void event_end(struct rpc_call *call)
+{
+    struct event_watcher *w = call->user;
+    w->call = NULL;
+    rpc_call_finish(call, NULL);
+}
+
+static void event_tick(struct wheel_timer *timer, void *arg)
+{
+    struct event_stream *s = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__ClusterStatus *status = admin_status_describe(s->api, &arena);
+    event_take_sample(s, status);
+    event_find_changes(s);
+    for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
+        if (w->call && httpmsg_queued(w->call->exchange) <= EVENT_QUEUED_MAX)
+            event_send(s, w, w->tick, status);
+        if (w->call && s->tick >= w->last_tick)
+            event_end(w->call);
+    }
+    wheel_set(loop_wheel(s->api->loop), timer, loop_now_ms(s->api->loop) + EVENT_INTERVAL_MS);
+}
+
+static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__WatchEventsRequest *ask = (const void *)request;
+    struct event_stream *s = admin_module_state(admin_api_of(call), &event_stream_module);
+    if (!call->exchange) { /* the client left during a consistent read */
+        rpc_call_finish(call, NULL);
+        return;
+    }
+    const struct span last_id = httpmsg_find(&call->exchange->request, "last-event-id");
+    uint64_t after = ask->after, first = s->tick;
+    if (last_id.size && decimal_u64(last_id, &after) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "Last-Event-ID is not a number");
+        return;
+    }
+    struct event_watcher *w = s->watchers;
+    while (w < s->watchers + EVENT_WATCHERS_MAX && w->call)
+        w++;
+    if (w == s->watchers + EVENT_WATCHERS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
+                      "close a console, or ask another node",
+                      "this node already serves %d event streams", EVENT_WATCHERS_MAX);
+        return;
+    }
+    while (first > 0 && s->tick - first < EVENT_HISTORY &&
+           s->samples[(first - 1) % EVENT_HISTORY].time_us > after)
+        first--;
+    const bool is_short = ask->seconds > 0 && ask->seconds < EVENT_SECONDS_MAX;
+    *w = (struct event_watcher){.call = call,
+                                .tick = s->tick,
+                                .last_tick =
+                                    s->tick + (is_short ? ask->seconds : EVENT_SECONDS_MAX)};
+    call->user = w;
+    call->gone = event_end;
+    CLEANUP(arena_done) struct arena arena = {0};
+    event_send(s, w, first, admin_status_describe(s->api, &arena));
+}
+
+/* ---- The module ------------------------------------------------------------------------- */
+
+static void *event_open(struct admin_api *api)
+{
+    struct event_stream *s = mem_zeroed(1, sizeof(*s));
+    s->api = api;
+    while (object_kind_at(s->kind_count))
+        s->kind_count++;
+    s->topics = mem_zeroed(s->kind_count + 1, sizeof(*s->topics));
+    for (size_t n = 0; n < s->kind_count; n++)
+        s->topics[n].name = object_kind_at(n)->type->short_name;
+    s->topics[s->kind_count].name = "Setting";
+    s->totals = event_read_totals(api);
+    s->timer = (struct wheel_timer){.expired = event_tick, .arg = s};
+    wheel_set(loop_wheel(api->loop), &s->timer, loop_now_ms(api->loop) + EVENT_INTERVAL_MS);
+    return s;
+}
+
+/* The streams end with their connections. */
+static void event_close(void *state)
+{
+    struct event_stream *s = state;
+    wheel_cancel(loop_wheel(s->api->loop), &s->timer);
+}
+
+static void event_free(void *state)
+{
+    struct event_stream *s = state;
+    strbuf_done(&s->settings);
+    free(s->topics);
+    free(s);
+}
+
+static const struct rpc_method event_methods[] = {
+    {.path = "/presenced.admin.v1.EventService/Watch",
+     .in = &presenced__admin__v1__watch_events_request__descriptor,
+     .out = &presenced__admin__v1__event__descriptor,
+     .kind = RPC_KIND_SERVER_STREAM,
+     .role = RPC_ROLE_VIEWER,
+     .handle = event_watch},
+};
+
+const struct admin_module event_stream_module = {
+    ADMIN_METHODS(event_methods), .open = event_open, .close = event_close, .free = event_free};

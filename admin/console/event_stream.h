@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* EventService (event.proto): samples the node each second, keeps ten minutes of samples, and
+ * streams them with the cluster's status and the names of what has changed.
+ *
+ * Threads: the admin loop. */
+#pragma once
+
+#include "admin/admin_module.h"
+
+extern const struct admin_module event_stream_module;
