@@ -132,5 +132,6 @@ add_test(NAME tidy.faults COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/che
 add_test(NAME tidy.systemd COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_systemd.sh
          ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.python COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_python.py)
-set_tests_properties(tidy.python PROPERTIES LABELS tidy TIMEOUT 600)
+add_test(NAME tidy.console COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_console.py)
+set_tests_properties(tidy.python tidy.console PROPERTIES LABELS tidy TIMEOUT 600)
 set_tests_properties(tidy.faults tidy.systemd PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)

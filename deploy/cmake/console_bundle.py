@@ -51,7 +51,7 @@ def bundle(modules: pathlib.Path) -> dict[str, bytes]:
         files = {path.name: path.read_bytes() for path in paths}
     files["licenses.txt"] = b"\n".join(
         f"{name}\n\n".encode() + (modules / name / "LICENSE").read_bytes()
-        for name in ("preact", "uplot"))
+        for name in ("papaparse", "preact", "uplot"))
     return files
 
 

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sends a CSV file in the layouts of docs/bulk-administration.md as a bulk job.
+import Papa from "papaparse";
+import { call, kindOf, Problem } from "./api";
+import { t } from "./i18n";
+import type { Job } from "./types";
+
+const FILE_MAX = 64 << 20;
+const PART_CELLS = 500;
+const CONTACT_COLUMNS = ["user_id", "user_domain", "contact_id", "contact_domain", "nickname", "group_name", "state"];
+/** Headers of the user layout that are not the name of their field. */
+const USER_HEADERS = new Map(Object.entries({
+  user_id: "name", manager_user_id: "manager", mail_id: "mail", im_address: "address",
+  enable_user_for_unified_cm_im_and_presence: "im_enabled", uc_service_profile: "service_profile",
+  assigned_presence_server: "presence_server", digest_credentials: "sip_password",
+}));
+
+interface Row {
+  line: number;
+  cells: string[];
+  error?: string;
+}
+
+export function snakeCase(field: string): string {
+  return field.replace(/[A-Z]/g, (c) => `_${c.toLowerCase()}`);
+}
+
+async function readRows(file: File): Promise<Row[]> {
+  if (file.size > FILE_MAX) throw new Problem(400, t("The file is larger than 64 MiB."));
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  let text: string;
+  try {
+    text = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw new Problem(400, t("The file is not UTF-8 or UTF-16."), "presencectl bulk insert FILE --encoding NAME");
+  }
+  const rows: Row[] = [];
+  let line = 1, start = 0;
+  Papa.parse<string[]>(text, {
+    delimiter: /[,;\t|]/.exec(text.split("\n", 1)[0] ?? "")?.[0] ?? ",",
+    step: ({ data, errors, meta }) => {
+      if (data.some((cell) => cell.trim())) rows.push({ line, cells: data, error: errors[0]?.message });
+      line += text.slice(start, meta.cursor).split(/\r\n?|\n/).length - 1;
+      start = meta.cursor;
+    },
+  });
+  return rows;
+}
+
+/** The field of each column; "" for one that is ignored. */
+function fieldsOf(header: string[], isContacts: boolean): string[] {
+  const writable = Object.entries(kindOf("enduser").fields).filter(([, schema]) => !schema.readOnly);
+  const known = isContacts ? CONTACT_COLUMNS : writable.map(([field]) => snakeCase(field));
+  return header.map((cell) => {
+    const name = cell.trim().toLowerCase().replace(/[^a-z]+/g, "_");
+    const field = isContacts ? name : (USER_HEADERS.get(name) ?? name);
+    return known.includes(field) ? field : "";
+  });
+}
+
+export async function uploadCsv(id: string, file: File, featureGroupTemplate?: unknown): Promise<Job> {
+  const isContacts = id === "BulkService_ImportContacts";
+  const rows = await readRows(file);
+  const header = rows[0]?.cells ?? [];
+  let fields = fieldsOf(header, isContacts);
+  const hasHeader = fields.includes(isContacts ? "user_id" : "name");
+  if (hasHeader) rows.shift();
+  else if (isContacts) fields = CONTACT_COLUMNS;
+  else throw new Problem(400, t("The first line has no column USER ID."));
+  const columns = fields.filter(Boolean);
+  const clean = (field: string, cell = "") =>
+    field.endsWith("password") ? cell : cell.trim().replace(/^'(?=[=+\-@])/, "");
+  const convert = ({ line, cells, error }: Row): Row => ({
+    line,
+    cells: fields.flatMap((field, i) => (field ? [clean(field, cells[i])] : [])),
+    error: error ?? (cells.slice(fields.length).some(Boolean) ? "more cells than columns" : undefined),
+  });
+  const first = { subject: file.name, featureGroupTemplate,
+                  ignoredColumns: hasHeader ? header.filter((cell, i) => cell && !fields[i]) : [] };
+  const size = Math.floor(PART_CELLS / columns.length);
+  let job: Job | undefined;
+  for (let at = 0; !job || at < rows.length; at += size) {
+    const part = { columns, rows: rows.slice(at, at + size).map(convert), more: at + size < rows.length };
+    job = await call<Job>(id, { ...part, ...(job ? { job: job.name } : first) });
+  }
+  return job;
+}

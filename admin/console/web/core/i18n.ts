@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+// English texts are their own keys; ko.json has the Korean ones. {0} and {1} are arguments.
+import ko from "../ko.json";
+
+export type Text = keyof typeof ko;
+
+const korean: Record<string, string | undefined> = ko;
+const ACRONYMS = /\b(acl|axl|ca|cti|dn|ha|id|im|ldap|sip|tls|uc|uri|uuid)(?=s?\b)/g;
+
+export let language = localStorage.getItem("language") ?? (navigator.language.startsWith("ko") ? "ko" : "en");
+document.documentElement.lang = language;
+
+export function setLanguage(next: string): void {
+  language = document.documentElement.lang = next;
+  localStorage.setItem("language", next);
+}
+
+/** For words from the server, such as states. Those without a translation stay English. */
+export function translate(text: string): string {
+  return language === "ko" && Object.hasOwn(korean, text) ? (korean[text] ?? text) : text;
+}
+
+export function t(text: Text, ...values: (string | number)[]): string {
+  return translate(text).replace(/\{(\d)\}/g, (_, n: string) => String(values[Number(n)]));
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** "bindDn" is "Bind DN", "isDefault" is "Default", and "createdUs" is "Created". */
+export function label(field: string): string {
+  const words = field.replace(/Us$/, "").replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^is /, "");
+  return translate(capitalize(words.replace(ACRONYMS, (word) => word.toUpperCase())));
+}
+
+export function formatTime(us: string): string {
+  const options = { dateStyle: "medium", timeStyle: "medium" } as const;
+  return Number(us) ? new Date(Number(us) / 1000).toLocaleString(language, options) : "";
+}
+
+/** The value of a field of any message, as text. */
+export function formatValue(field: string, value: unknown): string {
+  if (Array.isArray(value)) return value.join(", ");
+  if (typeof value === "boolean") return value ? t("Yes") : t("No");
+  const text = typeof value === "string" || typeof value === "number" ? String(value) : "";
+  return field.endsWith("Us") ? formatTime(text) : text;
+}

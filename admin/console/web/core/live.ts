@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// The event stream, and queries that reload when it reports a change.
+import { useEffect, useRef, useState } from "preact/hooks";
+import { call, Problem, request, type Values } from "./api";
+import type { ClusterEvent, ClusterStatus, Sample } from "./types";
+
+const HISTORY = 600;
+const SILENCE_MS = 4000;
+const RETRY_MS = 1000;
+
+/** A topic for data without a change notice: it is reloaded every few seconds. */
+export const POLL = "poll";
+
+export interface Live {
+  status: ClusterStatus;
+  kind: string;
+  samples: Sample[];
+  /** When the last event came, if the stream has stopped since. */
+  staleSince?: number;
+}
+
+/** No topics: everything may have changed. */
+const listeners = new Set<(topics?: string[]) => void>();
+
+export function announce(topics?: string[]): void {
+  for (const listener of listeners) listener(topics);
+}
+
+// Not EventSource, which hides the status code and cannot detect a silent connection.
+async function readEvents(after: string, stop: AbortSignal, each: (event: ClusterEvent) => void) {
+  const silence = new AbortController();
+  const watch = () => setTimeout(() => silence.abort(), SILENCE_MS);
+  let timer = watch();
+  const signal = AbortSignal.any([stop, silence.signal]);
+  const response = await request(`/v1/events?after=${after}`, { signal, headers: { accept: "text/event-stream" } });
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader?.read()) {
+    clearTimeout(timer);
+    timer = watch();
+    const blocks = (rest + chunk.value).split("\n\n");
+    rest = blocks.pop() ?? "";
+    for (const block of blocks) {
+      if (block.startsWith("event: problem")) throw new Error(block);
+      each(JSON.parse(block.slice(block.indexOf("data: ") + 6)) as ClusterEvent);
+    }
+  }
+  clearTimeout(timer);
+}
+
+export function useLive(): { live?: Live; problem?: Problem } {
+  const [live, setLive] = useState<Live>();
+  const [problem, setProblem] = useState<Problem>();
+  useEffect(() => {
+    const stop = new AbortController();
+    let after = "0", count = 0, heard = Date.now(), hasGap = false;
+    const take = (event: ClusterEvent) => {
+      after = event.eventId;
+      heard = Date.now();
+      setLive((old) => ({
+        status: event.status,
+        kind: event.clusterKind,
+        samples: [...(old?.samples ?? []), ...event.samples].slice(-HISTORY),
+      }));
+      announce(hasGap ? undefined : [...event.changed, ...(++count % 2 ? [] : [POLL])]);
+      hasGap = false;
+    };
+    void (async () => {
+      while (!stop.signal.aborted) {
+        await readEvents(after, stop.signal, take).catch((error: unknown) => {
+          if (error instanceof Problem) setProblem(error);
+          setLive((old) => old && { ...old, staleSince: heard });
+          return new Promise((resume) => setTimeout(resume, RETRY_MS));
+        });
+        hasGap = true;
+      }
+    })();
+    return () => stop.abort();
+  }, []);
+  return { live, problem };
+}
+
+export interface Query<T> {
+  data?: T;
+  problem?: Problem;
+}
+
+/** Loads when `key` changes, and again for each topic. At most one request is in flight. */
+export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]): Query<T> {
+  const [query, setQuery] = useState<Query<T>>({});
+  const latest = useRef(load);
+  latest.current = load;
+  useEffect(() => {
+    let isCurrent = true, isBusy = false, isDue = false;
+    const reload = async () => {
+      isDue = true;
+      if (isBusy) return;
+      isBusy = true;
+      while (isDue && isCurrent) {
+        isDue = false;
+        await latest.current().then(
+          (data) => isCurrent && setQuery({ data }),
+          (problem: Problem) => isCurrent && setQuery((old) => ({ data: problem.status ? undefined : old.data, problem })),
+        );
+      }
+      isBusy = false;
+    };
+    const listener = (changed?: string[]) => {
+      if (topics.length && (!changed || changed.some((topic) => topics.includes(topic)))) void reload();
+    };
+    listeners.add(listener);
+    void reload();
+    return () => {
+      isCurrent = false;
+      listeners.delete(listener);
+    };
+  }, [key]);
+  return query;
+}
+
+export function useQuery<T>(id: string, values: Values, topics: string[]): Query<T> {
+  return useLoad(id + JSON.stringify(values), () => call<T>(id, values), topics);
+}

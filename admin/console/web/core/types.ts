@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// The parts of the API's messages that pages read. 64-bit integers are strings.
+
+export interface NodeStatus {
+  name: string;
+  health: "OK" | "DEGRADED" | "DOWN";
+  reason: string;
+  role: string;
+  isLeader: boolean;
+  trailsBy: string;
+  sessions: string;
+  address: string;
+  version: string;
+  state: string;
+  stateReason: string;
+  isAway: boolean;
+  group: string;
+}
+
+export interface ClusterStatus {
+  isInitialised: boolean;
+  domain: string;
+  nodeName: string;
+  version: string;
+  nodes: NodeStatus[];
+  isDegraded: boolean;
+  reason: string;
+  hint: string;
+  notes: { text: string; hint: string }[];
+}
+
+export interface Sample {
+  timeUs: string;
+  sessions: string;
+  commitRate: number;
+  stanzaRate: number;
+  loginRate: number;
+  cpuPercent: number;
+  residentBytes: number;
+}
+
+export interface ClusterEvent {
+  eventId: string;
+  status: ClusterStatus;
+  clusterKind: string;
+  samples: Sample[];
+  changed: string[];
+}
+
+export interface Group {
+  name: string;
+  nodes: { name: string }[];
+  mode: string;
+  isHa: boolean;
+}
+
+export interface Peer {
+  name: string;
+  state: string;
+  error: string;
+  userCount: number;
+  queueDepth: number;
+}
+
+export interface StoredObject extends Record<string, unknown> {
+  name: string;
+  uuid: string;
+  version: string;
+}
+
+export interface ObjectList {
+  objects: StoredObject[];
+}
+
+export interface Job {
+  name: string;
+  type: string;
+  state: string;
+  subject: string;
+  message: string;
+  dryRun: boolean;
+  submittedUs: string;
+  finishedUs: string;
+  total: number;
+  processed: number;
+  created: number;
+  updated: number;
+  disabled: number;
+  failed: number;
+}

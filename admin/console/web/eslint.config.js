@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+import typescript from "typescript-eslint";
+
+export default typescript.config({
+  files: ["**/*.{ts,tsx}"],
+  extends: [typescript.configs.recommendedTypeChecked],
+  languageOptions: { parserOptions: { projectService: true } },
+  rules: {
+    eqeqeq: "error",
+    complexity: ["error", 25],
+    "max-lines-per-function": ["error", 70],
+    "no-restricted-syntax": ["error", {
+      selector: "[name=/^(dangerouslySetInnerHTML|innerHTML|outerHTML|insertAdjacentHTML)$/]",
+      message: "Text from the server must stay text.",
+    }],
+  },
+});

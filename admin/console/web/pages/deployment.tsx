@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+// The steps of docs/centralized-deployment.md. Their state is read from the cluster.
+import type { ComponentChildren } from "preact";
+import { kindOf, type Values } from "../core/api";
+import { t } from "../core/i18n";
+import { POLL, useLoad, useQuery, type Live } from "../core/live";
+import type { Group, ObjectList, StoredObject } from "../core/types";
+import { Action, CreateObject, EditObject } from "../ui/action";
+import { PagedTable } from "../ui/table";
+import { Badge, ProblemNotice, Section } from "../ui/widgets";
+import { loadSyncs, SYNC_TOPICS, Syncs } from "./jobs";
+import { AddGroup, NodeToken } from "./nodes";
+import { EditSetting, type Setting } from "./system";
+
+interface StepProps {
+  id: string;
+  title: string;
+  isDone?: boolean;
+  isOptional?: boolean;
+  detail?: ComponentChildren;
+  tools?: ComponentChildren;
+  children?: ComponentChildren;
+}
+
+function Step({ id, title, isDone, isOptional, detail, tools, children }: StepProps) {
+  return (
+    <li data-step={id}>
+      <div class="step">
+        <div>{title}<small>{detail}</small></div>
+        <div class="tools">{tools}</div>
+        <Badge state={isDone ? "Done" : isOptional ? "Optional" : "To do"} />
+      </div>
+      {children}
+    </li>
+  );
+}
+
+interface ObjectStepProps {
+  noun: string;
+  title: string;
+  /** Preset in the form. */
+  values?: Values;
+  isDone?: (objects: StoredObject[]) => boolean;
+}
+
+function ObjectStep({ noun, title, values, isDone = (objects) => objects.length > 0 }: ObjectStepProps) {
+  const kind = kindOf(noun);
+  const { data, problem } = useQuery<ObjectList>(`${kind.service}_List`, {}, [kind.type]);
+  const objects = data?.objects ?? [];
+  const names = objects.map((o) => [o.name, o.status, o.reason].filter(Boolean).join(": ")).join(", ");
+  return (
+    <Step id={noun} title={title} isDone={isDone(objects)} tools={<CreateObject kind={kind} values={values} />}
+          detail={names && <a href={`#/objects/${noun}`}>{names}</a>}>
+      <ProblemNotice problem={problem} />
+    </Step>
+  );
+}
+
+function SettingStep({ name, title, wanted, isOptional }: { name: string; title: string; wanted: string; isOptional?: boolean }) {
+  const setting = useQuery<Setting>("SettingService_Get", { name }, ["Setting"]).data;
+  return <Step id={name} title={title} isDone={setting?.value === wanted} isOptional={isOptional}
+               detail={setting && `${name} = ${setting.value}`} tools={setting && <EditSetting setting={setting} />} />;
+}
+
+function LdapSteps() {
+  const syncs = useLoad("syncs", loadSyncs, SYNC_TOPICS).data ?? [];
+  const kind = kindOf("ldapauth");
+  const authentication = useQuery<StoredObject>(`${kind.service}_Get`, {}, [kind.type]).data;
+  return (
+    <>
+      <ObjectStep noun="ldap" title={t("Add the LDAP directory, with the template")} />
+      <Step id="sync" title={t("Sync the users")} isDone={syncs.length > 0 && syncs.every((sync) => sync.lastSuccessUs !== "0")}
+            detail={<a href="#/jobs">{t("Jobs")}</a>}>
+        {syncs.length > 0 && <Syncs rows={syncs} />}
+      </Step>
+      <Step id="ldapauth" title={t("Check passwords by LDAP bind")} isDone={authentication?.enabled === true}
+            tools={authentication && <EditObject kind={kind} object={authentication} />} />
+    </>
+  );
+}
+
+function NodeSteps({ live }: { live: Live }) {
+  const groups = useQuery<{ groups: Group[] }>("GroupService_List", {}, [POLL]).data?.groups ?? [];
+  const names = (rows: { name: string }[]) => rows.map(({ name }) => name).join(", ");
+  return (
+    <>
+      <Step id="nodes" title={t("Join more nodes")} isOptional isDone={live.status.nodes.length > 1}
+            detail={names(live.status.nodes)} tools={<NodeToken />} />
+      {live.kind === "central" && (
+        <Step id="group" title={t("Pair the publisher and the subscriber")} isOptional isDone={groups.length > 0}
+              detail={names(groups)} tools={<AddGroup />} />
+      )}
+    </>
+  );
+}
+
+function CentralSteps() {
+  return (
+    <>
+      <SettingStep name="directory.im_address_scheme" wanted="directory-uri" isOptional title={t("Use the directory URI as the IM address")} />
+      <ObjectStep noun="domain" title={t("Add each IM domain of the LDAP users")} values={{ authentication: "ldap" }} />
+      <ObjectStep noun="template" title={t("Create a feature group template with IM and presence on")}
+                  values={{ homeCluster: true, imEnabled: true }} isDone={(all) => all.some((o) => o.homeCluster && o.imEnabled)} />
+      <LdapSteps />
+      <ObjectStep noun="telephony" title={t("Add each telephony cluster, after the steps in its own console")}
+                  isDone={(all) => all.length > 0 && all.every((o) => o.status === "Synchronized")} />
+    </>
+  );
+}
+
+function TelephonySteps() {
+  return (
+    <>
+      <ObjectStep noun="ucservice" title={t("Create a UC service for the central publisher, and one for the subscriber")} />
+      <ObjectStep noun="profile" title={t("Create the service profile")} values={{ isDefault: true }}
+                  isDone={(all) => all.some((o) => o.imPrimary)} />
+      <ObjectStep noun="template" title={t("Create a feature group template with IM and presence off")}
+                  values={{ homeCluster: true, imEnabled: false }} isDone={(all) => all.some((o) => o.homeCluster && !o.imEnabled)} />
+      <LdapSteps />
+      <SettingStep name="oauth.enabled" wanted="true" title={t("Turn on OAuth")} />
+      <ObjectStep noun="oauthclient" title={t("Register the client application")} />
+      <ObjectStep noun="appuser" title={t("Create the AXL account for the central cluster")} values={{ roles: ["axl"] }}
+                  isDone={(all) => all.some((o) => (o.roles as string[]).some((role) => role.startsWith("axl")))} />
+    </>
+  );
+}
+
+export function Deployment({ live }: { live: Live }) {
+  const { isInitialised, domain } = live.status;
+  const isCentral = live.kind === "central";
+  const start = (
+    <>
+      <Action id="NodeService_Join" name={t("Join a cluster")} isHidden={isInitialised} ask={["addresses", "token"]} />
+      <Action id="ClusterService_Initialize" name={t("Create the cluster")} isHidden={isInitialised} look="primary" ask={["domain"]} />
+    </>
+  );
+  return (
+    <>
+      <Section title={isCentral ? t("Central cluster") : t("Telephony cluster")}>
+        <ol class="steps">
+          <Step id="cluster" title={t("Form the cluster")} isDone={isInitialised} tools={start}
+                detail={isInitialised ? domain : t("The other steps appear afterwards.")} />
+          {isInitialised && <NodeSteps live={live} />}
+          {isInitialised && (isCentral ? <CentralSteps /> : <TelephonySteps />)}
+        </ol>
+      </Section>
+      {isInitialised && (
+        <Section title={t("DNS records for your zones")} command="dns" tools={<a href="#/checks">{t("Check the deployment")}</a>}>
+          <PagedTable<Values> id="NodeService_ListDns" list="records" topics={[POLL]} columns={["name", "type", "value"]} />
+        </Section>
+      )}
+    </>
+  );
+}

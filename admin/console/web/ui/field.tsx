@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// The input for one field of a message, chosen by its schema.
+import { useId } from "preact/hooks";
+import { request, resolve, type Schema } from "../core/api";
+import { label, t, translate } from "../core/i18n";
+import { useLoad } from "../core/live";
+import type { ObjectList } from "../core/types";
+
+interface FieldProps {
+  name: string;
+  schema: Schema;
+  value: unknown;
+  set: (value: unknown) => void;
+}
+
+type InputProps = FieldProps & { common: { id: string; name: string; required?: boolean; "aria-describedby": string } };
+
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.join("\n");
+  return typeof value === "string" || typeof value === "number" ? String(value) : "";
+}
+
+/** What the API takes for the value of an input. */
+export function toRequest(schema: Schema, value: unknown): unknown {
+  if (typeof value !== "string") return value;
+  if (schema.type === "array") return value.split("\n").map((line) => line.trim()).filter(Boolean);
+  if (schema.type === "integer") return Number(value);
+  return schema.format?.endsWith("int64") ? value || "0" : value;
+}
+
+/** Suggests the names of the objects that the field may refer to. */
+function Reference({ schema, value, set, common }: InputProps) {
+  const path = `${schema["x-refers"]}?pageSize=20&prefix=${encodeURIComponent(textOf(value))}`;
+  const { data } = useLoad(path, async () => (await (await request(path)).json()) as ObjectList, []);
+  return (
+    <>
+      <input {...common} list={`${common.id}-names`} autocomplete="off" value={textOf(value)}
+             onInput={(e) => set(e.currentTarget.value)} />
+      <datalist id={`${common.id}-names`}>{data?.objects.map((object) => <option value={object.name} />)}</datalist>
+    </>
+  );
+}
+
+function Choice({ schema, value, set, common, choices }: InputProps & { choices: string[] }) {
+  if (schema.type === "array") {
+    const chosen = Array.isArray(value) ? value : [];
+    return (
+      <select {...common} multiple size={choices.length}
+              onChange={(e) => set([...e.currentTarget.selectedOptions].map((option) => option.value))}>
+        {choices.map((choice) => <option value={choice} selected={chosen.includes(choice)}>{choice}</option>)}
+      </select>
+    );
+  }
+  return (
+    <select {...common} value={textOf(value)} onChange={(e) => set(e.currentTarget.value || (schema.enum ? undefined : ""))}>
+      {!choices.includes(textOf(schema.default)) && <option value="" />}
+      {choices.map((choice) => <option value={choice}>{schema.enum ? translate(choice) : choice}</option>)}
+    </select>
+  );
+}
+
+function Input(props: InputProps) {
+  const { name, schema, value, set, common } = props;
+  const choices = schema["x-choices"] ?? schema.enum?.filter((choice) => !choice.endsWith("UNSPECIFIED"));
+  if (schema.type === "boolean")
+    return <input {...common} required={false} type="checkbox" checked={value === true} onChange={(e) => set(e.currentTarget.checked)} />;
+  if (schema.type === "file") return <input {...common} type="file" onChange={(e) => set(e.currentTarget.files?.[0])} />;
+  if (choices) return <Choice {...props} choices={choices} />;
+  if (schema.type === "array" || schema["x-multiline"])
+    return <textarea {...common} rows={schema.type === "array" ? 2 : 4} spellcheck={false} value={textOf(value)}
+                     placeholder={schema.type === "array" ? t("One per line") : ""} onInput={(e) => set(e.currentTarget.value)} />;
+  if (schema["x-refers"]) return <Reference {...props} />;
+  const text = { ...common, value: textOf(value), onInput: (e: Event) => set((e.target as HTMLInputElement).value) };
+  if (schema["x-secret"] ?? /^(password|token)$/.test(name)) return <input {...text} type="password" autocomplete="new-password" />;
+  if (schema.type === "integer" || schema.format?.endsWith("int64")) return <input {...text} type="number" />;
+  return <input {...text} autocomplete="off" spellcheck={false} />;
+}
+
+export function Field(props: FieldProps) {
+  const id = useId();
+  const schema = resolve(props.schema);
+  const common = { id, name: props.name, required: schema["x-required"], "aria-describedby": `${id}-help` };
+  return (
+    <div class="field">
+      <label for={id} class={common.required ? "required" : ""}>{label(props.name)}</label>
+      <div>
+        <Input {...props} schema={schema} common={common} />
+        <small id={`${id}-help`} lang="en">{schema.description}</small>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,239 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The web console in Chromium, and its event stream.
+
+CONSOLE_SCREENSHOTS=FOLDER keeps a picture of each page that is checked for accessibility.
+"""
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import requests
+import tokens
+from browser import Browser
+from cases import case, expect
+from empty_site import CORP, EmptySite
+from provisioning import ctl_json
+from server import ADMIN_PORT, DOMAIN, Cluster
+from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
+from wire import signed_in
+
+MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
+to_close = contextlib.ExitStack()
+
+
+@functools.cache
+def browser():
+    return to_close.enter_context(contextlib.closing(Browser()))
+
+
+@functools.cache
+def cluster():
+    nodes = to_close.enter_context(contextlib.closing(Cluster(3)))
+    nodes.nodes[0].add_users("alice", "bob")
+    nodes.nodes[0].ctl("group", "add", "pair1", "n2", "n3")
+    nodes.wait_well()
+    return nodes
+
+
+def node():
+    return cluster().nodes[0]
+
+
+def get(path, is_admin=True, **options):
+    with requests.Session() as session:
+        session.trust_env = False
+        return session.get(f"https://{node().address}:{ADMIN_PORT}{path}", timeout=60,
+                           cert=(node().pki / "admin.pem", node().pki / "admin.key") if is_admin else None,
+                           verify=node().pki / "ca.pem", **options)
+
+
+def act(page, within, button, values=None):
+    """Presses a button, fills in its dialog and submits it."""
+    page.press(within, button)
+    page.fill("dialog", values or {})
+    problem = page.submit()
+    expect(not problem, button, values, "was refused:", problem)
+
+
+def row(text):
+    return f"tr:has(> td:first-child:has-text({json.dumps(text)}))"
+
+
+def inspect(page, name):
+    if folder := os.environ.get("CONSOLE_SCREENSHOTS"):
+        page.screenshot(f"{folder}/{name.replace('/', '-')}.png")
+    violations = page.axe()
+    expect(not violations, name, violations)
+
+
+@case
+def files_have_a_policy_and_need_no_login():
+    first = get("/", is_admin=False)
+    policy = first.headers["content-security-policy"]
+    expect(first.ok and "default-src 'none'" in policy and "unsafe" not in policy, first.headers)
+    expect(get("/", headers={"If-None-Match": first.headers["etag"]}).status_code == 304, "not cached")
+    expect(get("/missing.js").status_code == 404 and "preact" in get("/licenses.txt").text, "wrong files")
+    expect(get("/v1/events", is_admin=False).status_code == 401, "events without a login")
+
+
+@case
+def events_report_changes_and_resume():
+    with get("/v1/events", stream=True) as response:
+        events = map(json.loads, response.iter_lines(chunk_size=None))
+        expect(len(next(events)["status"]["nodes"]) == 3, "the status lacks a node")
+        cluster().nodes[1].ctl("ucservice", "add", "watched", "--host", "a.test")
+        cluster().nodes[1].ctl("setting", "set", "block.max", "9")
+        missing = {"UcService", "Setting"}
+        while missing:
+            last = next(events)
+            missing -= set(last["changed"])
+    expect(last["samples"][-1]["residentBytes"] > 1e6, last)
+    lines = get("/v1/events?seconds=1", headers={"Accept": "text/event-stream",
+                                                "Last-Event-ID": last["eventId"]}).text.splitlines()
+    resumed = [json.loads(line[6:]) for line in lines if line.startswith("data: ")]
+    times = [int(sample["timeUs"]) for event in resumed for sample in event["samples"]]
+    expect(lines[0] == f"id: {resumed[0]['eventId']}" and min(times) > int(last["eventId"]), lines)
+    expect("Last-Event-ID" in get("/v1/events", headers={"Last-Event-ID": "x"}).json()["detail"], "accepted")
+
+
+def step(page, name, button, values=None):
+    act(page, f"[data-step='{name}']", button, values)
+    page.see(f"[data-step='{name}'] > .step > .badge", "Done")
+
+
+@case
+def deployment_by_the_console_alone():
+    with EmptySite() as site, browser().open(site.central) as central, \
+            browser().open(site.telephony) as telephony:
+        ca = site.ca.read_text()
+        for page in (central, telephony):
+            step(page, "cluster", "Create the cluster", {"Domain": DOMAIN})
+        step(central, "directory.im_address_scheme", "Edit", {"Value": "directory-uri"})
+        step(central, "domain", "Add", {"Name": CORP})
+        step(telephony, "oauth.enabled", "Edit", {"Value": "true"})
+        step(telephony, "ucservice", "Add", {"Name": "n1", "Host": site.central.address})
+        step(telephony, "profile", "Add", {"Name": "central", "IM primary": "n1"})
+        for page in (central, telephony):
+            step(page, "template", "Add", {"Name": "all"})
+            step(page, "ldap", "Add", {
+                "Name": "corp", "Servers": site.slapd.tls_uri, "CA certificate": ca, "Bind DN": MANAGER_DN,
+                "Bind password": MANAGER_PASSWORD, "Search base": PEOPLE, "Feature group template": "all"})
+            act(page, "[data-step=sync]", "Sync")
+            step(page, "ldapauth", "Edit", {"Enabled": True})
+        step(telephony, "oauthclient", "Add", {"Name": tokens.CLIENT_ID, "Redirect URIs": tokens.REDIRECT_URI})
+        step(telephony, "appuser", "Add", {"Name": "axl", "Password": "axl-secret"})
+        tokens.wait_for_keys(site.telephony)
+        step(central, "telephony", "Add", {"Name": "t1", "Address": site.telephony.address, "AXL user": "axl",
+                                           "AXL password": "axl-secret", "CA certificate": ca})
+        for page in (central, telephony):
+            page.see("[data-step=sync]", "1 created")
+            page.gone(".badge", "To do")
+        site.expect_working()
+        inspect(central, "deployment-done")
+        central.go("overview")
+        central.see(".remotes .card", "Synchronized")
+
+
+@case
+def markup_stays_text_and_stale_edits_are_refused():
+    with browser().open(node()) as page:
+        page.go("objects/ucservice")
+        act(page, "section > header", "Add", {"Name": "edited", "Host": "b.test", "Description": MARKUP})
+        page.press(row("edited"), "edited")
+        page.see("dialog dd", MARKUP)
+        expect(page.evaluate("document.querySelectorAll('main img, main b').length") == 0, "markup was parsed")
+        page.press("dialog", "Close")
+        page.press(row("edited"), "Edit")
+        node().ctl("ucservice", "update", "edited", "--host", "other.test")
+        page.see("td", "other.test")
+        page.fill("dialog", {"Host": "mine.test"})
+        expect("version" in page.submit(), "a stale form was accepted")
+        inspect(page, "form")
+        page.press("dialog", "Cancel")
+        act(page, row("edited"), "Delete")
+        page.gone("td", "edited")
+
+
+@case
+def users_sessions_and_bulk_jobs():
+    users = node().folder / "users.csv"
+    users.write_text('USER ID;LAST NAME;Shoe size\r\ncarol;"한;글";1\r\n' + f"{MARKUP};x;2\r\n" * 2,
+                     "utf-16")
+    with browser().open(node()) as page:
+        page.go("jobs")
+        act(page, "main", "Insert users", {"File": {"file": str(users)}})
+        page.see(".progress", "2 created, 0 updated, 0 disabled, 1 failed")
+        page.press("main", "Report")
+        page.see(f"dialog {row('4')}", MARKUP)
+        page.press("dialog", "Close")
+        act(page, "main", "Update users", {"Where": "name=car*", "Department": "Sales"})
+        page.see(".progress", "0 created, 1 updated")
+        carol = ctl_json(node(), "enduser", "show", "carol")
+        expect((carol["lastName"], carol["department"]) == ("한;글", "Sales"), carol)
+        page.go("users")
+        page.see("td", "alice@")
+        page.fill("main", {"Address begins with": "bo"})
+        page.gone("td", "alice@")
+        page.see("td", "bob@")
+        with contextlib.closing(signed_in(node(), "bob", "&lt;b&gt;desk")):
+            page.go("sessions")
+            page.see("td", "<b>desk")
+            act(page, row("bob@"), "End")
+            page.gone("td", "<b>desk")
+
+
+@case
+def pages_are_accessible():
+    """By default one page of each layout; in the long form every kind of object, and both themes."""
+    node().ctl("setting", "set", "dns.servers", f"{node().address}:9")
+    with browser().open(node()) as page:
+        page.see("nav a", "Overview")
+        paths = page.evaluate("[...document.querySelectorAll('nav a')].map((a) => a.hash.slice(2))")
+        expect({"objects/trunk", "objects/ldapauth", "checks"} <= set(paths), paths)
+        for scheme in ("light", "dark") if cases.is_long else ("light",):
+            page.scheme(scheme)
+            for path in paths:
+                if cases.is_long or "/" not in path or path in ("objects/enduser", "objects/ldapauth"):
+                    page.go(path)
+                    inspect(page, f"{scheme}-{path}")
+        page.go("nodes")
+        page.fill("header.top", {"Language": "ko"})
+        page.see("h2", "이중화 그룹")
+        expect(page.evaluate("document.documentElement.lang") == "ko", "the page's language is not set")
+        inspect(page, "korean")
+
+
+@case
+def failover_fallback_and_a_killed_node():
+    def state_of_n2(state):
+        page.see(f"section[aria-label=Nodes] {row('n2')} .badge", state)
+
+    with browser().open(node()) as page:
+        page.go("nodes")
+        state_of_n2("Normal")
+        act(page, row("n2"), "Fail over")
+        state_of_n2("Idle")
+        act(page, row("n2"), "Fall back")
+        state_of_n2("Normal")
+        page.go("overview")
+        page.see("[data-node=n3] .badge", "OK")
+        cluster().nodes[2].kill()
+        began = time.monotonic()
+        page.see("[data-node=n3] .badge", "DOWN")
+        seconds = time.monotonic() - began
+        print(f"# the killed node showed after {seconds:.1f} s")
+        expect(seconds <= 5 or not cases.is_long, "that is more than 5 s")
+        inspect(page, "node-down")
+        node().kill()
+        page.see("[role=alert] a", "Open n2")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(to_close.close))

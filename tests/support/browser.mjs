@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Drives Chromium for browser.py. Reads [COMMAND, PAGE, ARGUMENT...] and answers {value} or {error},
+// one JSON document a line.   usage: node browser.mjs NODE_MODULES CHROMIUM
+import { createRequire } from "node:module";
+import { createInterface } from "node:readline";
+
+const require = createRequire(`${process.argv[2]}/`);
+const browser = await require("playwright-core").chromium.launch({
+  executablePath: process.argv[3],
+  args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+         "--disable-component-update", "--disable-sync"],
+});
+const pages = [];
+
+const commands = {
+  async open(_, origin, certificate) {
+    const context = await browser.newContext({
+      ignoreHTTPSErrors: true, locale: "en-US", viewport: { width: 1360, height: 800 },
+      clientCertificates: certificate ? [{ origin, certPath: `${certificate}.pem`, keyPath: `${certificate}.key` }] : [],
+    });
+    const page = await context.newPage();
+    page.setDefaultTimeout(60000);
+    page.errors = [];
+    page.on("pageerror", (error) => page.errors.push(error.message));
+    page.on("console", (message) => { // includes violations of the content security policy
+      if (message.type() === "error" && !message.text().startsWith("Failed to load resource"))
+        page.errors.push(message.text());
+    });
+    await page.goto(origin);
+    return pages.push(page) - 1;
+  },
+  async close(page) {
+    await page.context().close();
+    return page.errors;
+  },
+  async go(page, path) {
+    await page.evaluate((hash) => { location.hash = hash; }, `#/${path}`);
+    await page.locator(`main[data-page="${path}"] section`).first().waitFor();
+    await page.locator("[aria-busy]").first().waitFor({ state: "detached" });
+  },
+  async see(page, selector, text) {
+    await page.locator(selector, { hasText: text }).first().waitFor();
+  },
+  async gone(page, selector, text) {
+    await page.locator(selector, { hasText: text }).first().waitFor({ state: "detached" });
+  },
+  press: (page, within, name) => page.locator(within).getByRole("button", { name, exact: true }).click(),
+  // Fills the inputs of these labels; a file input takes {file: PATH}.
+  async fill(page, within, values) {
+    for (const [label, value] of Object.entries(values)) {
+      const input = page.locator(within).getByLabel(label, { exact: true });
+      if (typeof value === "boolean") await input.setChecked(value);
+      else if (value.file) await input.setInputFiles(value.file);
+      else if (await input.evaluate((element) => element.tagName === "SELECT")) await input.selectOption(value);
+      else await input.fill(value);
+    }
+  },
+  // Submits the open dialog. Returns the problem that it shows, or "" once it is done.
+  async submit(page) {
+    await page.locator("dialog [type=submit]").click();
+    const outcome = await page.waitForFunction(() =>
+      document.querySelector("dialog form") ? document.querySelector("dialog [role=alert]")?.textContent : "done");
+    if (await page.locator("dialog [role=status]").count()) await commands.press(page, "dialog", "Close");
+    return (await outcome.jsonValue()).replace(/^done$/, "");
+  },
+  evaluate: (page, expression) => page.evaluate(expression),
+  scheme: (page, colorScheme) => page.emulateMedia({ colorScheme }),
+  async screenshot(page, path) {
+    await page.screenshot({ path });
+  },
+  async axe(page) {
+    await page.evaluate(`void (window.axe || function () { ${require("axe-core").source} }())`);
+    const { violations } = await page.evaluate("axe.run({ resultTypes: ['violations'] })");
+    return violations.filter(({ impact }) => ["serious", "critical"].includes(impact))
+      .map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`);
+  },
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [command, number, ...rest] = JSON.parse(line);
+  const page = pages[number];
+  console.log(JSON.stringify(await commands[command](page, ...rest).then(
+    (value) => ({ value }),
+    async (error) => ({ error: `${error.message}\n${page?.errors}\n${await page?.locator("body").innerText()}` }))));
+}
+await browser.close();

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The console's development tools from npm, and a headless Chromium that Python drives through
+browser.mjs."""
+import json
+import shutil
+import subprocess
+import sys
+
+from cases import Skip, expect
+from server import ADMIN_PORT, ROOT
+
+sys.path.insert(0, str(ROOT / "deploy/cmake"))
+from console_bundle import install
+
+NODE_MIN = 20
+
+
+def tools():
+    """node_modules with everything in the console's lock file."""
+    return install(ROOT / "build/tests/console")
+
+
+class Browser:
+    def __init__(self):
+        chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
+        expect(chromium, "no Chromium: run ./deploy/packages test")
+        if int(subprocess.check_output(["node", "--version"], text=True)[1:].split(".")[0]) < NODE_MIN:
+            raise Skip(f"install Node.js {NODE_MIN} or later")
+        self.process = subprocess.Popen(
+            ["node", ROOT / "tests/support/browser.mjs", tools(), chromium], text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def ask(self, *words):
+        print(json.dumps(words), file=self.process.stdin, flush=True)
+        answer = json.loads(self.process.stdout.readline())
+        expect("error" not in answer, *words[:3], answer.get("error"))
+        return answer.get("value")
+
+    def open(self, node, certificate="admin"):
+        """The node's console in a new profile; certificate: a name in node.pki, or None."""
+        return Page(self, self.ask("open", None, f"https://{node.address}:{ADMIN_PORT}",
+                                   certificate and str(node.pki / certificate)))
+
+    def close(self):
+        self.process.stdin.close()
+        self.process.wait(60)
+
+
+class Page:
+    """Its methods are the commands of browser.mjs."""
+
+    def __init__(self, browser, number):
+        self.browser, self.number = browser, number
+
+    def __getattr__(self, command):
+        return lambda *arguments: self.browser.ask(command, self.number, *arguments)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, failure, *_):
+        errors = self.close()
+        expect(failure or not errors, "the page logged", errors)

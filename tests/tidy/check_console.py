@@ -1,0 +1,46 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""tsc and eslint on the web console, and whether its English and Korean texts match."""
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+WEB = ROOT / "admin/console/web"
+sys.path.insert(0, str(ROOT / "tests/support"))
+from browser import tools
+
+
+def catalog_faults():
+    """The English catalog is the texts in t("...") calls; they are the keys of the Korean one."""
+    korean = json.loads((WEB / "ko.json").read_text())
+    sources = [path for path in WEB.rglob("*.ts*") if "node_modules" not in path.parts]
+    english = {text for path in sources for text in re.findall(r'\bt\("([^"]+)"', path.read_text())}
+    for text in sorted(english - korean.keys()):
+        yield f"ko.json lacks: {text}"
+    for text, translation in korean.items():
+        if not translation or set(re.findall(r"\{\d\}", text)) != set(re.findall(r"\{\d\}", translation)):
+            yield f"ko.json is empty or has other arguments for: {text}"
+        # Shorter keys may be states and field names, which come from the server.
+        if text not in english and len(text.split()) > 5:
+            yield f"ko.json has an unused text: {text}"
+
+
+def main():
+    faults = list(catalog_faults())
+    print("\n".join(faults))
+    modules = tools()
+    # Both tools look for libraries above the sources.
+    with tempfile.TemporaryDirectory(dir=modules.parent) as copy:
+        shutil.copytree(WEB, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules"))
+        codes = [subprocess.run([modules / ".bin" / tool], cwd=copy, check=False).returncode
+                 for tool in ("tsc", "eslint")]
+    return int(any(codes) or bool(faults))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
