@@ -182,11 +182,13 @@ def users_sessions_and_bulk_jobs():
         page.fill("main", {"Address begins with": "bo"})
         page.gone("td", "alice@")
         page.see("td", "bob@")
-        with contextlib.closing(signed_in(node(), "bob", "&lt;b&gt;desk")):
-            page.go("sessions")
-            page.see("td", "<b>desk")
-            act(page, row("bob@"), "End")
-            page.gone("td", "<b>desk")
+        bob = signed_in(node(), "bob", "&lt;b&gt;desk")
+        page.go("sessions")
+        page.see("td", "<b>desk")
+        inspect(page, "sessions")
+        act(page, row("bob@"), "End")
+        bob.until(lambda element: element.tag.endswith("}error"))
+        page.gone("td", "<b>desk")
 
 
 @case
