@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves the files of the web console, which deploy/cmake/console_bundle.py embeds. They hold no
- * data of the cluster, so they need no login.
+/* Serves the files of the web console, which deploy/cmake/console_bundle.py embeds. They hold
+ * no data of the cluster, so they need no login.
  *
  * Threads: any. */
 #pragma once

@@ -4,6 +4,7 @@
 
 CONSOLE_SCREENSHOTS=FOLDER keeps a picture of each page that is checked for accessibility.
 """
+
 import contextlib
 import functools
 import json
@@ -17,10 +18,11 @@ import cases
 import requests
 import tokens
 from browser import Browser
-from cases import case, expect
+from cases import case, expect, wait_for
+from dnsmasq import Dnsmasq
 from empty_site import CORP, EmptySite
 from provisioning import ctl_json
-from server import ADMIN_PORT, DOMAIN, Cluster
+from server import ADMIN_PORT, DOMAIN, Cluster, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from wire import signed_in
 
@@ -49,9 +51,13 @@ def node():
 def get(path, is_admin=True, **options):
     with requests.Session() as session:
         session.trust_env = False
-        return session.get(f"https://{node().address}:{ADMIN_PORT}{path}", timeout=60,
-                           cert=(node().pki / "admin.pem", node().pki / "admin.key") if is_admin else None,
-                           verify=node().pki / "ca.pem", **options)
+        return session.get(
+            f"https://{node().address}:{ADMIN_PORT}{path}",
+            timeout=60,
+            cert=(node().pki / "admin.pem", node().pki / "admin.key") if is_admin else None,
+            verify=node().pki / "ca.pem",
+            **options,
+        )
 
 
 def act(page, within, button, values=None):
@@ -78,8 +84,13 @@ def files_have_a_policy_and_need_no_login():
     first = get("/", is_admin=False)
     policy = first.headers["content-security-policy"]
     expect(first.ok and "default-src 'none'" in policy and "unsafe" not in policy, first.headers)
-    expect(get("/", headers={"If-None-Match": first.headers["etag"]}).status_code == 304, "not cached")
-    expect(get("/missing.js").status_code == 404 and "preact" in get("/licenses.txt").text, "wrong files")
+    expect(
+        get("/", headers={"If-None-Match": first.headers["etag"]}).status_code == 304, "not cached"
+    )
+    expect(
+        get("/missing.js").status_code == 404 and "preact" in get("/licenses.txt").text,
+        "wrong files",
+    )
     expect(get("/v1/events", is_admin=False).status_code == 401, "events without a login")
 
 
@@ -95,12 +106,26 @@ def events_report_changes_and_resume():
             last = next(events)
             missing -= set(last["changed"])
     expect(last["samples"][-1]["residentBytes"] > 1e6, last)
-    lines = get("/v1/events?seconds=1", headers={"Accept": "text/event-stream",
-                                                "Last-Event-ID": last["eventId"]}).text.splitlines()
+    lines = get(
+        "/v1/events?seconds=1",
+        headers={"Accept": "text/event-stream", "Last-Event-ID": last["eventId"]},
+    ).text.splitlines()
     resumed = [json.loads(line[6:]) for line in lines if line.startswith("data: ")]
     times = [int(sample["timeUs"]) for event in resumed for sample in event["samples"]]
     expect(lines[0] == f"id: {resumed[0]['eventId']}" and min(times) > int(last["eventId"]), lines)
-    expect("Last-Event-ID" in get("/v1/events", headers={"Last-Event-ID": "x"}).json()["detail"], "accepted")
+    expect(
+        "Last-Event-ID" in get("/v1/events", headers={"Last-Event-ID": "x"}).json()["detail"],
+        "accepted",
+    )
+
+
+@case
+def event_streams_are_limited():
+    with contextlib.ExitStack() as streams:
+        answers = [streams.enter_context(get("/v1/events", stream=True)) for _ in range(65)]
+        refused = [answer.text for answer in answers if not answer.ok]
+        expect(refused and "64 event streams" in refused[0], refused)
+    wait_for("free stream", lambda: get("/v1/events?seconds=1").ok, 60)
 
 
 def step(page, name, button, values=None):
@@ -110,8 +135,11 @@ def step(page, name, button, values=None):
 
 @case
 def deployment_by_the_console_alone():
-    with EmptySite() as site, browser().open(site.central) as central, \
-            browser().open(site.telephony) as telephony:
+    with (
+        EmptySite() as site,
+        browser().open(site.central) as central,
+        browser().open(site.telephony) as telephony,
+    ):
         ca = site.ca.read_text()
         for page in (central, telephony):
             step(page, "cluster", "Create the cluster", {"Domain": DOMAIN})
@@ -122,16 +150,42 @@ def deployment_by_the_console_alone():
         step(telephony, "profile", "Add", {"Name": "central", "IM primary": "n1"})
         for page in (central, telephony):
             step(page, "template", "Add", {"Name": "all"})
-            step(page, "ldap", "Add", {
-                "Name": "corp", "Servers": site.slapd.tls_uri, "CA certificate": ca, "Bind DN": MANAGER_DN,
-                "Bind password": MANAGER_PASSWORD, "Search base": PEOPLE, "Feature group template": "all"})
+            step(
+                page,
+                "ldap",
+                "Add",
+                {
+                    "Name": "corp",
+                    "Servers": site.slapd.tls_uri,
+                    "CA certificate": ca,
+                    "Bind DN": MANAGER_DN,
+                    "Bind password": MANAGER_PASSWORD,
+                    "Search base": PEOPLE,
+                    "Feature group template": "all",
+                },
+            )
             act(page, "[data-step=sync]", "Sync")
             step(page, "ldapauth", "Edit", {"Enabled": True})
-        step(telephony, "oauthclient", "Add", {"Name": tokens.CLIENT_ID, "Redirect URIs": tokens.REDIRECT_URI})
+        step(
+            telephony,
+            "oauthclient",
+            "Add",
+            {"Name": tokens.CLIENT_ID, "Redirect URIs": tokens.REDIRECT_URI},
+        )
         step(telephony, "appuser", "Add", {"Name": "axl", "Password": "axl-secret"})
         tokens.wait_for_keys(site.telephony)
-        step(central, "telephony", "Add", {"Name": "t1", "Address": site.telephony.address, "AXL user": "axl",
-                                           "AXL password": "axl-secret", "CA certificate": ca})
+        step(
+            central,
+            "telephony",
+            "Add",
+            {
+                "Name": "t1",
+                "Address": site.telephony.address,
+                "AXL user": "axl",
+                "AXL password": "axl-secret",
+                "CA certificate": ca,
+            },
+        )
         for page in (central, telephony):
             page.see("[data-step=sync]", "1 created")
             page.gone(".badge", "To do")
@@ -145,10 +199,18 @@ def deployment_by_the_console_alone():
 def markup_stays_text_and_stale_edits_are_refused():
     with browser().open(node()) as page:
         page.go("objects/ucservice")
-        act(page, "section > header", "Add", {"Name": "edited", "Host": "b.test", "Description": MARKUP})
+        act(
+            page,
+            "section > header",
+            "Add",
+            {"Name": "edited", "Host": "b.test", "Description": MARKUP},
+        )
         page.press(row("edited"), "edited")
         page.see("dialog dd", MARKUP)
-        expect(page.evaluate("document.querySelectorAll('main img, main b').length") == 0, "markup was parsed")
+        expect(
+            page.evaluate("document.querySelectorAll('main img, main b').length") == 0,
+            "markup was parsed",
+        )
         page.press("dialog", "Close")
         page.press(row("edited"), "Edit")
         node().ctl("ucservice", "update", "edited", "--host", "other.test")
@@ -164,8 +226,9 @@ def markup_stays_text_and_stale_edits_are_refused():
 @case
 def users_sessions_and_bulk_jobs():
     users = node().folder / "users.csv"
-    users.write_text('USER ID;LAST NAME;Shoe size\r\ncarol;"한;글";1\r\n' + f"{MARKUP};x;2\r\n" * 2,
-                     "utf-16")
+    users.write_text(
+        'USER ID;LAST NAME;Shoe size\r\ncarol;"한;글";1\r\n' + f"{MARKUP};x;2\r\n" * 2, "utf-16"
+    )
     with browser().open(node()) as page:
         page.go("jobs")
         act(page, "main", "Insert users", {"File": {"file": str(users)}})
@@ -192,23 +255,64 @@ def users_sessions_and_bulk_jobs():
 
 
 @case
+def settings_groups_contacts_and_tokens():
+    contacts = node().folder / "contacts.csv"
+    contacts.write_text("".join(f"alice,{DOMAIN},c{n},other.test,,Far\n" for n in range(100)))
+    with browser().open(node()) as page:
+        page.go("settings")
+        act(page, row("roster.max"), "Edit", {"Value": "777"})
+        page.see("td strong", "777")
+        page.press(row("roster.max"), "Edit")
+        page.fill("dialog", {"Value": "many"})
+        expect("roster.max" in page.submit(), "a bad value was accepted")
+        page.press("dialog", "Cancel")
+        act(page, row("roster.max"), "Reset")
+        page.gone("td strong", "777")
+        page.go("jobs")
+        act(page, "main", "Import contacts", {"File": {"file": str(contacts)}})
+        page.see("tr:has-text('contacts.csv'):has-text('succeeded')", "100 / 100")
+        page.go("nodes")
+        act(page, row("pair1"), "Edit", {"Mode": "ACTIVE_STANDBY"})
+        page.see(row("pair1"), "Active standby")
+        with (
+            contextlib.closing(Server(name="n4", pki=node().pki)) as new,
+            browser().open(new.start_blank()) as blank,
+        ):
+            page.press("main", "Create join token")
+            page.press("dialog", "Confirm")
+            page.see(".token", "")
+            token = page.evaluate("document.querySelector('.token').textContent")
+            page.press("dialog", "Close")
+            step(blank, "cluster", "Join a cluster", {"Addresses": node().address, "Token": token})
+            act(page, f"section[aria-label=Nodes] {row('n4')}", "Remove")
+            page.gone(f"section[aria-label=Nodes] {row('n4')}", "n4")
+    cluster().wait_well()
+
+
+@case
 def pages_are_accessible():
     """By default one page of each layout; in the long form every kind of object, and both themes."""
-    node().ctl("setting", "set", "dns.servers", f"{node().address}:9")
-    with browser().open(node()) as page:
+    with Dnsmasq([]) as dns, browser().open(node()) as page:
+        node().ctl("setting", "set", "dns.servers", dns.server)
         page.see("nav a", "Overview")
         paths = page.evaluate("[...document.querySelectorAll('nav a')].map((a) => a.hash.slice(2))")
         expect({"objects/trunk", "objects/ldapauth", "checks"} <= set(paths), paths)
         for scheme in ("light", "dark") if cases.is_long else ("light",):
             page.scheme(scheme)
             for path in paths:
-                if cases.is_long or "/" not in path or path in ("objects/enduser", "objects/ldapauth"):
+                if (
+                    cases.is_long
+                    or "/" not in path
+                    or path in ("objects/enduser", "objects/ldapauth")
+                ):
                     page.go(path)
                     inspect(page, f"{scheme}-{path}")
         page.go("nodes")
         page.fill("header.top", {"Language": "ko"})
         page.see("h2", "이중화 그룹")
-        expect(page.evaluate("document.documentElement.lang") == "ko", "the page's language is not set")
+        expect(
+            page.evaluate("document.documentElement.lang") == "ko", "the page's language is not set"
+        )
         inspect(page, "korean")
 
 
@@ -220,6 +324,7 @@ def failover_fallback_and_a_killed_node():
     with browser().open(node()) as page:
         page.go("nodes")
         state_of_n2("Normal")
+        page.see(f"section[aria-label=Nodes] {row('n3')} .badge", "Normal")
         act(page, row("n2"), "Fail over")
         state_of_n2("Idle")
         act(page, row("n2"), "Fall back")

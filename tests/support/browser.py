@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console's development tools from npm, and a headless Chromium that Python drives through
 browser.mjs."""
+
 import json
 import shutil
 import subprocess
@@ -24,11 +25,17 @@ class Browser:
     def __init__(self):
         chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
         expect(chromium, "no Chromium: run ./deploy/packages test")
-        if int(subprocess.check_output(["node", "--version"], text=True)[1:].split(".")[0]) < NODE_MIN:
+        if (
+            int(subprocess.check_output(["node", "--version"], text=True)[1:].split(".")[0])
+            < NODE_MIN
+        ):
             raise Skip(f"install Node.js {NODE_MIN} or later")
         self.process = subprocess.Popen(
-            ["node", ROOT / "tests/support/browser.mjs", tools(), chromium], text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            ["node", ROOT / "tests/support/browser.mjs", tools(), chromium],
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
 
     def ask(self, *words):
         print(json.dumps(words), file=self.process.stdin, flush=True)
@@ -38,8 +45,15 @@ class Browser:
 
     def open(self, node, certificate="admin"):
         """The node's console in a new profile; certificate: a name in node.pki, or None."""
-        return Page(self, self.ask("open", None, f"https://{node.address}:{ADMIN_PORT}",
-                                   certificate and str(node.pki / certificate)))
+        return Page(
+            self,
+            self.ask(
+                "open",
+                None,
+                f"https://{node.address}:{ADMIN_PORT}",
+                certificate and str(node.pki / certificate),
+            ),
+        )
 
     def close(self):
         self.process.stdin.close()

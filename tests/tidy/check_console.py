@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """tsc and eslint on the web console, and whether its English and Korean texts match."""
+
 import json
 import re
 import shutil
@@ -23,7 +24,9 @@ def catalog_faults():
     for text in sorted(english - korean.keys()):
         yield f"ko.json lacks: {text}"
     for text, translation in korean.items():
-        if not translation or set(re.findall(r"\{\d\}", text)) != set(re.findall(r"\{\d\}", translation)):
+        if not translation or set(re.findall(r"\{\d\}", text)) != set(
+            re.findall(r"\{\d\}", translation)
+        ):
             yield f"ko.json is empty or has other arguments for: {text}"
         # Shorter keys may be states and field names, which come from the server.
         if text not in english and len(text.split()) > 5:
@@ -36,9 +39,13 @@ def main():
     modules = tools()
     # Both tools look for libraries above the sources.
     with tempfile.TemporaryDirectory(dir=modules.parent) as copy:
-        shutil.copytree(WEB, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules"))
-        codes = [subprocess.run([modules / ".bin" / tool], cwd=copy, check=False).returncode
-                 for tool in ("tsc", "eslint")]
+        shutil.copytree(
+            WEB, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules")
+        )
+        codes = [
+            subprocess.run([modules / ".bin" / tool], cwd=copy, check=False).returncode
+            for tool in ("tsc", "eslint")
+        ]
     return int(any(codes) or bool(faults))
 
 

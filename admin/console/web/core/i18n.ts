@@ -34,6 +34,11 @@ export function label(field: string): string {
   return translate(capitalize(words.replace(ACRONYMS, (word) => word.toUpperCase())));
 }
 
+/** "ACTIVE_STANDBY" is "Active standby". */
+export function enumLabel(value: string): string {
+  return translate(capitalize(value.toLowerCase().replaceAll("_", " ")));
+}
+
 export function formatTime(us: string): string {
   const options = { dateStyle: "medium", timeStyle: "medium" } as const;
   return Number(us) ? new Date(Number(us) / 1000).toLocaleString(language, options) : "";

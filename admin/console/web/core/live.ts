@@ -5,6 +5,7 @@ import { call, Problem, request, type Values } from "./api";
 import type { ClusterEvent, ClusterStatus, Sample } from "./types";
 
 const HISTORY = 600;
+const CONNECT_MS = 20000;
 const SILENCE_MS = 4000;
 const RETRY_MS = 1000;
 
@@ -29,15 +30,15 @@ export function announce(topics?: string[]): void {
 // Not EventSource, which hides the status code and cannot detect a silent connection.
 async function readEvents(after: string, stop: AbortSignal, each: (event: ClusterEvent) => void) {
   const silence = new AbortController();
-  const watch = () => setTimeout(() => silence.abort(), SILENCE_MS);
-  let timer = watch();
+  const watch = (ms: number) => setTimeout(() => silence.abort(), ms);
+  let timer = watch(CONNECT_MS);
   const signal = AbortSignal.any([stop, silence.signal]);
   const response = await request(`/v1/events?after=${after}`, { signal, headers: { accept: "text/event-stream" } });
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader?.read()) {
     clearTimeout(timer);
-    timer = watch();
+    timer = watch(SILENCE_MS);
     const blocks = (rest + chunk.value).split("\n\n");
     rest = blocks.pop() ?? "";
     for (const block of blocks) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Values } from "../core/api";
-import { formatTime, t, translate } from "../core/i18n";
+import { enumLabel, formatTime, label, t, translate } from "../core/i18n";
 import { POLL, type Live } from "../core/live";
 import type { Group, NodeStatus, Peer } from "../core/types";
 import { Action } from "../ui/action";
-import { PagedTable, Table } from "../ui/table";
+import { PagedTable, Table, type Column } from "../ui/table";
 import { Section } from "../ui/widgets";
 
 function showToken({ token, address, addresses, expiresUs }: Values) {
@@ -45,19 +45,23 @@ function Orders({ node }: { node: NodeStatus }) {
   );
 }
 
+function words(field: string): Column<Values> {
+  return [label(field), (row) => translate(String(row[field]))];
+}
+
 export function Nodes({ live }: { live: Live }) {
   return (
     <>
       <Section title={t("Nodes")} command="node list" tools={<NodeToken />}>
         <Table rows={live.status.nodes} rowKey={(node) => node.name} actions={(node) => <Orders node={node} />}
-               columns={["name", "health", [t("Role"), (node) => (node.isLeader ? t("Leader") : translate(node.role))], "state",
+               columns={["name", "health", [t("Role"), (node) => (node.isLeader ? t("Leader") : enumLabel(node.role))], "state",
                          [t("Reason"), (node) => node.reason || translate(node.stateReason)],
                          "sessions", "trailsBy", "address", "version"]} />
       </Section>
       <Section title={t("Redundancy groups")} command="group list" tools={<AddGroup />}>
         <PagedTable<Group> id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
           columns={["name", [t("Nodes"), (group) => group.nodes.map((node) => node.name).join(", ")],
-                    [t("Mode"), (group) => translate(group.mode)], "isHa"]}
+                    [t("Mode"), (group) => enumLabel(group.mode)], "isHa"]}
           actions={({ name, mode, isHa }) => (
             <>
               <Action id="GroupService_Change" name={t("Edit")} subject={name} values={{ name }}
@@ -68,7 +72,7 @@ export function Nodes({ live }: { live: Live }) {
       </Section>
       <Section title={t("State changes")}>
         <PagedTable<Values> id="NodeService_ListEvents" values={{ pageSize: 10 }} list="events" topics={[POLL]}
-                            columns={["timeUs", "node", "from", "to", "reason", "by"]} />
+                            columns={["timeUs", "node", words("from"), words("to"), words("reason"), "by"]} />
       </Section>
     </>
   );

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { t, translate } from "../core/i18n";
+import { enumLabel, t, translate } from "../core/i18n";
 import { POLL, useQuery, type Live } from "../core/live";
 import type { Group, NodeStatus, ObjectList, Peer } from "../core/types";
 import { Badge, toneOf } from "../ui/widgets";
@@ -52,7 +52,7 @@ export function Topology({ live: { status, kind } }: { live: Live }) {
         <h3>{kind === "telephony" ? t("Telephony cluster") : t("Central cluster")} · {status.domain}</h3>
         {groups.map((group) => (
           <div class="pair">
-            <h4>{group.name} · {translate(group.mode)}</h4>
+            <h4>{group.name} · {enumLabel(group.mode)}</h4>
             <div>{cards(group)}</div>
           </div>
         ))}

@@ -32,6 +32,7 @@ export function Users() {
   const [prefix, setPrefix] = useState("");
   const tools = (
     <>
+      <a href="#/objects/enduser">{t("Directory entries")}</a>
       <Search name={t("Address begins with")} search={setPrefix} />
       <Action id="UserService_Create" name={t("Add")} subject={t("User")} look="primary" ask={["user", "password"]} />
     </>

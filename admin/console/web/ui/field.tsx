@@ -2,7 +2,7 @@
 // The input for one field of a message, chosen by its schema.
 import { useId } from "preact/hooks";
 import { request, resolve, type Schema } from "../core/api";
-import { label, t, translate } from "../core/i18n";
+import { enumLabel, label, t } from "../core/i18n";
 import { useLoad } from "../core/live";
 import type { ObjectList } from "../core/types";
 
@@ -54,7 +54,7 @@ function Choice({ schema, value, set, common, choices }: InputProps & { choices:
   return (
     <select {...common} value={textOf(value)} onChange={(e) => set(e.currentTarget.value || (schema.enum ? undefined : ""))}>
       {!choices.includes(textOf(schema.default)) && <option value="" />}
-      {choices.map((choice) => <option value={choice}>{schema.enum ? translate(choice) : choice}</option>)}
+      {choices.map((choice) => <option value={choice}>{schema.enum ? enumLabel(choice) : choice}</option>)}
     </select>
   );
 }

@@ -66,6 +66,7 @@ export function PagedTable<T>({ id, values = {}, list, topics, ...table }: Paged
   return (
     <>
       <Loaded query={query}>{(page) => <Table rows={page[list] as T[]} {...table} />}</Loaded>
+      {query.data?.hasMore === true && <p class="muted">{t("There are more than the node lists; narrow the search.")}</p>}
       {(next || tokens.length > 0) && (
         <div class="tools pager">
           <button disabled={!tokens.length} onClick={go(tokens.slice(0, -1))}>{t("Previous")}</button>

@@ -148,6 +148,15 @@ static void threads_that_ended_still_count(void **state)
     assert_true(rendered_has(false, "presenced_much_seconds_sum{k=\"v\"} 80\n"));
 }
 
+static void labels_are_summed(void **state)
+{
+    (void)state;
+    metric_add(metric_counter("summed_total", "Summed.", "k", "a"), 2);
+    metric_add(metric_counter("summed_total", "Summed.", "k", "b"), 3);
+    assert_int_equal((int)metric_sum("presenced_summed_total"), 5);
+    assert_int_equal((int)metric_sum("presenced_missing_total"), 0);
+}
+
 static void too_many_metrics_are_counted_but_not_shown(void **state)
 {
     (void)state;
@@ -175,6 +184,7 @@ int main(void)
         cmocka_unit_test(gauge_is_set_or_added_to),
         cmocka_unit_test(functions_are_asked_until_forgotten),
         cmocka_unit_test(threads_that_ended_still_count),
+        cmocka_unit_test(labels_are_summed),
         cmocka_unit_test(too_many_metrics_are_counted_but_not_shown),
     };
     return cmocka_run_group_tests(rows, NULL, NULL) +
