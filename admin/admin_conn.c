@@ -2,10 +2,10 @@
 #include "admin/admin_conn.h"
 
 #include <grp.h>
-#include <openssl/x509.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/access/access_caller.h"
 #include "admin/console/console_assets.h"
 #include "admin/core/admin_api.h"
 #include "admin/http/rest_call.h"
@@ -14,6 +14,7 @@
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/net/listener.h"
+#include "base/net/tlspem.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
@@ -23,6 +24,7 @@
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/replica.h"
 
 enum {
     FIRST_REQUEST_MS = 15000,            /* from accept to the first whole request */
@@ -62,8 +64,9 @@ static void conn_answer_metrics(struct admin_conn *conn, struct http_exchange *x
 {
     const bool is_open = conn->is_local || conn->home->is_loopback;
     if (!is_open && conn->caller.role < RPC_ROLE_VIEWER) {
-        httpmsg_answer(x, 401, "text/plain",
-                       SPAN("a client certificate with the viewer role is required\n"));
+        httpmsg_answer(
+            x, 401, "text/plain",
+            SPAN("a client certificate or API token with the viewer role is required\n"));
         return;
     }
     const struct span accept = httpmsg_find(&x->request, "accept");
@@ -101,11 +104,21 @@ static bool conn_is_grpc(const struct httpmsg *m)
            span_has_prefix(httpmsg_find(m, "content-type"), SPAN("application/grpc"));
 }
 
+static void conn_identify(struct admin_conn *conn, const struct http_exchange *x)
+{
+    struct admin_conn_home *home = conn->home;
+    if (!conn->is_local)
+        access_caller_identify(replica_view(home->api->replica), &home->trust,
+                               bytestream_tls(conn->endpoint.stream), &x->request,
+                               &conn->caller);
+}
+
 static void conn_requested(struct http_exchange *x, void *arg)
 {
     struct admin_conn *conn = arg;
     conn->had_request = true;
     x->user = NULL;
+    conn_identify(conn, x);
     if (conn_is_grpc(&x->request))
         rpc_call_begin(conn->home->host, &conn->caller, x);
     else if (rest_call_has_path(&x->request))
@@ -117,10 +130,13 @@ static void conn_requested(struct http_exchange *x, void *arg)
 static bool conn_request_opened(struct http_exchange *x, void *arg)
 {
     struct admin_conn *conn = arg;
-    const bool is_stream = x->version == 20 && conn_is_grpc(&x->request) &&
-                           rpc_call_open(conn->home->host, &conn->caller, x);
-    conn->had_request = conn->had_request || is_stream;
-    return is_stream;
+    const struct rpc_method *method = rpc_table_find(conn->home->host->table, x->request.path);
+    if (x->version != 20 || !conn_is_grpc(&x->request) || !method ||
+        method->kind != RPC_KIND_CLIENT_STREAM)
+        return false;
+    conn->had_request = true;
+    conn_identify(conn, x);
+    return rpc_call_open(conn->home->host, &conn->caller, x);
 }
 
 static void conn_request_received(struct http_exchange *x, struct span bytes, void *arg)
@@ -204,29 +220,6 @@ static void conn_idle_expired(struct wheel_timer *timer, void *arg)
 
 /* ---- Who calls ------------------------------------------------------------------------ */
 
-/* The role stands in the certificate's subject, as its organizational unit. */
-static void conn_read_certificate(struct admin_conn *conn)
-{
-    X509 *certificate = bytestream_peer_certificate(conn->endpoint.stream);
-    conn->caller = (struct rpc_caller){.role = RPC_ROLE_ANYONE};
-    (void)snprintf(conn->caller.name, sizeof(conn->caller.name), "anonymous");
-    if (!certificate)
-        return;
-    const X509_NAME *subject = X509_get_subject_name(certificate);
-    int at = -1;
-    while ((at = X509_NAME_get_index_by_NID(subject, NID_organizationalUnitName, at)) >= 0) {
-        const ASN1_STRING *text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-        const enum rpc_role role = rpc_table_role_parse(
-            span_of(ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text)));
-        if (role > conn->caller.role)
-            conn->caller.role = role;
-    }
-    char name[64] = "";
-    (void)X509_NAME_get_text_by_NID(subject, NID_commonName, name, sizeof(name));
-    (void)snprintf(conn->caller.name, sizeof(conn->caller.name), "CN=%s", name);
-    X509_free(certificate);
-}
-
 static bool is_in_group(int fd, gid_t primary, gid_t group)
 {
     if (group == (gid_t)-1)
@@ -274,7 +267,6 @@ gid_t admin_conn_share(const char *socket_path)
 static void conn_opened(void *arg)
 {
     struct admin_conn *conn = arg;
-    conn_read_certificate(conn);
     conn_start_http(conn, bytestream_alpn(conn->endpoint.stream));
 }
 
@@ -313,10 +305,13 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
 void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *arg)
 {
     struct admin_conn_home *home = arg;
-    (void)peer;
     struct admin_conn *conn = conn_open(home, home->tcp, fd);
-    if (conn)
-        bytestream_start_tls(conn->endpoint.stream, home->tls);
+    if (!conn)
+        return;
+    (void)uv_ip_name((const struct sockaddr *)peer, conn->caller.address,
+                     sizeof(conn->caller.address));
+    if (bytestream_start_tls(conn->endpoint.stream, home->tls) == 0)
+        tlspem_ask_any_certificate(bytestream_tls(conn->endpoint.stream));
 }
 
 void admin_conn_accepted_local(int fd, const struct sockaddr_storage *peer, void *arg)

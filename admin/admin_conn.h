@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <sys/types.h>
 
+#include "admin/access/access_trust.h"
 #include "base/util/strbuf.h"
 
 struct admin_api;
@@ -25,6 +26,7 @@ struct admin_conn_home {
     struct admin_api *api;
     const struct rpc_host *host;
     struct tlsctx *tls;
+    struct access_trust trust;
     struct listener *tcp, *local;
     gid_t group;      /* its members are admins on the socket; (gid_t)-1: none */
     bool is_loopback; /* the TLS listener is on loopback, so /metrics is open */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/admin_module.h"
 
+#include "admin/access/access_credential.h"
+#include "admin/access/access_login.h"
+#include "admin/access/audit_trail.h"
 #include "admin/admin_methods.h"
 #include "admin/console/event_stream.h"
 #include "admin/core/admin_api.h"
@@ -17,9 +20,13 @@
 #include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
-    &directory_module,       &job_module,          &ldapsync_module,  &oauth_module,
-    &telephony_module,       &peer_module,         &sip_admin_module, &phone_module,
-    &grpc_reflection_module, &event_stream_module,
+    &audit_trail_module,  &access_credential_module,
+    &access_login_module, &directory_module,
+    &job_module,          &ldapsync_module,
+    &oauth_module,        &telephony_module,
+    &peer_module,         &sip_admin_module,
+    &phone_module,        &grpc_reflection_module,
+    &event_stream_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

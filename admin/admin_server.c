@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "admin/access/audit_trail.h"
 #include "admin/admin_conn.h"
 #include "admin/admin_metrics.h"
 #include "admin/admin_module.h"
@@ -111,19 +112,6 @@ static bool server_call_holds(struct rpc_call *call, void *arg)
 
 static void server_finish(struct admin_server *s);
 
-/* Whom or what a call is about: by custom the first field of its request. */
-static const char *server_call_subject(const struct rpc_call *call)
-{
-    const ProtobufCMessageDescriptor *type = call->method->in;
-    if (!call->request || type->n_fields == 0 ||
-        type->fields[0].type != PROTOBUF_C_TYPE_STRING ||
-        type->fields[0].label == PROTOBUF_C_LABEL_REPEATED)
-        return "";
-    const char *const *field =
-        (const void *)((const char *)call->request + type->fields[0].offset);
-    return *field ? *field : "";
-}
-
 /* Finding a metric by its labels is slow, and some methods are called often. */
 static struct metric *server_total(struct admin_server *s, const struct rpc_method *method,
                                    enum rpc_status status)
@@ -142,15 +130,19 @@ static void server_call_ended(struct rpc_call *call, enum rpc_status status, voi
     wheel_cancel(loop_wheel(s->loop), &state->deadline);
     metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
     metric_add(server_total(s, call->method, status), 1);
-    if (call->method->role > RPC_ROLE_VIEWER &&
-        (!call->method->is_piece || status != RPC_STATUS_OK))
-        log_info("admin: call ended", LOG_STR("method", call->method->path),
-                 LOG_STR("subject", server_call_subject(call)),
-                 LOG_STR("caller", call->caller.name),
-                 LOG_STR("code", rpc_status_name((int)status)));
+    audit_trail_add(&s->api, call->method, &call->caller, call->request, status, call->failure);
     s->api.call_count--;
     if (s->is_closing)
         server_finish(s);
+}
+
+static void server_call_refused(const struct rpc_method *method,
+                                const struct rpc_caller *caller, enum rpc_status status,
+                                const char *message, void *arg)
+{
+    struct admin_server *s = arg;
+    metric_add(server_total(s, method, status), 1);
+    audit_trail_add(&s->api, method, caller, NULL, status, message);
 }
 
 /* ---- Opening -------------------------------------------------------------------------- */
@@ -166,11 +158,12 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
     const struct tlsctx_config config = {
         .cert_file = node->tls.cert,
         .key_file = node->tls.key,
-        .client_ca_file = node->tls.admin_ca[0] ? node->tls.admin_ca : NULL,
         .alpn = {"h2", "http/1.1"},
         .session_id_context = "presenced-admin",
     };
     int rc = tlsctx_new(&config, &s->tls, why);
+    if (rc == 0)
+        rc = access_trust_open(&s->home.trust, node->tls.admin_ca, why);
     if (rc < 0)
         return rc;
     s->home.tls = s->tls;
@@ -248,6 +241,7 @@ int admin_server_open(const struct admin_server_config *config,
         .context = &s->api,
         .began = server_call_began,
         .ended = server_call_ended,
+        .refused = server_call_refused,
         .holds = server_call_holds,
         .arg = s,
     };
@@ -366,6 +360,7 @@ void admin_server_free(struct admin_server *s)
     tlsctx_free(s->tls);
     loop_free(s->loop);
     strbuf_done(&s->home.openapi);
+    access_trust_done(&s->home.trust);
     free(s->totals);
     arena_done(&s->methods);
     free(s);

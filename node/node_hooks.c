@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/util/err.h"
+#include "node/auth/auth_service.h"
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
@@ -59,6 +60,29 @@ static int node_list_sip(struct sip_admin_query *query, void *arg)
     return node_phase_of(node) == NODE_SERVING ? sip_server_list(node->sip, query) : ERR_CLOSED;
 }
 
+static void node_login_checked(const struct auth_result *result, void *arg)
+{
+    struct admin_hooks_login *login = arg;
+    login->checked(login, auth_service_http_status(result->verdict),
+                   result->verdict == AUTH_ACCEPTED ? result->user : result->reason);
+}
+
+static void node_login(struct admin_hooks_login *login, void *arg)
+{
+    struct presence_node *node = arg;
+    const struct auth_request request = {.method = AUTH_PASSWORD,
+                                         .name = span_text(login->user),
+                                         .secret = span_text(login->password),
+                                         .peer = &login->peer};
+    if (node_phase_of(node) != NODE_SERVING) {
+        login->checked(login, 503, "the node is starting or stopping");
+        return;
+    }
+    if (!node->admin_auth)
+        node->admin_auth = auth_service_new(node->credentials, loop_current());
+    (void)auth_service_check(node->admin_auth, &request, node_login_checked, login);
+}
+
 struct admin_hooks node_hooks_make(struct presence_node *node)
 {
     return (struct admin_hooks){.arg = node,
@@ -69,5 +93,6 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .write_piece = node_xep0227_write,
                                 .read_piece = node_xep0227_read,
                                 .trace = node_trace,
-                                .list_sip = node_list_sip};
+                                .list_sip = node_list_sip,
+                                .login = node_login};
 }

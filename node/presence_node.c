@@ -17,6 +17,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
+#include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/loop_call.h"
 #include "node/node_cluster.h"
@@ -243,6 +244,7 @@ static void node_cluster_gone(void *arg)
 static void node_admin_closed(void *arg)
 {
     struct presence_node *node = arg;
+    wheel_cancel(loop_wheel(node->main), &node->session_teardown_end);
     if (node->cluster)
         cluster_close(node->cluster);
     else
@@ -266,7 +268,6 @@ static void node_front_end_closed(void *arg)
     struct presence_node *node = arg;
     if (--node->front_end_count > 0)
         return;
-    wheel_cancel(loop_wheel(node->main), &node->session_teardown_end);
     node_jobs_close(node->jobs, node_jobs_closed, node);
     node->jobs = NULL;
 }
@@ -486,6 +487,7 @@ static void node_done(struct presence_node *node)
     web_server_free(node->web);
     sip_server_free(node->sip);
     strbuf_done(&node->listener_warning);
+    auth_service_free(node->admin_auth);
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_DOORS; i++)
         tlsctx_free(node->tls[i]);

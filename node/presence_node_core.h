@@ -38,6 +38,7 @@ struct presence_node {
     struct admin_server *admin;
 
     struct credentials *credentials;
+    struct auth_service *admin_auth; /* the admin loop's, from its first login on */
     struct worker_set *crew;
     struct web_server *web;
     struct sip_server *sip;

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/socket.h>
 
 #include "base/event/loop.h"
 #include "base/event/mailbox.h"
@@ -131,6 +132,15 @@ struct admin_hooks_restore {
     size_t refused_count;
 };
 
+/* A check of a user's password, throttled by the peer's address. */
+struct admin_hooks_login {
+    const char *user, *password; /* borrowed for the hook */
+    struct sockaddr_storage peer;
+    /* Called once, on the admin loop. status 200: text is the user's address. 401, 429 or 503:
+     * text says why not. */
+    void (*checked)(struct admin_hooks_login *login, unsigned status, const char *text);
+};
+
 /* Hooks must not block. Any may be NULL if the node lacks the feature. They run on the admin
  * loop; session_count() and checks() also run on the cluster loop. */
 struct admin_hooks {
@@ -150,6 +160,7 @@ struct admin_hooks {
     int (*trace)(struct admin_hooks_trace *ask, void *arg);
     /* Likewise (admin/sip/sip_admin.h); ERR_NOT_FOUND if the node has no SIP server. */
     int (*list_sip)(struct sip_admin_query *query, void *arg);
+    void (*login)(struct admin_hooks_login *login, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);
 };

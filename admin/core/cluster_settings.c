@@ -189,6 +189,10 @@ static const struct settings_key keys[] = {
     SETTINGS_U32(struct cluster_settings, peering_queue_max, "peering.queue_max", "100000",
                  "10", "10000000",
                  "Maximum items queued for one peer cluster; above it, messages bounce."),
+    SETTINGS_DURATION(struct cluster_settings, admin_session_ms, "admin.session_lifetime", "8h",
+                      "1m", "7d", "How long a login to the console or the admin API lasts."),
+    SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
+                      "1h", "3653d", "How long new audit records are kept."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "

@@ -72,22 +72,23 @@ struct cluster_settings {
     uint32_t roster_max;                 /* contacts per user */
     bool roster_auto_accept;             /* approve subscription requests automatically */
     bool shows_offline_phone;            /* show the phones of users who are signed out */
-    uint32_t block_max;                  /* blocked JIDs per user */
-    uint32_t inbox_max;                  /* waiting messages per user */
-    uint64_t unreached_ms;               /* delay before a message counts as unreached */
-    uint32_t item_nodes_max;             /* PEP nodes per user */
-    uint32_t items_max;                  /* items per PEP node */
-    uint64_t items_size_max;             /* published bytes per user */
-    bool has_rooms;                      /* rooms.enabled */
-    uint32_t rooms_create;               /* enum cluster_settings_create */
-    uint32_t rooms_max;                  /* rooms.count_max, per cluster */
-    uint32_t rooms_made_max;             /* rooms created by one user */
-    uint32_t rooms_occupants_max;        /* sessions per room */
-    uint32_t rooms_entered_max;          /* rooms.per_user_max: rooms per session */
-    uint32_t rooms_history_max;          /* history messages sent on join */
-    uint64_t upload_max;                 /* bytes per file; 0 disables uploads */
-    uint64_t upload_day_max;             /* bytes per user and day */
-    uint32_t upload_keep_days;           /* 0: forever */
+    uint64_t admin_session_ms, audit_retention_ms;
+    uint32_t block_max;                         /* blocked JIDs per user */
+    uint32_t inbox_max;                         /* waiting messages per user */
+    uint64_t unreached_ms;                      /* delay before a message counts as unreached */
+    uint32_t item_nodes_max;                    /* PEP nodes per user */
+    uint32_t items_max;                         /* items per PEP node */
+    uint64_t items_size_max;                    /* published bytes per user */
+    bool has_rooms;                             /* rooms.enabled */
+    uint32_t rooms_create;                      /* enum cluster_settings_create */
+    uint32_t rooms_max;                         /* rooms.count_max, per cluster */
+    uint32_t rooms_made_max;                    /* rooms created by one user */
+    uint32_t rooms_occupants_max;               /* sessions per room */
+    uint32_t rooms_entered_max;                 /* rooms.per_user_max: rooms per session */
+    uint32_t rooms_history_max;                 /* history messages sent on join */
+    uint64_t upload_max;                        /* bytes per file; 0 disables uploads */
+    uint64_t upload_day_max;                    /* bytes per user and day */
+    uint32_t upload_keep_days;                  /* 0: forever */
     char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
     uint32_t archive_days;                      /* 0: forever */
     bool has_archive;                           /* archive.enabled */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "admin/access/access_caller.h"
 #include "admin/http/rest_request.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -122,6 +123,19 @@ static void rest_call_body(struct http_exchange *x, struct span frame)
     json_decref(document);
 }
 
+/* The session token of a login becomes a cookie that scripts cannot read. */
+static void rest_call_set_cookie(struct rest_call *c)
+{
+    CLEANUP(strbuf_wipe) struct strbuf cookie = {0};
+    const char *token = json_string_value(json_object_get(c->answer, "sessionToken"));
+    strbuf_printf(&cookie,
+                  ACCESS_CALLER_COOKIE "=%s; Path=/; HttpOnly; Secure; SameSite=Strict%s",
+                  token, token[0] ? "" : "; Max-Age=0");
+    (void)json_object_del(c->answer, "sessionToken");
+    rest_problem_answer_json(c->outer, c->answer,
+                             &(struct httpmsg_field){SPAN("set-cookie"), strbuf_span(&cookie)});
+}
+
 static void rest_call_succeed(struct rest_call *c)
 {
     CLEANUP(strbuf_done) struct strbuf version = {0};
@@ -158,6 +172,8 @@ static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *t
         httpmsg_end(c->outer, NULL, 0);
     } else if (code != RPC_STATUS_OK) {
         rest_problem_answer(c->outer, &problem);
+    } else if (strstr(c->method->path, ".AuthService/Log")) {
+        rest_call_set_cookie(c);
     } else if (c->answer) {
         rest_call_succeed(c);
     } else { /* a stream without messages */

@@ -208,3 +208,11 @@ int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct s
     }
     return 0;
 }
+
+void tlspem_ask_any_certificate(SSL *ssl)
+{
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, tlspem_client_checked);
+    SSL_set_client_CA_list(ssl, sk_X509_NAME_new_null());
+    SSL_set_options(ssl, SSL_OP_NO_TICKET);
+    SSL_set_num_tickets(ssl, 0);
+}

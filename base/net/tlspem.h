@@ -37,3 +37,8 @@ int tlspem_client_checked(int is_good, X509_STORE_CTX *store);
  * names the file. */
 int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
                       struct strbuf *ret_why);
+
+/* Before a server's handshake: asks for a client certificate and accepts any, for a caller that
+ * verifies it at each request. It issues no ticket, because a resumed session lacks the chain.
+ */
+void tlspem_ask_any_certificate(SSL *ssl);

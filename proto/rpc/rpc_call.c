@@ -131,14 +131,28 @@ static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
     return unpacked < 0 ? "the message does not match the method's request type" : NULL;
 }
 
-static void call_refuse_role(struct http_exchange *x, enum rpc_role role, enum rpc_role least)
+/* method: NULL if it is unknown, which only those who may read are told. */
+static void call_refuse_role(const struct rpc_host *host, const struct rpc_caller *caller,
+                             const struct rpc_method *method, struct http_exchange *x)
 {
-    char message[96], hint[96];
-    (void)snprintf(message, sizeof(message), "permission denied: this requires the role %s",
-                   rpc_table_role_name(least));
-    (void)snprintf(hint, sizeof(hint), "your certificate's OU is %s: ask for one with OU=%s",
-                   rpc_table_role_name(role), rpc_table_role_name(least));
-    call_answer(x, RPC_STATUS_PERMISSION_DENIED, message, hint);
+    const bool is_known = caller->role > RPC_ROLE_ANYONE;
+    const enum rpc_status status =
+        is_known ? RPC_STATUS_PERMISSION_DENIED : RPC_STATUS_UNAUTHENTICATED;
+    char message[sizeof(caller->refusal)],
+        hint[96] = "set PRESENCECTL_CERT or PRESENCECTL_TOKEN";
+    if (is_known) {
+        (void)snprintf(message, sizeof(message), "permission denied: this requires the role %s",
+                       rpc_table_role_name(method ? method->role : RPC_ROLE_VIEWER));
+        (void)snprintf(hint, sizeof(hint), "you have the role %s",
+                       rpc_table_role_name(caller->role));
+    } else {
+        (void)snprintf(message, sizeof(message), "%s",
+                       caller->refusal[0] ? caller->refusal
+                                          : "no client certificate or token was presented");
+    }
+    if (method && host->refused)
+        host->refused(method, caller, status, message, host->arg);
+    call_answer(x, status, message, caller->refusal[0] ? NULL : hint);
 }
 
 static const struct rpc_method *call_admit(const struct rpc_host *host,
@@ -151,12 +165,7 @@ static const struct rpc_method *call_admit(const struct rpc_host *host,
     if (!span_is(httpmsg_find(m, "te"), "trailers")) {
         call_answer(x, RPC_STATUS_INTERNAL, "the request lacks te: trailers", NULL);
     } else if (caller->role < (method ? method->role : RPC_ROLE_VIEWER)) {
-        /* An unknown method is told only to those who may look around. */
-        if (caller->role == RPC_ROLE_ANYONE)
-            call_answer(x, RPC_STATUS_UNAUTHENTICATED, "no client certificate was presented",
-                        "set PRESENCECTL_CERT and PRESENCECTL_KEY");
-        else
-            call_refuse_role(x, caller->role, method ? method->role : RPC_ROLE_VIEWER);
+        call_refuse_role(host, caller, method, x);
     } else if (!method) {
         call_answer(x, RPC_STATUS_UNIMPLEMENTED, "unknown method", NULL);
     } else if (!span_is_none(coding) && !span_is(coding, "identity")) {
@@ -333,6 +342,7 @@ static void call_end(struct rpc_call *call, enum rpc_status status, const char *
         call->status = status;
         call_answer(x, status, message, hint);
     }
+    call->failure = message;
     if (call->host->ended)
         call->host->ended(call, call->status, call->host->arg);
     call->is_over = true;

@@ -24,6 +24,9 @@ enum { RPC_CALL_NAME_SIZE = 128 };
 struct rpc_caller {
     enum rpc_role role;
     char name[RPC_CALL_NAME_SIZE]; /* for the log: "uid 0", "CN=ops" */
+    char address[48];              /* its IP address; "" if it has none */
+    char refusal[160];             /* why what it presented gives no role; or "" */
+    char session[24];              /* the host's: names its login session; or "" */
     uint64_t node_id;              /* where nodes of a cluster call; else 0 */
     void *line;                    /* the host's: the call's connection */
 };
@@ -35,6 +38,9 @@ struct rpc_host {
     /* Around each call that reaches a handler; may be NULL. ended() is the last use. */
     void (*began)(struct rpc_call *call, void *arg);
     void (*ended)(struct rpc_call *call, enum rpc_status status, void *arg);
+    /* The caller lacks the method's role, so no handler runs. May be NULL. */
+    void (*refused)(const struct rpc_method *method, const struct rpc_caller *caller,
+                    enum rpc_status status, const char *message, void *arg);
     /* Returns true to delay a call before its handler runs; rpc_call_go_on() then resumes it.
      * Not called for client streams. May be NULL. */
     bool (*holds)(struct rpc_call *call, void *arg);
@@ -49,6 +55,7 @@ struct rpc_call {
     struct http_exchange *exchange;  /* NULL: the client is gone */
     uint64_t timeout_ms;             /* requested by the client; 0: none */
     enum rpc_status status;          /* answered with */
+    const char *failure;             /* during ended(): the sentence, or NULL */
     struct arena arena;              /* dies with the call */
     const ProtobufCMessage *request; /* in it; NULL for a client's stream */
     void *user;                      /* the handler's */

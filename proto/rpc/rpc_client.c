@@ -114,7 +114,7 @@ struct rpc_client *rpc_client_begin(struct h2_client *h2,
     (void)snprintf(timeout, sizeof(timeout), ms < 100000000 ? "%um" : "%uS",
                    ms < 100000000 ? ms : ms / 1000);
     size_t count = 7;
-    struct httpmsg_field fields[9] = {
+    struct httpmsg_field fields[10] = {
         {SPAN(":method"), SPAN("POST")},
         {SPAN(":scheme"), SPAN("https")},
         {SPAN(":path"), span_text(config->path)},
@@ -125,6 +125,9 @@ struct rpc_client *rpc_client_begin(struct h2_client *h2,
     };
     if (ms)
         fields[count++] = (struct httpmsg_field){SPAN("grpc-timeout"), span_text(timeout)};
+    if (config->authorization)
+        fields[count++] =
+            (struct httpmsg_field){SPAN("authorization"), span_text(config->authorization)};
     if (config->field)
         fields[count++] = *config->field;
     struct rpc_client *c = mem_zeroed(1, sizeof(*c));

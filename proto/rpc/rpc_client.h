@@ -39,6 +39,7 @@ struct rpc_client_config {
     uint32_t timeout_ms;               /* told to the server; 0: none */
     size_t message_max;                /* bytes of a message of the answer */
     const struct httpmsg_field *field; /* one more of the request; NULL: none */
+    const char *authorization;         /* NULL: none */
     const struct rpc_client_events *events;
     void *arg;
 };

@@ -69,7 +69,7 @@ def curl_alone():
 DEPLOYMENT = """\
 cluster: {{domain: {domain}, node: "{telephony.folder}/run/admin.sock"}}
 line:
-  - {{name: "1001", users: [erin]}}
+  - {{name: "1001", users: [erin@{domain}]}}
 ldapauth: {{enabled: true}}
 ldap: [&corp {{name: corp, servers: "{slapd.tls_uri}", ca_certificate: {{file: pki/ca.pem}},
   bind_dn: "{manager}", bind_password: {{env: LDAP_SECRET}}, search_base: "{people}",

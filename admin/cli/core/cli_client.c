@@ -14,6 +14,7 @@ struct cli_client {
     struct h2_client *http;
     uint32_t timeout_ms;
     bool is_consistent;
+    const char *token;
     const ProtobufCMessageDescriptor *type; /* of the answer under way */
     struct cli_reply *reply;
     bool is_over;
@@ -35,6 +36,7 @@ struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strb
     c->transport = transport;
     c->timeout_ms = where->timeout_ms;
     c->is_consistent = where->is_consistent;
+    c->token = where->token;
     c->http = h2_client_new(&events);
     return c;
 }
@@ -104,7 +106,11 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
     static const struct rpc_client_events events = {.received = client_received,
                                                     .ended = client_ended};
     static const struct httpmsg_field consistent = {{"presenced-consistent", 20}, {"1", 1}};
+    CLEANUP(strbuf_wipe) struct strbuf authorization = {0};
+    if (c->token && c->token[0])
+        strbuf_printf(&authorization, "Bearer %.*s", (int)strcspn(c->token, " \r\n"), c->token);
     const struct rpc_client_config config = {.path = path,
+                                             .authorization = authorization.data,
                                              .authority = cli_transport_authority(c->transport),
                                              .agent = "presencectl",
                                              .timeout_ms = c->timeout_ms,

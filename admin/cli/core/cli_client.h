@@ -21,6 +21,7 @@ struct cli_endpoint {
     const char *socket;          /* path, or NULL to use the fields below */
     const char *node;            /* HOST, HOST:PORT or [HOST]:PORT; 9443 is the default */
     const char *cert, *key, *ca; /* PEM files; ca NULL: the system's */
+    const char *token;           /* an API token, or NULL */
     uint32_t timeout_ms;         /* for connecting and for each call */
     bool is_consistent;          /* reads see everything that any node has acknowledged */
 };

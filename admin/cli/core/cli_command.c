@@ -25,7 +25,8 @@ static const char options_help[] =
     "  -o, --output FORMAT   table, wide, json or yaml\n"
     "      --socket PATH     admin socket of a node on this host\n"
     "      --node HOST:PORT  admin listener of a node (PRESENCECTL_NODE)\n"
-    "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT)\n"
+    "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT);\n"
+    "                        or an API token in PRESENCECTL_TOKEN\n"
     "      --key FILE        its private key (PRESENCECTL_KEY)\n"
     "      --ca FILE         CA of the node's certificate (PRESENCECTL_CA)\n"
     "      --timeout SECONDS response timeout (default 60)\n"
@@ -319,6 +320,7 @@ static void command_defaults(struct cli_command *command)
         .cert = getenv("PRESENCECTL_CERT"),
         .key = getenv("PRESENCECTL_KEY"),
         .ca = getenv("PRESENCECTL_CA"),
+        .token = getenv("PRESENCECTL_TOKEN"),
         .timeout_ms = TIMEOUT_STANDARD_S * 1000,
     };
 }

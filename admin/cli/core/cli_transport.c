@@ -129,7 +129,10 @@ static int transport_fail_tls(struct cli_transport *t, struct strbuf *why, struc
     if (verified != X509_V_OK) {
         strbuf_printf(why, "the certificate of %s is not trusted: %s", t->authority,
                       X509_verify_cert_error_string(verified));
-        strbuf_add_text(hint, "name the CA with --ca or PRESENCECTL_CA");
+        strbuf_add_text(hint, verified == X509_V_ERR_IP_ADDRESS_MISMATCH ||
+                                      verified == X509_V_ERR_HOSTNAME_MISMATCH
+                                  ? "give --node a name or address that the certificate has"
+                                  : "name the CA with --ca or PRESENCECTL_CA");
         return -1;
     }
     strbuf_printf(why, "%s: %s", what, code ? ERR_reason_error_string(code) : "refused");

@@ -177,16 +177,6 @@ static void connection_closed(int rc, void *arg)
                    rc == ERR_TLS ? "the TLS handshake failed" : "the connection was closed");
 }
 
-/* Certificates are checked for each request, against the CAs that are configured then. A
- * resumed session would lack the chain. */
-static void connection_ask_certificate(SSL *ssl)
-{
-    SSL_set_verify(ssl, SSL_VERIFY_PEER, tlspem_client_checked);
-    SSL_set_client_CA_list(ssl, sk_X509_NAME_new_null());
-    SSL_set_options(ssl, SSL_OP_NO_TICKET);
-    SSL_set_num_tickets(ssl, 0);
-}
-
 static void connection_start(struct sip_connection *c, int fd)
 {
     static const struct bytestream_events events = {.opened = connection_ready,
@@ -211,7 +201,7 @@ static void connection_start(struct sip_connection *c, int fd)
     if (c->tls_name)
         (void)SSL_set_tlsext_host_name(bytestream_tls(c->stream), c->tls_name);
     else
-        connection_ask_certificate(bytestream_tls(c->stream));
+        tlspem_ask_any_certificate(bytestream_tls(c->stream));
 }
 
 /* NULL at the limit. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/rpc/object/object_kind.h"
 
+#include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -13,6 +14,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_oauth_table,     /* 40 to 59 */
     &kinds_ldap_table,      /* 60 to 79 */
     &kinds_phone_table,     /* 100 to 119 */
+    &kinds_access_table,    /* 140 to 159 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/access_caller.h"
+
+#include <inttypes.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+
+#include "admin/object/object_store.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/base64.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/hex.h"
+#include "base/util/utf8.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/http/http_params.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+
+#define ACCESS_SESSION_PREFIX "pas_"
+
+enum { ACCESS_MAC_SIZE = 2 * ACCESS_CALLER_HASH_SIZE /* digits */ };
+
+static void access_caller_accept(struct rpc_caller *caller, enum rpc_role role,
+                                 const char *kind, const char *name)
+{
+    caller->role = role > RPC_ROLE_ANYONE ? role : RPC_ROLE_ANYONE;
+    (void)snprintf(caller->name, sizeof(caller->name), "%s%s", kind, name);
+    utf8_repair(caller->name);
+}
+
+static void access_caller_refuse(struct rpc_caller *caller, const char *what, const char *why)
+{
+    caller->role = RPC_ROLE_ANYONE;
+    (void)snprintf(caller->refusal, sizeof(caller->refusal), "%s%s", what, why);
+}
+
+static const Presenced__Admin__V1__AdminCredential *
+access_caller_read(const struct statedb_view *view, const struct object_kind *kind,
+                   struct span name, struct arena *arena)
+{
+    Presenced__Admin__V1__AdminCredential *credential = NULL;
+    return object_store_read(view, kind, name, arena, &credential) == 1 ? credential : NULL;
+}
+
+/* ---- Certificates ----------------------------------------------------------------------- */
+
+char *access_caller_key_id(const X509 *certificate, struct arena *arena)
+{
+    uint8_t hash[ACCESS_CALLER_HASH_SIZE] = {0};
+    char *digits = arena_zeroed(arena, 2 * sizeof(hash) + 1);
+    (void)X509_pubkey_digest(certificate, EVP_sha256(), hash, NULL);
+    hex_write(span_of(hash, sizeof(hash)), digits);
+    return digits;
+}
+
+char *access_caller_common_name(const X509 *certificate, struct arena *arena)
+{
+    enum { SIZE = 65 };
+    char *name = arena_zeroed(arena, SIZE);
+    (void)X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name,
+                                    SIZE);
+    utf8_repair(name);
+    return name;
+}
+
+/* The highest among the subject's organizational units. */
+static enum rpc_role access_caller_subject_role(const X509 *certificate)
+{
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    enum rpc_role highest = RPC_ROLE_UNSET;
+    for (int at = -1;
+         (at = X509_NAME_get_index_by_NID(subject, NID_organizationalUnitName, at)) >= 0;) {
+        const ASN1_STRING *text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+        const enum rpc_role role = rpc_table_role_parse(
+            span_of(ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text)));
+        highest = role > highest ? role : highest;
+    }
+    return highest;
+}
+
+/* For one that the cluster issued, the handshake has proved the key, and the store says the
+ * rest. */
+static void access_caller_certificate(const struct statedb_view *view,
+                                      struct access_trust *trust, const SSL *ssl,
+                                      struct arena *arena, struct rpc_caller *caller)
+{
+    static const char refused[] = "the client certificate is refused: ";
+    X509 *certificate = SSL_get0_peer_certificate(ssl);
+    if (!certificate)
+        return;
+    const Presenced__Admin__V1__AdminCredential *known =
+        access_caller_read(view, &kinds_access_certificate,
+                           span_text(access_caller_key_id(certificate, arena)), arena);
+    const enum rpc_role role = known ? rpc_table_role_parse(span_text(known->role))
+                                     : access_caller_subject_role(certificate);
+    const char *why =
+        known ? NULL : access_trust_verify(trust, certificate, SSL_get_peer_cert_chain(ssl));
+    access_caller_accept(caller, role, "CN=",
+                         known ? known->holder : access_caller_common_name(certificate, arena));
+    if (known && (!known->role[0] || known->expires_us <= wallclock_us()))
+        why = known->role[0] ? "it has expired" : "it is revoked";
+    else if (!why && role <= RPC_ROLE_ANYONE)
+        why = "its subject has no role as OU (viewer, auditor, helpdesk, operator or admin)";
+    if (why)
+        access_caller_refuse(caller, refused, why);
+}
+
+/* ---- API tokens ------------------------------------------------------------------------- */
+
+static void access_caller_token(const struct statedb_view *view, struct span token,
+                                struct arena *arena, struct rpc_caller *caller)
+{
+    const struct span secret = span_from(token, ACCESS_CALLER_ID_SIZE);
+    const Presenced__Admin__V1__AdminCredential *known = access_caller_read(
+        view, &kinds_access_token, span_first(token, ACCESS_CALLER_ID_SIZE), arena);
+    uint8_t hash[ACCESS_CALLER_HASH_SIZE];
+    (void)SHA256((const uint8_t *)secret.ptr, secret.size, hash);
+    if (!known || known->secret_hash.len != sizeof(hash) ||
+        CRYPTO_memcmp(known->secret_hash.data, hash, sizeof(hash)) != 0) {
+        access_caller_refuse(caller, "the API token is unknown, expired or revoked", "");
+        return;
+    }
+    access_caller_accept(caller, rpc_table_role_parse(span_text(known->role)), "token ",
+                         known->holder);
+    if (known->expires_us <= wallclock_us())
+        access_caller_refuse(caller, "the API token has expired", "");
+}
+
+/* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */
+
+enum rpc_role access_caller_user_role(const struct statedb_view *view, struct span user)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(view, user, &row) < 1)
+        return RPC_ROLE_UNSET;
+    const enum rpc_role role =
+        row->is_disabled ? RPC_ROLE_UNSET : rpc_table_role_parse(span_text(row->role));
+    store__user_row__free_unpacked(row, NULL);
+    return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
+}
+
+/* It covers the version of the user's password, so a new one ends the session. */
+static bool access_caller_sign(const struct statedb_view *view, struct span user,
+                               struct span claims, char ret_digits[ACCESS_MAC_SIZE])
+{
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *ca = NULL;
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    Store__UserRow *row = NULL;
+    uint8_t mac[ACCESS_CALLER_HASH_SIZE];
+    if (read_node_authority(view, &ca) < 1 || !ca->key[0] || read_user(view, user, &row) < 1)
+        return false;
+    strbuf_printf(&text, "presenced admin session %" PRIu64 " %" PRIu64 " ", row->created_us,
+                  row->credentials_index);
+    strbuf_add(&text, claims);
+    store__user_row__free_unpacked(row, NULL);
+    if (!HMAC(EVP_sha256(), ca->key, (int)strlen(ca->key), (const uint8_t *)text.data,
+              text.size, mac, NULL))
+        return false;
+    hex_write(span_of(mac, sizeof(mac)), ret_digits);
+    return true;
+}
+
+bool access_caller_new_session(const struct statedb_view *view, struct span user,
+                               uint64_t expires_us, struct strbuf *out)
+{
+    CLEANUP(strbuf_done) struct strbuf claims = {0};
+    char random[ACCESS_CALLER_ID_SIZE / 2], digits[ACCESS_MAC_SIZE];
+    entropy_fill(random, sizeof(random));
+    strbuf_add(&claims, hex_write(span_of(random, sizeof(random)), digits));
+    strbuf_printf(&claims, "%" PRIu64 ".", expires_us);
+    base64_encode(&claims, user);
+    if (!access_caller_sign(view, user, strbuf_span(&claims), digits))
+        return false;
+    strbuf_printf(out, ACCESS_SESSION_PREFIX "%.*s%s", (int)sizeof(digits), digits,
+                  claims.data);
+    return true;
+}
+
+static void access_caller_session(const struct statedb_view *view, struct span token,
+                                  struct arena *arena, struct rpc_caller *caller)
+{
+    CLEANUP(strbuf_done) struct strbuf user = {0};
+    const struct span claims = span_from(token, ACCESS_MAC_SIZE);
+    const struct span nonce = span_first(claims, ACCESS_CALLER_ID_SIZE);
+    const struct span rest = span_from(claims, nonce.size);
+    const size_t dot = span_index(rest, '.');
+    char digits[ACCESS_MAC_SIZE];
+    uint64_t expires_us = 0;
+    if (decimal_u64(span_first(rest, dot), &expires_us) < 0 ||
+        base64_decode(&user, span_from(rest, dot + 1)) < 0 || user.size == 0 ||
+        !access_caller_sign(view, strbuf_span(&user), claims, digits) ||
+        CRYPTO_memcmp(digits, token.ptr, sizeof(digits)) != 0 || expires_us <= wallclock_us() ||
+        access_caller_read(view, &kinds_access_logout, nonce, arena)) {
+        access_caller_refuse(caller, "the session has ended: log in again", "");
+        return;
+    }
+    access_caller_accept(caller, access_caller_user_role(view, strbuf_span(&user)), "",
+                         user.data);
+    (void)snprintf(caller->session, sizeof(caller->session), "%.*s", SPAN_ARG(nonce));
+    if (caller->role == RPC_ROLE_ANYONE)
+        access_caller_refuse(caller, "the user is disabled or has no role", "");
+}
+
+/* HTTP/2 may split the cookies over several fields. */
+static struct span access_caller_cookie(const struct httpmsg *m)
+{
+    static const struct span name = {ACCESS_CALLER_COOKIE "=", sizeof(ACCESS_CALLER_COOKIE)};
+    for (size_t i = 0; i < m->field_count; i++) {
+        struct span rest =
+            span_is(m->fields[i].name, "cookie") ? m->fields[i].value : SPAN_NONE;
+        while (rest.size) {
+            const struct span pair = span_first(rest, span_index(rest, ';'));
+            const struct span trimmed = span_from(pair, span_has_prefix(pair, SPAN(" ")));
+            if (span_has_prefix(trimmed, name))
+                return span_from(trimmed, name.size);
+            rest = span_from(rest, pair.size + 1);
+        }
+    }
+    return SPAN_NONE;
+}
+
+void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
+                            const SSL *ssl, const struct httpmsg *request,
+                            struct rpc_caller *caller)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct http_params_authorization header =
+        http_params_authorization_parse(httpmsg_find(request, "authorization"), &arena);
+    const bool is_bearer = header.scheme == HTTP_PARAMS_BEARER;
+    const struct span token = is_bearer ? header.secret : access_caller_cookie(request);
+    access_caller_accept(caller, RPC_ROLE_ANYONE, "anonymous", "");
+    caller->refusal[0] = caller->session[0] = '\0';
+    if (span_has_prefix(token, SPAN(ACCESS_SESSION_PREFIX)))
+        access_caller_session(view, span_from(token, sizeof(ACCESS_SESSION_PREFIX) - 1), &arena,
+                              caller);
+    else if (is_bearer && span_has_prefix(token, SPAN(ACCESS_CALLER_TOKEN_PREFIX)))
+        access_caller_token(view, span_from(token, sizeof(ACCESS_CALLER_TOKEN_PREFIX) - 1),
+                            &arena, caller);
+    /* A stale cookie, or a proxy's own token, does not hide a certificate. */
+    if (caller->role == RPC_ROLE_ANYONE && ssl)
+        access_caller_certificate(view, trust, ssl, &arena, caller);
+    if (caller->role == RPC_ROLE_ANYONE && is_bearer && !caller->refusal[0])
+        access_caller_refuse(caller, "the bearer token is not an API token of presenced", "");
+}

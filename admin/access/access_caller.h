@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Identifies the caller of a request on the admin port, by a bearer token, a session cookie or
+ * a client certificate, in that order. Every request is checked against the local replica, so a
+ * revocation reaches open connections, and no quorum is needed.
+ *
+ * An API token is "pat_", its ID and its secret in hexadecimal; the store has the secret's
+ * hash. A session token is signed with a key derived from the cluster CA's, and is not stored.
+ * It ends with its lifetime, a logout, or a change of the user's password.
+ *
+ * Threads: the admin loop. */
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include "admin/access/access_trust.h"
+#include "proto/rpc/rpc_call.h"
+
+struct statedb_view;
+
+#define ACCESS_CALLER_COOKIE       "presenced_session"
+#define ACCESS_CALLER_TOKEN_PREFIX "pat_"
+
+enum {
+    ACCESS_CALLER_ID_SIZE = 16,     /* hexadecimal digits of a token's ID */
+    ACCESS_CALLER_SECRET_SIZE = 64, /* and of its secret */
+    ACCESS_CALLER_HASH_SIZE = 32,
+};
+
+/* Sets the caller's role, name and refusal, and leaves its address. */
+void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
+                            const SSL *ssl, const struct httpmsg *request,
+                            struct rpc_caller *caller);
+
+/* The role of an enabled user, or RPC_ROLE_UNSET. */
+enum rpc_role access_caller_user_role(const struct statedb_view *view, struct span user);
+
+/* Appends a session token. False if the cluster has no CA yet, or the user is gone. */
+bool access_caller_new_session(const struct statedb_view *view, struct span user,
+                               uint64_t expires_us, struct strbuf *out);
+
+/* The SHA-256 of the public key in hexadecimal. Unlike a hash of the whole certificate, its
+ * holder cannot change it. */
+char *access_caller_key_id(const X509 *certificate, struct arena *arena);
+
+/* The common name, as valid UTF-8. */
+char *access_caller_common_name(const X509 *certificate, struct arena *arena);

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/access_credential.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/sha.h>
+
+#include "admin/access/access_caller.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/object/object_batch.h"
+#include "admin/object/object_rpc.h"
+#include "admin/object/object_store.h"
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "cluster/pki/cluster_ca.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum {
+    CREDENTIAL_DAY_S = 86400,
+    CREDENTIAL_VALID_S = 90 * CREDENTIAL_DAY_S,
+    CREDENTIAL_VALID_MAX_S = 3653 * CREDENTIAL_DAY_S,
+    CREDENTIAL_PAGE = 100,
+    CREDENTIAL_PAGE_MAX = 1000,
+};
+
+typedef Presenced__Admin__V1__AdminCredential admin_credential;
+
+static const struct statedb_view *credential_view(const struct rpc_call *call)
+{
+    return replica_view(admin_api_of(call)->replica);
+}
+
+static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
+{
+    admin_credential *c =
+        object_value_new(&presenced__admin__v1__admin_credential__descriptor, &call->arena);
+    c->holder = holder;
+    c->role = role;
+    c->created_us = wallclock_us();
+    c->created_by = call->caller.name;
+    return c;
+}
+
+/* NULL after failing the call. */
+static admin_credential *credential_begin(struct rpc_call *call, char *holder, char *role)
+{
+    bool is_plain = holder[0] && strlen(holder) <= CLUSTER_CA_NAME_MAX;
+    for (const char *c = holder; *c; c++)
+        is_plain = is_plain && (unsigned char)*c >= ' ' && *c != 0x7f;
+    if (!admin_api_has_directory(call))
+        return NULL;
+    if (is_plain && rpc_table_role_parse(span_text(role)) > RPC_ROLE_ANYONE)
+        return credential_new(call, holder, role);
+    rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
+                  is_plain ? "the role must be viewer, auditor, helpdesk, operator or admin"
+                           : "the holder must have 1 to 63 bytes, without control characters");
+    return NULL;
+}
+
+static void credential_changed(struct rpc_call *call, const Store__Result *result)
+{
+    admin_credential *answer = call->user;
+    answer->secret_hash.len = 0;
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        rpc_call_finish(call, &answer->base);
+    else
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "list them and try again",
+                      "that key is in use, or the credential was changed by someone else");
+}
+
+/* Stores it without its secrets, and then answers with them. */
+static void credential_store(struct rpc_call *call, admin_credential *c,
+                             Store__ObjectOp__Mode mode)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    admin_credential stored = *c;
+    stored.token = stored.certificate = stored.key = stored.notice;
+    /* A revocation has no expiry: it holds for later certificates with the same key too. */
+    object_batch_put(&batch, call->method->data, &stored, mode)->row->expires_us =
+        c->expires_us;
+    call->user = c;
+    admin_propose(call, object_batch_command(&batch), credential_changed);
+}
+
+static void credential_create_token(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    enum { DIGITS = ACCESS_CALLER_ID_SIZE + ACCESS_CALLER_SECRET_SIZE };
+    const Presenced__Admin__V1__CreateApiTokenRequest *ask = (const void *)request;
+    admin_credential *c = credential_begin(call, ask->holder, ask->role);
+    char random[DIGITS / 2];
+    if (!c)
+        return;
+    if (ask->valid_seconds > CREDENTIAL_VALID_MAX_S) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a token is valid for at most 10 years");
+        return;
+    }
+    c->token = arena_zeroed(&call->arena, sizeof(ACCESS_CALLER_TOKEN_PREFIX) + DIGITS);
+    char *digits = stpcpy(c->token, ACCESS_CALLER_TOKEN_PREFIX);
+    entropy_fill(random, sizeof(random));
+    hex_write(span_of(random, sizeof(random)), digits);
+    explicit_bzero(random, sizeof(random));
+    c->name = arena_text(&call->arena, span_of(digits, ACCESS_CALLER_ID_SIZE));
+    c->secret_hash.len = ACCESS_CALLER_HASH_SIZE;
+    c->secret_hash.data =
+        SHA256((const uint8_t *)digits + ACCESS_CALLER_ID_SIZE, ACCESS_CALLER_SECRET_SIZE,
+               arena_zeroed(&call->arena, ACCESS_CALLER_HASH_SIZE));
+    c->expires_us = c->created_us +
+                    (ask->valid_seconds ? ask->valid_seconds : CREDENTIAL_VALID_S) * 1000000;
+    credential_store(call, c, OBJECT_BATCH_CREATE);
+}
+
+/* Sets the name, the holder and the expiry from a certificate. */
+static bool credential_describe(admin_credential *c, const char *pem, struct arena *arena)
+{
+    BIO *in = BIO_new_mem_buf(pem, -1);
+    X509 *certificate = in ? PEM_read_bio_X509(in, NULL, NULL, arena_zeroed(arena, 1)) : NULL;
+    struct tm end = {0};
+    BIO_free(in);
+    ERR_clear_error();
+    if (!certificate)
+        return false;
+    c->name = access_caller_key_id(certificate, arena);
+    c->holder = c->holder[0] ? c->holder : access_caller_common_name(certificate, arena);
+    if (c->role[0] && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1)
+        c->expires_us = (uint64_t)timegm(&end) * 1000000;
+    X509_free(certificate);
+    return true;
+}
+
+static void credential_create_certificate(struct rpc_call *call,
+                                          const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__CreateAdminCertificateRequest *ask = (const void *)request;
+    CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
+    CLEANUP(strbuf_wipe) struct strbuf signing = {0}, key = {0}, pem = {0}, why = {0};
+    struct cluster_ca *ca = NULL;
+    admin_credential *c = credential_begin(call, ask->holder, ask->role);
+    if (!c)
+        return;
+    if (read_node_authority(credential_view(call), &row) < 1 ||
+        cluster_ca_open(span_text(row->certificate), span_text(row->key), &ca) < 0) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the cluster has no CA yet");
+        return;
+    }
+    if (ask->signing_request[0])
+        strbuf_add_text(&signing, ask->signing_request);
+    else
+        cluster_ca_request(&signing, &key);
+    const int rc = cluster_ca_sign_admin(ca, rpc_table_role_parse(span_text(c->role)),
+                                         c->holder, strbuf_span(&signing),
+                                         (int64_t)(c->created_us / 1000000), &pem, &why);
+    cluster_ca_free(ca);
+    if (rc < 0 || !credential_describe(c, pem.data, &call->arena)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "it cannot be signed: %s",
+                      strbuf_span(&why).ptr);
+        return;
+    }
+    c->certificate = arena_text(&call->arena, strbuf_span(&pem));
+    c->key = arena_text(&call->arena, strbuf_span(&key));
+    credential_store(call, c, OBJECT_BATCH_CREATE);
+}
+
+static void credential_revoke(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RevokeAdminCertificateRequest *ask = (const void *)request;
+    char *none = arena_zeroed(&call->arena, 1);
+    admin_credential *c = credential_new(call, none, none);
+    if (!admin_api_has_directory(call))
+        return;
+    if (credential_describe(c, ask->certificate, &call->arena))
+        credential_store(call, c, OBJECT_BATCH_PUT);
+    else
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "certificate is not a PEM certificate");
+}
+
+static void credential_delete(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ObjectRequest *ask = (const void *)request;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    admin_credential *c = object_rpc_read(call, call->method->data, ask->name);
+    if (!c)
+        return;
+    object_batch_delete(&batch, call->method->data, span_text(c->name));
+    call->user = c;
+    admin_propose(call, object_batch_command(&batch), credential_changed);
+}
+
+struct credential_page {
+    struct arena *arena;
+    Presenced__Admin__V1__AdminCredentialList list;
+    size_t max;
+};
+
+static bool credential_page_add(const void *object, void *arg)
+{
+    struct credential_page *page = arg;
+    const admin_credential *from = object;
+    if (page->list.n_credentials == page->max) {
+        page->list.next_page_token = page->list.credentials[page->max - 1]->name;
+        return false;
+    }
+    admin_credential *c = object_value_new(from->base.descriptor, page->arena);
+    c->name = arena_text(page->arena, span_text(from->name));
+    c->holder = arena_text(page->arena, span_text(from->holder));
+    c->role = arena_text(page->arena, span_text(from->role));
+    c->created_by = arena_text(page->arena, span_text(from->created_by));
+    c->created_us = from->created_us;
+    c->expires_us = from->expires_us;
+    page->list.credentials[page->list.n_credentials++] = c;
+    return true;
+}
+
+static void credential_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
+    const size_t wished = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
+    struct credential_page page = {.arena = &call->arena,
+                                   .list = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL_LIST__INIT,
+                                   .max = wished < CREDENTIAL_PAGE_MAX ? wished
+                                                                       : CREDENTIAL_PAGE_MAX};
+    if (!admin_api_has_directory(call))
+        return;
+    page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const int rc =
+        object_store_list(credential_view(call), call->method->data, span_text(ask->prefix),
+                          span_text(ask->page_token), credential_page_add, &page);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+    else
+        rpc_call_finish(call, &page.list.base);
+}
+
+#define CREDENTIAL_METHOD(service, method, in_, out_, handle_, kind_)                          \
+    {                                                                                          \
+        .path = "/presenced.admin.v1." service "/" method,                                     \
+        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
+        .out = &presenced__admin__v1__##out_##__descriptor, .role = RPC_ROLE_ADMIN,            \
+        .handle = (handle_), .data = &kinds_access_##kind_                                     \
+    }
+
+static const struct rpc_method credential_methods[] = {
+    CREDENTIAL_METHOD("ApiTokenService", "Create", create_api_token_request, admin_credential,
+                      credential_create_token, token),
+    CREDENTIAL_METHOD("ApiTokenService", "List", list_objects_request, admin_credential_list,
+                      credential_list, token),
+    CREDENTIAL_METHOD("ApiTokenService", "Delete", object_request, admin_credential,
+                      credential_delete, token),
+    CREDENTIAL_METHOD("AdminCertificateService", "Create", create_admin_certificate_request,
+                      admin_credential, credential_create_certificate, certificate),
+    CREDENTIAL_METHOD("AdminCertificateService", "List", list_objects_request,
+                      admin_credential_list, credential_list, certificate),
+    CREDENTIAL_METHOD("AdminCertificateService", "Delete", object_request, admin_credential,
+                      credential_delete, certificate),
+    CREDENTIAL_METHOD("AdminCertificateService", "Revoke", revoke_admin_certificate_request,
+                      admin_credential, credential_revoke, certificate),
+};
+
+const struct admin_module access_credential_module = {ADMIN_METHODS(credential_methods)};

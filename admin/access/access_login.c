@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/access_login.h"
+
+#include <uv.h>
+
+#include "admin/access/access_caller.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/cluster_settings.h"
+#include "admin/object/object_batch.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "replication/replica.h"
+
+static const uint64_t login_lifetime_max_us =
+    UINT64_C(7) * 86400 * 1000000; /* of the setting */
+
+struct login_call {
+    struct admin_hooks_login check; /* first */
+    struct rpc_call *call;
+};
+
+static void login_answer(struct rpc_call *call, const char *user, enum rpc_role role,
+                         struct span token)
+{
+    Presenced__Admin__V1__Identity answer = PRESENCED__ADMIN__V1__IDENTITY__INIT;
+    answer.user = arena_text(&call->arena, span_text(user));
+    answer.role = arena_text(&call->arena, span_text(rpc_table_role_name(role)));
+    answer.session_token = arena_text(&call->arena, token);
+    rpc_call_finish(call, &answer.base);
+}
+
+static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
+{
+    struct rpc_call *call = ((struct login_call *)check)->call;
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const enum rpc_role role =
+        status == 200 ? access_caller_user_role(view, span_text(text)) : RPC_ROLE_UNSET;
+    CLEANUP(strbuf_wipe) struct strbuf token = {0};
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, view);
+    if (status == 401)
+        rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
+    else if (status != 200)
+        rpc_call_fail(call,
+                      status == 429 ? RPC_STATUS_RESOURCE_EXHAUSTED : RPC_STATUS_UNAVAILABLE,
+                      "try again later", "%s", text);
+    else if (role == RPC_ROLE_UNSET)
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "presencectl user role USER ROLE",
+                      "%s has no administrative role", text);
+    else if (!access_caller_new_session(view, span_text(text),
+                                        wallclock_us() + settings.admin_session_ms * 1000,
+                                        &token))
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "the cluster has no CA yet");
+    else
+        login_answer(call, text, role, strbuf_span(&token));
+}
+
+static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LoginRequest *ask = (const void *)request;
+    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
+    struct login_call *login = arena_zeroed(&call->arena, sizeof(*login));
+    struct sockaddr_storage *peer = &login->check.peer;
+    const char *address = call->caller.address[0] ? call->caller.address : "127.0.0.1";
+    if (!admin_api_has_directory(call))
+        return;
+    login->call = call;
+    login->check = (struct admin_hooks_login){
+        .user = ask->user, .password = ask->password, .checked = login_checked};
+    if (uv_ip4_addr(address, 0, (struct sockaddr_in *)peer) != 0)
+        (void)uv_ip6_addr(address, 0, (struct sockaddr_in6 *)peer);
+    if (hooks->login)
+        hooks->login(&login->check, hooks->arg);
+    else
+        login_checked(&login->check, 503, "this node cannot check passwords");
+}
+
+static void login_identity(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    login_answer(call, call->caller.name, call->caller.role, SPAN(""));
+}
+
+static void login_ended(struct rpc_call *call, const Store__Result *result)
+{
+    (void)result;
+    login_identity(call, NULL);
+}
+
+static void login_end(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Presenced__Admin__V1__AdminCredential ended = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL__INIT;
+    if (!call->caller.session[0]) {
+        login_identity(call, request);
+        return;
+    }
+    ended.name = call->caller.session;
+    object_batch_put(&batch, &kinds_access_logout, &ended, OBJECT_BATCH_PUT)->row->expires_us =
+        wallclock_us() + login_lifetime_max_us;
+    admin_propose(call, object_batch_command(&batch), login_ended);
+}
+
+static const struct rpc_method login_methods[] = {
+    ADMIN_METHOD("AuthService", "Login", login_request, identity, ANYONE, login_begin),
+    ADMIN_METHOD("AuthService", "Logout", identity_request, identity, VIEWER, login_end),
+    ADMIN_METHOD("AuthService", "GetIdentity", identity_request, identity, VIEWER,
+                 login_identity),
+};
+
+const struct admin_module access_login_module = {ADMIN_METHODS(login_methods)};

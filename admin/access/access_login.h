@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Login to the console and the API by a user's local or LDAP password (AuthService). It is
+ * throttled with the user's other logins, and needs no quorum.
+ *
+ * Threads: the admin loop. */
+#pragma once
+
+#include "admin/admin_module.h"
+
+extern const struct admin_module access_login_module;

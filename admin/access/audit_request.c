@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/audit_request.h"
+
+#include "admin/core/cluster_settings.h"
+#include "admin/http/rest_request.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+#include "proto/rpc/rpc_json.h"
+#include "proto/rpc/rpc_json_input.h"
+
+enum { AUDIT_REQUEST_TEXT_MAX = 300, AUDIT_REQUEST_ITEMS_MAX = 20 };
+
+/* Only a known setting that is not a secret: a mistyped name may come with one. */
+static bool audit_request_is_plain_setting(const json_t *request)
+{
+    const char *name = json_string_value(json_object_get(request, "name"));
+    for (size_t i = 0; name && i < cluster_settings_table.key_count; i++)
+        if (strcmp(cluster_settings_table.keys[i].name, name) == 0)
+            return !cluster_settings_table.keys[i].is_secret;
+    return false;
+}
+
+static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
+                                    const ProtobufCFieldDescriptor *field, const json_t *object)
+{
+    static const char *const words[] = {"password",   "secret", "token",
+                                        "passphrase", "key",    "candidate"};
+    const struct object_kind *kind = rest_request_kind(type);
+    const struct object_field *rules =
+        kind ? object_kind_field(kind, span_text(field->name)) : NULL;
+    if (rules)
+        return rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD);
+    if (type == &presenced__admin__v1__set_setting_request__descriptor &&
+        strcmp(field->name, "value") == 0)
+        return !audit_request_is_plain_setting(object);
+    for (size_t i = 0;
+         field->type == PROTOBUF_C_TYPE_STRING && i < sizeof(words) / sizeof(words[0]); i++)
+        if (strstr(field->name, words[i]))
+            return true;
+    return false;
+}
+
+/* A false boolean is kept, because it tells "enable" from "disable". */
+static bool audit_request_is_unset(const ProtobufCFieldDescriptor *field, const json_t *value)
+{
+    const char *text = json_string_value(value);
+    if (json_is_array(value))
+        return json_array_size(value) == 0;
+    if (text)
+        return !text[0] || (field->type != PROTOBUF_C_TYPE_STRING && strcmp(text, "0") == 0);
+    return json_is_integer(value) && json_integer_value(value) == 0;
+}
+
+/* Of a configuration object, only what the request names. */
+static bool audit_request_is_named(const json_t *names, const ProtobufCFieldDescriptor *field)
+{
+    for (size_t i = 0; i < json_array_size(names); i++)
+        if (strcmp(json_string_value(json_array_get(names, i)), field->name) == 0)
+            return true;
+    return json_array_size(names) == 0 || field->id == 1;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the API has no recursive types */
+static void audit_request_clean(const ProtobufCMessageDescriptor *type, json_t *object,
+                                const json_t *names)
+{
+    for (void *at = json_object_iter(object), *next = NULL; at; at = next) {
+        const char *key = json_object_iter_key(at);
+        const ProtobufCFieldDescriptor *field = rpc_json_input_field(type, span_text(key));
+        json_t *value = json_object_iter_value(at), *remark = NULL;
+        const bool is_message = field->type == PROTOBUF_C_TYPE_MESSAGE;
+        next = json_object_iter_next(object, at);
+        if (audit_request_is_unset(field, value) || !audit_request_is_named(names, field))
+            (void)json_object_del(object, key);
+        else if (audit_request_is_secret(type, field, object))
+            remark = json_string("(secret)");
+        else if (json_array_size(value) > (is_message ? 0 : AUDIT_REQUEST_ITEMS_MAX))
+            remark = json_sprintf("(%zu items)", json_array_size(value));
+        else if (field->type == PROTOBUF_C_TYPE_BYTES ||
+                 json_string_length(value) > AUDIT_REQUEST_TEXT_MAX)
+            remark = json_sprintf("(%zu characters)", json_string_length(value));
+        else if (is_message)
+            audit_request_clean(field->descriptor, value, json_object_get(object, "fields"));
+        if (remark)
+            (void)json_object_iter_set_new(object, at, remark);
+    }
+}
+
+char *audit_request_text(const ProtobufCMessage *request, struct arena *arena)
+{
+    if (!request)
+        return arena_text(arena, SPAN(""));
+    json_t *document = rpc_json_of(request);
+    audit_request_clean(request->descriptor, document, NULL);
+    CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
+    json_decref(document);
+    return arena_text(arena, utf8_cut(span_text(text), AUDIT_REQUEST_SIZE_MAX));
+}
+
+const char *audit_request_subject(const ProtobufCMessage *request)
+{
+    const ProtobufCMessageDescriptor *type = request ? request->descriptor : NULL;
+    if (!type || type->n_fields == 0 || type->fields[0].type != PROTOBUF_C_TYPE_STRING ||
+        type->fields[0].label == PROTOBUF_C_LABEL_REPEATED ||
+        audit_request_is_secret(type, &type->fields[0], NULL))
+        return "";
+    const char *const *field = (const void *)((const char *)request + type->fields[0].offset);
+    return *field && strlen(*field) <= AUDIT_REQUEST_TEXT_MAX ? *field : "";
+}

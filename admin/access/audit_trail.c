@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/audit_trail.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "admin/access/audit_request.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_propose.h"
+#include "admin/core/cluster_settings.h"
+#include "admin/core/node_config.h"
+#include "admin/object/object_batch.h"
+#include "admin/object/object_store.h"
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/replica.h"
+
+enum {
+    AUDIT_RETRY_MS = 500,
+    AUDIT_ANONYMOUS_BURST = 100,
+    AUDIT_PAGE = 100,
+    AUDIT_PAGE_MAX = 1000,
+    AUDIT_PAGE_BYTES = 512 * 1024,
+    AUDIT_SCAN_MAX = 20000, /* records that one call looks at */
+    AUDIT_NAME_SIZE = 96,
+};
+
+typedef Presenced__Admin__V1__AuditRecord audit_record;
+
+struct audit_entry {
+    struct audit_entry *next;
+    struct arena arena;
+    audit_record record;
+};
+
+struct audit_trail {
+    struct admin_api *api;
+    struct audit_entry *first, *last;
+    size_t count, flight_count; /* the first flight_count are proposed */
+    struct wheel_timer timer;
+    struct metric *dropped;
+    uint64_t last_us;
+    uint64_t anonymous_due_ms; /* when the rate allows all anonymous records so far */
+    bool is_closed;
+};
+
+/* Names sort from the newest to the oldest. */
+static char *audit_name(uint64_t time_us, const char *node, struct arena *arena)
+{
+    char *name = arena_zeroed(arena, AUDIT_NAME_SIZE);
+    (void)snprintf(name, AUDIT_NAME_SIZE, "%016" PRIx64 "%s%s", UINT64_MAX - time_us,
+                   *node ? "-" : "", node);
+    return name;
+}
+
+/* ---- Writing ---------------------------------------------------------------------------- */
+
+static void audit_drop_first(struct audit_trail *t, size_t count)
+{
+    for (; count > 0 && t->first; count--, t->count--) {
+        struct audit_entry *e = t->first;
+        t->first = e->next;
+        arena_done(&e->arena);
+        free(e);
+    }
+}
+
+static void audit_wake(struct audit_trail *t, uint64_t delay_ms)
+{
+    if (t->first && !t->is_closed && !wheel_is_set(&t->timer))
+        wheel_set(loop_wheel(t->api->loop), &t->timer, loop_now_ms(t->api->loop) + delay_ms);
+}
+
+static void audit_written(int rc, const Store__Result *result, void *arg)
+{
+    struct audit_trail *t = arg;
+    const bool is_done = rc == 0 && result->outcome != STORE__RESULT__OUTCOME__MALFORMED;
+    audit_drop_first(t, is_done ? t->flight_count : 0);
+    t->flight_count = 0;
+    audit_wake(t, is_done ? 0 : AUDIT_RETRY_MS);
+}
+
+/* A repeated record has the same name, so it is stored once. */
+static void audit_flush(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    struct audit_trail *t = arg;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct statedb_view *view = replica_view(t->api->replica);
+    struct cluster_settings settings;
+    struct replica_status status;
+    replica_status(t->api->replica, &status);
+    if (t->flight_count || !t->first)
+        return;
+    if (!status.leader_id || !admin_api_is_initialised(t->api) ||
+        !object_store_is_writable(view)) {
+        audit_wake(t, AUDIT_RETRY_MS);
+        return;
+    }
+    (void)cluster_settings_load(&settings, view);
+    for (const struct audit_entry *e = t->first; e && !object_batch_is_full(&batch);
+         e = e->next)
+        object_batch_put(&batch, &kinds_access_audit, &e->record, OBJECT_BATCH_PUT)
+            ->row->expires_us = e->record.time_us + settings.audit_retention_ms * 1000;
+    t->flight_count = batch.count;
+    admin_propose_for(t->api, object_batch_command(&batch), audit_written, t);
+}
+
+static bool audit_is_within_rate(struct audit_trail *t)
+{
+    const uint64_t now_ms = loop_now_ms(t->api->loop),
+                   step_ms = 1000 / AUDIT_TRAIL_ANONYMOUS_PER_S;
+    if (t->anonymous_due_ms > now_ms + AUDIT_ANONYMOUS_BURST * step_ms)
+        return false;
+    t->anonymous_due_ms =
+        (t->anonymous_due_ms > now_ms ? t->anonymous_due_ms : now_ms) + step_ms;
+    return true;
+}
+
+static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_caller *caller,
+                            enum rpc_status status)
+{
+    if (caller->role < method->role) /* a console asks who it is before the login */
+        return caller->role > RPC_ROLE_ANYONE ||
+               !strstr(method->path, "AuthService/GetIdentity");
+    if (strstr(method->path, "AuthService/Log"))
+        return true;
+    return method->role > RPC_ROLE_AUDITOR && (!method->is_piece || status != RPC_STATUS_OK);
+}
+
+void audit_trail_add(struct admin_api *api, const struct rpc_method *method,
+                     const struct rpc_caller *caller, const ProtobufCMessage *request,
+                     enum rpc_status status, const char *message)
+{
+    struct audit_trail *t = admin_module_state(api, &audit_trail_module);
+    if (!audit_is_wanted(method, caller, status))
+        return;
+    if (caller->role == RPC_ROLE_ANYONE && status != RPC_STATUS_OK &&
+        !audit_is_within_rate(t)) {
+        metric_add(t->dropped, 1);
+        return;
+    }
+    struct audit_entry *e = mem_zeroed(1, sizeof(*e));
+    audit_record *r = &e->record;
+    const uint64_t now_us = wallclock_us();
+    presenced__admin__v1__audit_record__init(r);
+    r->time_us = t->last_us = now_us > t->last_us ? now_us : t->last_us + 1;
+    r->node = arena_text(&e->arena, span_text(api->node->name));
+    r->name = audit_name(r->time_us, r->node, &e->arena);
+    r->caller = arena_text(&e->arena, span_text(caller->name));
+    r->address = arena_text(&e->arena, span_text(caller->address));
+    r->method = arena_text(&e->arena, span_text(strrchr(method->path, '.') + 1));
+    r->request = audit_request_text(request, &e->arena);
+    r->code = arena_text(&e->arena, span_text(rpc_status_name((int)status)));
+    r->message = arena_text(&e->arena, span_text(message ? message : ""));
+    log_info("admin: call ended", LOG_STR("method", method->path),
+             LOG_STR("subject", audit_request_subject(request)), LOG_STR("caller", r->caller),
+             LOG_STR("code", r->code), LOG_STR("request", r->request));
+    if (t->count == AUDIT_TRAIL_QUEUE_MAX || api->node->role == NODE_CONFIG_WITNESS) {
+        metric_add(t->dropped, 1);
+        arena_done(&e->arena);
+        free(e);
+        return;
+    }
+    *(t->first ? &t->last->next : &t->first) = e;
+    t->last = e;
+    t->count++;
+    audit_wake(t, 0);
+}
+
+/* ---- Searching -------------------------------------------------------------------------- */
+
+struct audit_search {
+    const Presenced__Admin__V1__ListAuditRecordsRequest *ask;
+    struct arena *arena;
+    Presenced__Admin__V1__AuditRecordList list;
+    size_t max, size, seen;
+    char last[AUDIT_NAME_SIZE];
+};
+
+static bool audit_matches(const Presenced__Admin__V1__ListAuditRecordsRequest *ask,
+                          const audit_record *r)
+{
+    const char *const texts[] = {r->caller,  r->address, r->node,   r->method,
+                                 r->request, r->code,    r->message};
+    bool has_text = false;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        has_text = has_text || strcasestr(texts[i], ask->text);
+    return has_text && strcasestr(r->caller, ask->caller) &&
+           strcasestr(r->method, ask->method) &&
+           (!ask->refused_only || strcmp(r->code, "OK") != 0);
+}
+
+static bool audit_visit(const void *object, void *arg)
+{
+    struct audit_search *s = arg;
+    const audit_record *r = object;
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    ProtobufCMessage *copy = NULL;
+    if (r->time_us < s->ask->since_us)
+        return false;
+    if (s->list.n_records == s->max || s->size > AUDIT_PAGE_BYTES ||
+        s->seen++ == AUDIT_SCAN_MAX) {
+        s->list.next_page_token = s->last;
+        return false;
+    }
+    (void)snprintf(s->last, sizeof(s->last), "%s", r->name);
+    if (!audit_matches(s->ask, r))
+        return true;
+    rpc_message_pack(&r->base, &bytes);
+    s->size += bytes.size;
+    if (rpc_message_unpack(r->base.descriptor, strbuf_span(&bytes), s->arena, &copy) == 0)
+        s->list.records[s->list.n_records++] = (audit_record *)copy;
+    return true;
+}
+
+static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListAuditRecordsRequest *ask = (const void *)request;
+    const size_t wished = ask->page_size ? ask->page_size : AUDIT_PAGE;
+    struct audit_search s = {.ask = ask,
+                             .arena = &call->arena,
+                             .list = PRESENCED__ADMIN__V1__AUDIT_RECORD_LIST__INIT,
+                             .max = wished < AUDIT_PAGE_MAX ? wished : AUDIT_PAGE_MAX};
+    const char *after = ask->page_token[0] || !ask->until_us
+                            ? ask->page_token
+                            : audit_name(ask->until_us, "", &call->arena);
+    if (!admin_api_has_directory(call))
+        return;
+    s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
+    const int rc =
+        object_store_list(replica_view(admin_api_of(call)->replica), &kinds_access_audit,
+                          SPAN(""), span_text(after), audit_visit, &s);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+    else
+        rpc_call_finish(call, &s.list.base);
+}
+
+/* ---- Lifecycle -------------------------------------------------------------------------- */
+
+static void *audit_open(struct admin_api *api)
+{
+    struct audit_trail *t = mem_zeroed(1, sizeof(*t));
+    t->api = api;
+    t->timer = (struct wheel_timer){.expired = audit_flush, .arg = t};
+    t->dropped =
+        metric_counter("audit_records_dropped_total", "Audit records that were not stored.");
+    return t;
+}
+
+static void audit_close(void *state)
+{
+    struct audit_trail *t = state;
+    t->is_closed = true;
+    wheel_cancel(loop_wheel(t->api->loop), &t->timer);
+    audit_flush(NULL, t);
+}
+
+static void audit_free(void *state)
+{
+    audit_drop_first(state, SIZE_MAX);
+    free(state);
+}
+
+static const struct rpc_method audit_methods[] = {
+    ADMIN_METHOD("AuditRecordService", "List", list_audit_records_request, audit_record_list,
+                 AUDITOR, audit_list),
+};
+
+const struct admin_module audit_trail_module = {
+    ADMIN_METHODS(audit_methods), .open = audit_open, .close = audit_close, .free = audit_free};

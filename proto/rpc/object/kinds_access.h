@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The internal kinds for administrators' credentials and the audit trail (access.proto). */
+#pragma once
+
+#include "proto/rpc/object/object_kind.h"
+
+extern const struct object_kind kinds_access_token, kinds_access_certificate;
+extern const struct object_kind kinds_access_logout; /* named by the ended session's nonce */
+extern const struct object_kind kinds_access_audit;
+extern const struct object_kind_table kinds_access_table;
