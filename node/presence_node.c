@@ -439,6 +439,8 @@ static int node_open_watch(struct presence_node *node)
         return rc;
     node_monitor_add_loop(node->watch, replica_loop(node->replica));
     node_monitor_add_loop(node->watch, admin_server_loop(node->admin));
+    if (node->cluster)
+        node_monitor_add_loop(node->watch, cluster_loop(node->cluster));
     for (size_t i = 0; i < C2S_DOORS; i++)
         node_monitor_add_context(node->watch, node->tls[i]);
     web_server_watch(node->web, node->watch);

@@ -2,9 +2,13 @@
 #include "base/event/thread_nice.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#include "base/sys/log.h"
+#include "base/util/err.h"
 
 struct thread_nice {
     int by;
@@ -16,7 +20,10 @@ void thread_nice_thread(int by)
 {
     assert(by >= 1 && by <= 19);
     const int own = getpriority(PRIO_PROCESS, (id_t)getpid()); /* Linux: of the main thread */
-    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), own + by);
+    if (setpriority(PRIO_PROCESS, (id_t)gettid(), own + by) < 0) {
+        const int rc = -errno;
+        log_warn("thread: cannot lower the priority of a background thread", LOG_RC(rc));
+    }
 }
 
 static void *thread_nice_starter(void *arg)

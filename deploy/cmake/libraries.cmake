@@ -53,7 +53,7 @@ if(LLHTTP_FOUND)
 else()
     set(llhttp_sources /usr/share/llhttp)
     if(NOT EXISTS ${llhttp_sources}/llhttp.c)
-        message(FATAL_ERROR "llhttp is missing: install the package node-llhttp")
+        message(FATAL_ERROR "llhttp is missing: install libllhttp-dev, or on Debian 12 node-llhttp")
     endif()
     add_library(llhttp STATIC ${llhttp_sources}/api.c ${llhttp_sources}/http.c
                 ${llhttp_sources}/llhttp.c)

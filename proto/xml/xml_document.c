@@ -8,6 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "proto/xml/xml_expat.h"
 
 enum { DOCUMENT_SEPARATOR = '\n' }; /* expat refuses a namespace that contains it */
 
@@ -153,7 +154,7 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
     if (!p.expat)
         abort();
     if (parser)
-        (void)XML_SetHashSalt(p.expat, parser->salt);
+        xml_expat_set_salt(p.expat, parser->salt);
     XML_SetUserData(p.expat, &p);
     XML_SetElementHandler(p.expat, document_on_start, document_on_end);
     XML_SetCharacterDataHandler(p.expat, document_on_text);
@@ -163,8 +164,8 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
         p.rc == 0) {
         CLEANUP(strbuf_done) struct strbuf error = {0};
         strbuf_printf(&error, "malformed XML at line %lu, column %lu: %s",
-                      XML_GetCurrentLineNumber(p.expat),
-                      XML_GetCurrentColumnNumber(p.expat) + 1,
+                      (unsigned long)XML_EXPAT_CURRENT(LineNumber, p.expat),
+                      (unsigned long)XML_EXPAT_CURRENT(ColumnNumber, p.expat) + 1,
                       XML_ErrorString(XML_GetErrorCode(p.expat)));
         p.rc = ERR_PROTOCOL;
         p.error = arena_text(arena, strbuf_span(&error));

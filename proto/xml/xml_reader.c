@@ -11,6 +11,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "proto/xml/xml_expat.h"
 #include "proto/xml/xml_writer.h"
 
 #define READER_LIMITS(nodes)                                                                   \
@@ -184,7 +185,7 @@ static const char *tag_excess(struct xml_reader *r, const char **attributes)
         return "too many attributes";
     if (r->depth >= r->limits.depth)
         return "elements nested too deeply";
-    if (XML_GetCurrentByteCount(r->parser) > (int)r->limits.tag_size)
+    if (XML_EXPAT_CURRENT(ByteCount, r->parser) > (int)r->limits.tag_size)
         return "a tag is too long";
     if (r->depth > 0 && ++r->node_count > r->limits.node_count)
         return "too many nodes in one element";
@@ -202,7 +203,7 @@ static void XMLCALL reader_started(void *arg, const char *name, const char **att
         return;
     }
     if (r->depth == 1) {
-        r->element_start = (size_t)(XML_GetCurrentByteIndex(r->parser) - r->base);
+        r->element_start = (size_t)(XML_EXPAT_CURRENT(ByteIndex, r->parser) - r->base);
         r->node_count = 0;
         strbuf_clear(&r->text);
     }
@@ -324,7 +325,7 @@ static void parser_make(struct xml_reader *r)
     /* Deferral would hold a finished element back until more bytes come. */
     (void)XML_SetReparseDeferralEnabled(p, XML_FALSE);
     if (r->hash_salt)
-        (void)XML_SetHashSalt(p, r->hash_salt);
+        xml_expat_set_salt(p, r->hash_salt);
     XML_SetUserData(p, r);
     XML_SetElementHandler(p, reader_started, reader_ended);
     XML_SetCharacterDataHandler(p, reader_characters);
@@ -414,7 +415,7 @@ static enum xml_reader_error expat_error(enum XML_Error code)
 /* All of input was parsed without an event: is it still within the limits? */
 static void unfinished_check(struct xml_reader *r)
 {
-    const size_t position = (size_t)(XML_GetCurrentByteIndex(r->parser) - r->base);
+    const size_t position = (size_t)(XML_EXPAT_CURRENT(ByteIndex, r->parser) - r->base);
     if (!r->open && r->is_opened)
         r->boundary = position; /* whitespace */
     if (r->taken - position > r->limits.tag_size)
@@ -428,8 +429,8 @@ static void unfinished_check(struct xml_reader *r)
 static void event_settle(struct xml_reader *r)
 {
     r->is_suspended = true;
-    const size_t end = (size_t)(XML_GetCurrentByteIndex(r->parser) +
-                                XML_GetCurrentByteCount(r->parser) - r->base);
+    const size_t end = (size_t)(XML_EXPAT_CURRENT(ByteIndex, r->parser) +
+                                XML_EXPAT_CURRENT(ByteCount, r->parser) - r->base);
     r->boundary = end;
     switch (r->event.kind) {
     case XML_READER_OPENED:
@@ -509,7 +510,8 @@ int xml_reader_next(struct xml_reader *r, struct xml_reader_event *ret_event)
             arena_reset(r->arena);
         /* Between two elements: a good moment to give the name tables back. */
         if (r->parser && r->is_opened && !r->is_done &&
-            (size_t)XML_GetCurrentByteIndex(r->parser) - r->header.size > r->limits.renew_size)
+            (size_t)XML_EXPAT_CURRENT(ByteIndex, r->parser) - r->header.size >
+                r->limits.renew_size)
             parser_drop(r);
     }
     while (!r->has_event && !r->is_done && has_work(r)) {

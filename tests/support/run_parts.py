@@ -21,7 +21,7 @@ CORES = os.cpu_count() or 2
 TAIL_LINES = 40
 FUZZ_WALL_S = 180  # all fuzzers together, with --all
 FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
-BY_NAME = ("desktop",)  # scripts that run when they are asked for
+BY_NAME = ("desktop", "clean_install")  # scripts that run when they are asked for
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
@@ -99,7 +99,9 @@ def build(preset, targets=(), prefix=()):
         if targets:
             command += ["--target", *targets]
         built[key] = None
-        configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]  # the demo may say OFF
+        # The release preset, which users build, may have neither.
+        configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON",
+                     "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON"]
         for step in (configure, command):
             if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1)) != 0:
                 built[key] = Result(f"build.{preset}", "failed", log=log,
