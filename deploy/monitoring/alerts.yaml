@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+# Prometheus alert rules. They assume one scrape job for each cluster, with a name that begins
+# with "presenced".
+groups:
+  - name: presenced
+    rules:
+      - alert: PresencedNodeUnreachable
+        expr: up{job=~"presenced.*"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot be scraped."}
+      - alert: PresencedNoLeader
+        expr: max by (job) (presenced_raft_is_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.job }} has no leader and refuses changes."}
+      - alert: PresencedNodeNotNormal
+        expr: max by (job, node, state) (presenced_cluster_node_state{state=~"Down|Failed Over.*|Running in Failed Mode|Failover Affected Services"}) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.node }} is in the state {{ $labels.state }}."}
+      - alert: PresencedFrequentElections
+        expr: max by (job) (changes(presenced_raft_term[15m])) > 4
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} had more than four elections in 15 minutes."}
+      - alert: PresencedNodeLagging
+        expr: max by (job) (presenced_raft_commit_index offset 2m) > on (job) group_right presenced_raft_applied_index
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is more than two minutes behind the cluster."}
+      - alert: PresencedNodeRestarting
+        expr: resets(presenced_up_seconds[15m]) > 2
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} restarted more than twice in 15 minutes."}
+      - alert: PresencedDiskLow
+        expr: presenced_store_disk_free_bytes < 2 * 1024 ^ 3
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has less than 2 GiB free for its data."}
+      - alert: PresencedDiskSlow
+        expr: histogram_quantile(0.99, rate(presenced_raft_fsync_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Log writes on {{ $labels.instance }} take more than 250 ms."}
+      - alert: PresencedOverloaded
+        expr: histogram_quantile(0.99, rate(presenced_event_loop_lag_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Event loops on {{ $labels.instance }} are more than 250 ms late."}
+      - alert: PresencedFileDescriptorsLow
+        expr: process_open_fds{job=~"presenced.*"} / process_max_fds > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} uses more than 80% of its file descriptors."}
+      - alert: PresencedCertificateExpiring
+        expr: presenced_tls_certificate_not_after_seconds - time() < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The certificate of {{ $labels.instance }} expires within 14 days."}
+      - alert: PresencedLoginFailures
+        expr: sum by (job) (rate(presenced_session_logins_total{result="failure"}[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "More than one login a second fails in {{ $labels.job }}."}
+      - alert: PresencedKeySyncFailing
+        expr: sum by (job, result) (increase(presenced_telephony_key_syncs_total{result!="synchronized"}[15m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "Key sync with a telephony cluster fails: {{ $labels.result }}."}
+      - alert: PresencedPeerDown
+        # The gauges of a removed peer stay at 0 until the node restarts.
+        expr: max by (job, peer) (presenced_peer_up) == 0 and max by (job, peer) (presenced_peer_users) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} cannot reach its peer {{ $labels.peer }}."}
+      - alert: PresencedSipOverloaded
+        expr: rate(presenced_sip_overloads_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} refuses SIP requests because of load."}
+      - alert: PresencedMixedVersions
+        expr: count by (job) (count by (job, version) (presenced_build_info)) > 1
+        for: 1h
+        labels: {severity: info}
+        annotations: {summary: "The nodes of {{ $labels.job }} run different versions."}

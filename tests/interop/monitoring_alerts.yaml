@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: Apache-2.0
+# For `promtool test rules`. Each test has healthy series beside the faulty one.
+rule_files: [../../deploy/monitoring/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="presenced",instance="a"}', values: 1x90}
+      - {series: 'up{job="presenced",instance="b"}', values: 0x90}
+      - {series: 'up{job="web",instance="c"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedNodeUnreachable, eval_time: 0m}
+      - alertname: PresencedNodeUnreachable
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: critical}
+            exp_annotations: {summary: "b cannot be scraped."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_raft_is_leader{job="presenced",instance="a"}', values: 0x90}
+      - {series: 'presenced_raft_is_leader{job="presenced",instance="b"}', values: 0x90}
+      - {series: 'presenced_raft_is_leader{job="presenced-other",instance="c"}', values: 1x90}
+      - {series: 'presenced_raft_is_leader{job="presenced-other",instance="d"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedNoLeader, eval_time: 0m}
+      - alertname: PresencedNoLeader
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: critical}
+            exp_annotations: {summary: "presenced has no leader and refuses changes."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n1",state="Normal"}', values: 1x90}
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n1",state="Down"}', values: 0x90}
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n2",state="Down"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedNodeNotNormal, eval_time: 0m}
+      - alertname: PresencedNodeNotNormal
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, node: n2, state: Down, severity: warning}
+            exp_annotations: {summary: "n2 is in the state Down."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_raft_term{job="presenced",instance="a"}', values: 1+1x90}
+      - {series: 'presenced_raft_term{job="presenced-other",instance="c"}', values: 1x70 2x20}
+    alert_rule_test:
+      - {alertname: PresencedFrequentElections, eval_time: 0m}
+      - alertname: PresencedFrequentElections
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "presenced had more than four elections in 15 minutes."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_raft_commit_index{job="presenced",instance="a"}', values: 100+100x90}
+      - {series: 'presenced_raft_applied_index{job="presenced",instance="a"}', values: 90+100x90}
+      - {series: 'presenced_raft_applied_index{job="presenced",instance="b"}', values: 90+10x90}
+    alert_rule_test:
+      - {alertname: PresencedNodeLagging, eval_time: 0m}
+      - alertname: PresencedNodeLagging
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "b is more than two minutes behind the cluster."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_up_seconds{job="presenced",instance="a"}', values: 0+60x70 0+60x20}
+      - {series: 'presenced_up_seconds{job="presenced",instance="b"}', values: 0+60x70 5 65 5 65 5 65 5 65 125}
+    alert_rule_test:
+      - {alertname: PresencedNodeRestarting, eval_time: 0m}
+      - alertname: PresencedNodeRestarting
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "b restarted more than twice in 15 minutes."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="a"}', values: 3e9x90}
+      - {series: 'presenced_store_disk_free_bytes{job="presenced",instance="b"}', values: 2e9x90}
+    alert_rule_test:
+      - {alertname: PresencedDiskLow, eval_time: 0m}
+      - alertname: PresencedDiskLow
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: critical}
+            exp_annotations: {summary: "b has less than 2 GiB free for its data."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="0.1"}', values: 0+9x90}
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="1.0"}', values: 0+9x90}
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="+Inf"}', values: 0+9x90}
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="b",le="0.1"}', values: 0+1x90}
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="b",le="1.0"}', values: 0+9x90}
+      - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="b",le="+Inf"}', values: 0+9x90}
+    alert_rule_test:
+      - {alertname: PresencedDiskSlow, eval_time: 0m}
+      - alertname: PresencedDiskSlow
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "Log writes on b take more than 250 ms."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="a",le="0.1"}', values: 0+9x90}
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="a",le="1.0"}', values: 0+9x90}
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="a",le="+Inf"}', values: 0+9x90}
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="b",le="0.1"}', values: 0+1x90}
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="b",le="1.0"}', values: 0+9x90}
+      - {series: 'presenced_event_loop_lag_seconds_bucket{job="presenced",instance="b",le="+Inf"}', values: 0+9x90}
+    alert_rule_test:
+      - {alertname: PresencedOverloaded, eval_time: 0m}
+      - alertname: PresencedOverloaded
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "Event loops on b are more than 250 ms late."}
+  - interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="presenced",instance="a"}', values: 70x90}
+      - {series: 'process_open_fds{job="presenced",instance="b"}', values: 90x90}
+      - {series: 'process_max_fds{job="presenced",instance="a"}', values: 100x90}
+      - {series: 'process_max_fds{job="presenced",instance="b"}', values: 100x90}
+    alert_rule_test:
+      - {alertname: PresencedFileDescriptorsLow, eval_time: 0m}
+      - alertname: PresencedFileDescriptorsLow
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "b uses more than 80% of its file descriptors."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="a"}', values: 1300000x90}
+      - {series: 'presenced_tls_certificate_not_after_seconds{job="presenced",instance="b"}', values: 1100000x90}
+    alert_rule_test:
+      - {alertname: PresencedCertificateExpiring, eval_time: 0m}
+      - alertname: PresencedCertificateExpiring
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "The certificate of b expires within 14 days."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_session_logins_total{job="presenced",instance="a",result="failure"}', values: 0+90x90}
+      - {series: 'presenced_session_logins_total{job="presenced-other",instance="c",result="failure"}', values: 0+9x90}
+      - {series: 'presenced_session_logins_total{job="presenced-other",instance="c",result="success"}', values: 0+900x90}
+    alert_rule_test:
+      - {alertname: PresencedLoginFailures, eval_time: 0m}
+      - alertname: PresencedLoginFailures
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "More than one login a second fails in presenced."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_telephony_key_syncs_total{job="presenced",instance="a",result="synchronized"}', values: 0+1x90}
+      - {series: 'presenced_telephony_key_syncs_total{job="presenced",instance="a",result="refused"}', values: 3x90}
+      - {series: 'presenced_telephony_key_syncs_total{job="presenced",instance="a",result="unreachable"}', values: 0+1x90}
+    alert_rule_test:
+      - {alertname: PresencedKeySyncFailing, eval_time: 0m}
+      - alertname: PresencedKeySyncFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, result: unreachable, severity: warning}
+            exp_annotations: {summary: "Key sync with a telephony cluster fails: unreachable."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_peer_up{job="presenced",instance="a",peer="east"}', values: 1x90}
+      - {series: 'presenced_peer_up{job="presenced",instance="b",peer="east"}', values: 0x90}
+      - {series: 'presenced_peer_up{job="presenced",instance="a",peer="west"}', values: 0x90}
+      - {series: 'presenced_peer_up{job="presenced",instance="a",peer="removed"}', values: 0x90}
+      - {series: 'presenced_peer_users{job="presenced",instance="a",peer="east"}', values: 5x90}
+      - {series: 'presenced_peer_users{job="presenced",instance="a",peer="west"}', values: 5x90}
+      - {series: 'presenced_peer_users{job="presenced",instance="a",peer="removed"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedPeerDown, eval_time: 0m}
+      - alertname: PresencedPeerDown
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, peer: west, severity: warning}
+            exp_annotations: {summary: "presenced cannot reach its peer west."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_sip_overloads_total{job="presenced",instance="a"}', values: 7x90}
+      - {series: 'presenced_sip_overloads_total{job="presenced",instance="b"}', values: 0+5x90}
+    alert_rule_test:
+      - {alertname: PresencedSipOverloaded, eval_time: 0m}
+      - alertname: PresencedSipOverloaded
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "b refuses SIP requests because of load."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_build_info{job="presenced",instance="a",version="1"}', values: 1x90}
+      - {series: 'presenced_build_info{job="presenced",instance="b",version="2"}', values: 1x90}
+      - {series: 'presenced_build_info{job="presenced-other",instance="c",version="1"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedMixedVersions, eval_time: 0m}
+      - alertname: PresencedMixedVersions
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: info}
+            exp_annotations: {summary: "The nodes of presenced run different versions."}
