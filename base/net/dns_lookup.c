@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/net/dns_lookup.h"
 
+#define CARES_NO_DEPRECATED /* c-ares 1.18 in Debian 12 lacks the replacements */
 #include <ares.h>
 #include <arpa/inet.h>
 #include <arpa/nameser.h>
