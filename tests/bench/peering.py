@@ -107,6 +107,7 @@ def generate(scenario, nodes, homes, first, users, **options):
             "domain": DOMAIN,
             "keys": keys.name,
             "seconds": SECONDS,
+            "limit": 900,
             "watch": ",".join(str(node.process.pid) for node in nodes),
             **options,
         }
@@ -228,8 +229,10 @@ def two_clusters_with_a_fifth_of_the_contacts_remote():
     with servers() as stack:
         first, other = (new_node(stack).start() for _ in range(2))
         nodes = [first, new_node(stack).join(first), other]
+        begun = time.monotonic()
         for node, digits in ((first, "01"), (other, "2")):
             provision(node, [n for n in range(CLIENTS) if homes[n % len(homes)] in digits], True)
+        record(provisioning_s=round(time.monotonic() - begun))
         peer(first, other)
         wait_state(nodes[1], other.name, "up")
         starts = range(0, CLIENTS, GENERATOR_MAX)
