@@ -82,7 +82,8 @@ const char *access_trust_verify(struct access_trust *t, X509 *certificate,
     ERR_clear_error();
     if (is_good)
         return NULL;
-    return error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY || error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+    return error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+                   error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
                    error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT
                ? "it is revoked, or neither this cluster nor a CA of tls.admin_ca issued it"
                : X509_verify_cert_error_string(error);

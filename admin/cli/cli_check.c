@@ -21,13 +21,13 @@ static void check_print(const struct cli_command *command,
         family = finding->family;
         if (finding->state == PASS && !is_new && command->format != CLI_WIDE)
             continue;
-        (void)printf("%-10s %-6s %s\n", is_new ? family : "",
-                     finding->state == PASS   ? "ok"
-                     : finding->state == WARN ? "WARN"
-                                              : "FAIL",
-                     finding->seen);
+        cli_output_line("%-10s %-6s %s", is_new ? family : "",
+                        finding->state == PASS   ? "ok"
+                        : finding->state == WARN ? "WARN"
+                                                 : "FAIL",
+                        finding->seen);
         if (finding->fix[0])
-            (void)printf("%18sfix: %s\n", "", finding->fix);
+            cli_output_line("%18sfix: %s", "", finding->fix);
     }
 }
 

@@ -67,10 +67,12 @@ static Presenced__Admin__V1__Job *jobcli_await(struct cli_command *command, cons
 static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
                               const Presenced__Admin__V1__JobReportLine *line)
 {
+    const char *colon = line->subject[0] ? ": " : "";
     if (line->line)
-        (void)printf("%s:%u: ", job->subject, line->line);
-    (void)printf("%s: %s%s%s\n", line->kind, line->subject, line->subject[0] ? ": " : "",
-                 line->message);
+        cli_output_line("%s:%u: %s: %s%s%s", job->subject, line->line, line->kind,
+                        line->subject, colon, line->message);
+    else
+        cli_output_line("%s: %s%s%s", line->kind, line->subject, colon, line->message);
 }
 
 /* Prints the lines of the report, or appends them to a JSON array. */
@@ -121,7 +123,7 @@ static int jobcli_print(struct cli_command *command, const Presenced__Admin__V1_
                  job->dry_run ? " (dry run, nothing was changed)" : "", job->processed,
                  counts.data);
     if (job->message[0])
-        (void)printf("%s\n", job->message);
+        cli_output_line("%s", job->message);
     return CLI_EXIT_OK;
 }
 
@@ -187,12 +189,14 @@ int cli_job_show(struct cli_command *command)
     if (!job)
         return exit_code;
     if (jobcli_is_table(command)) {
+        CLEANUP(strbuf_done) struct strbuf columns = {0};
         char room[CLI_OUTPUT_CELL];
-        (void)printf("%s of %s, submitted by %s at %s\n", job->type, job->subject,
-                     job->submitted_by, cli_output_time(room, job->submitted_us));
+        cli_output_line("%s of %s, submitted by %s at %s", job->type, job->subject,
+                        job->submitted_by, cli_output_time(room, job->submitted_us));
         for (size_t i = 0; i < job->n_ignored_columns; i++)
-            (void)printf("%s%s%s", i ? ", " : "ignored columns: ", job->ignored_columns[i],
-                         i + 1 == job->n_ignored_columns ? "\n" : "");
+            strbuf_printf(&columns, "%s%s", i ? ", " : "", job->ignored_columns[i]);
+        if (columns.size)
+            cli_output_line("ignored columns: %s", columns.data);
     }
     return jobcli_print(command, job);
 }

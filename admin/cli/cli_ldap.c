@@ -48,9 +48,9 @@ static int ldapcli_status(struct cli_command *command)
         return exit_code;
     CLEANUP(strbuf_done) struct strbuf counts = {0};
     cli_job_counts(status->job, &counts);
-    (void)printf("job:           %s\nprogress:      %u of %u entries: %s\nmessage:       %s\n",
-                 status->job->name, status->job->processed, status->job->total, counts.data,
-                 status->job->message);
+    (void)printf("job:           %s\nprogress:      %u of %u entries: %s\n", status->job->name,
+                 status->job->processed, status->job->total, counts.data);
+    cli_output_line("message:       %s", status->job->message);
     return exit_code;
 }
 

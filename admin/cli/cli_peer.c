@@ -128,7 +128,7 @@ static void peer_print(const Presenced__Admin__V1__Peer *peer)
     (void)printf("name:        %s\nstate:       %s since %s\n", peer->name, peer->state,
                  cli_output_time(cell, peer->since_us));
     if (peer->error[0])
-        (void)printf("error:       %s\n", peer->error);
+        cli_output_line("error:       %s", peer->error);
     (void)printf("users:       %u\nrooms:       %u\n", (unsigned)peer->user_count,
                  (unsigned)peer->room_count);
     (void)printf("queue:       %u items, %s\nlag:         %llu ms\n",

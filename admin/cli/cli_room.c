@@ -79,8 +79,8 @@ static void room_print(const Presenced__Admin__V1__Room *room)
     static const char *const inside[] = {"NICK", "ROLE", "ADDRESS"};
     CLEANUP(strbuf_done) struct strbuf kind = {0};
 
-    (void)printf("%s%s%s\n%s\n", room->room, room->name[0] ? ": " : "", room->name,
-                 room_kind(room, &kind));
+    cli_output_line("%s%s%s", room->room, room->name[0] ? ": " : "", room->name);
+    (void)puts(room_kind(room, &kind));
     struct cli_table *table = cli_output_table(members, 3);
     for (size_t i = 0; i < room->n_members; i++) {
         const Presenced__Admin__V1__RoomMember *m = room->members[i];

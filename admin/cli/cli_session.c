@@ -3,28 +3,15 @@
 #include <string.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.SessionService/"
 
-int cli_session_list(struct cli_command *command)
+static void session_add_rows(struct cli_table *table, const void *page)
 {
-    static const char *const headers[] = {"USER",     "RESOURCE", "STATE",   "SHOW",
-                                          ">PRIO",    "SINCE",    "NODE",    "ADDRESS",
-                                          "PROTOCOL", "TLS",      ">UNACKED"};
-    Presenced__Admin__V1__ListSessionsRequest request =
-        PRESENCED__ADMIN__V1__LIST_SESSIONS_REQUEST__INIT;
-    if (command->arg_count > 0)
-        request.user = (char *)(uintptr_t)command->args[0];
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListSessionsResponse *answer =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__list_sessions_response__descriptor, &exit_code);
-    if (!answer || cli_command_print(command, answer))
-        return exit_code;
-    struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 11 : 8);
+    const Presenced__Admin__V1__ListSessionsResponse *answer = page;
     for (size_t i = 0; i < answer->n_sessions; i++) {
         const Presenced__Admin__V1__Session *session = answer->sessions[i];
         char room[3][CLI_OUTPUT_CELL];
@@ -44,10 +31,28 @@ int cli_session_list(struct cli_command *command)
         };
         cli_output_row(table, cells);
     }
-    cli_output_print(table);
-    if (answer->has_more)
-        cli_output_error("name a user", "the list is truncated");
-    return CLI_EXIT_OK;
+}
+
+int cli_session_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"USER",     "RESOURCE", "STATE",   "SHOW",
+                                          ">PRIO",    "SINCE",    "NODE",    "ADDRESS",
+                                          "PROTOCOL", "TLS",      ">UNACKED"};
+    Presenced__Admin__V1__ListSessionsRequest request =
+        PRESENCED__ADMIN__V1__LIST_SESSIONS_REQUEST__INIT;
+    if (command->arg_count > 0)
+        request.user = (char *)(uintptr_t)command->args[0];
+    const struct cli_pages pages = {
+        .path = SERVICE "List",
+        .request = &request.base,
+        .answer = &presenced__admin__v1__list_sessions_response__descriptor,
+        .name = "sessions",
+        .more_key = "hasMore",
+        .headers = headers,
+        .header_count = command->format == CLI_WIDE ? 11 : 8,
+        .add_rows = session_add_rows,
+    };
+    return cli_pages_print(command, &pages);
 }
 
 int cli_session_end(struct cli_command *command)

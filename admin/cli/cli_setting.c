@@ -80,7 +80,8 @@ static int setting_set_secret(struct cli_command *command)
 
 int cli_setting_set(struct cli_command *command)
 {
-    if (strncmp(command->args[0], "component.", strlen("component.")) == 0)
+    if (strncmp(command->args[0], "component.", strlen("component.")) == 0 ||
+        (command->arg_count == 1 && command->is_password_stdin))
         return setting_set_secret(command);
     if ((command->arg_count == 2) == command->is_standard) {
         cli_output_error("presencectl setting set NAME VALUE, or NAME --default",

@@ -103,9 +103,11 @@ int cli_user_show(struct cli_command *command)
                  user->waiting_messages);
     for (size_t i = 0; i < user->n_mechanisms; i++)
         (void)printf(" %s", user->mechanisms[i]);
-    (void)printf("\nlast seen   %s\nname        %s\nrole        %s\narchive     %s\n",
-                 user->last_seen_us ? cli_output_time(created, user->last_seen_us) : "never",
-                 user->name, user->role[0] ? user->role : "none", user->archive);
+    (void)printf("\nlast seen   %s\n",
+                 user->last_seen_us ? cli_output_time(created, user->last_seen_us) : "never");
+    cli_output_line("name        %s", user->name);
+    (void)printf("role        %s\narchive     %s\n", user->role[0] ? user->role : "none",
+                 user->archive);
     for (size_t i = 0; i < user->n_teams; i++)
         (void)printf("%s%s", i ? ", " : "teams       ", user->teams[i]);
     (void)printf("%s", user->n_teams ? "\n" : "");

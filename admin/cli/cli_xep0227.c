@@ -180,7 +180,11 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
         cli_output_error(NULL, "%s: %s", path, strerror(errno));
         return CLI_EXIT_REFUSED;
     }
-    if (e.exit_code == CLI_EXIT_OK)
+    if (e.exit_code != CLI_EXIT_OK)
+        return e.exit_code;
+    if (command->format == CLI_JSON || command->format == CLI_YAML)
+        cli_output_json(json_pack("{s:I}", "users", (json_int_t)e.count), command->format);
+    else
         (void)printf("%zu users written to %s\n", e.count, path);
     return e.exit_code;
 }

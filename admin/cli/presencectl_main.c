@@ -111,7 +111,7 @@ static const struct cli_verb verbs[] = {
      .run = cli_setting_list},
     {"setting", "get", "NAME", "Show a setting.", 0, 1, 1, .run = cli_setting_get},
     {"setting", "set", "NAME VALUE | NAME --default | component.DOMAIN",
-     "Change a setting at run time; prompts for a component's secret.",
+     "Change a setting at run time. Give secrets by --password-stdin.",
      CLI_OPTION_STANDARD | CLI_OPTION_PASSWORD_STDIN, 1, 2, .run = cli_setting_set},
     {"log", "set", "LEVEL | MODULE=LEVEL", "Set this node's log level until it restarts.", 0, 1,
      1, .run = cli_setting_log},

@@ -70,7 +70,7 @@ bool admin_api_has_people(struct rpc_call *call)
     if (admin_api_of(call)->node->role == NODE_CONFIG_FULL)
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
-                  "this node is a witness: it has no users");
+                  "this node is a witness: it serves no users");
     return false;
 }
 

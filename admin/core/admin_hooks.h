@@ -44,6 +44,8 @@ struct admin_hooks_session {
     uint64_t since_us; /* login time, wall clock */
     uint64_t unacked_count;
     bool is_online; /* false: disconnected and resumable */
+    bool is_stored; /* from the store; a worker's row of the same session replaces it */
+    char *key;      /* set by admin_hooks_add(): orders the rows */
 };
 
 enum admin_hooks_verb {
@@ -61,6 +63,7 @@ struct admin_hooks_ask {
     enum admin_hooks_verb verb;
     const char *user;     /* bare JID; NULL for all users */
     const char *resource; /* NULL: any */
+    const char *after;    /* the key of the previous page's last row, or NULL */
     size_t rows_max;
     struct admin_hooks_session *rows; /* filled by admin_hooks_add() */
     size_t row_count, row_capacity;
@@ -75,8 +78,11 @@ struct admin_hooks_ask {
 bool admin_hooks_matches(const struct admin_hooks_ask *ask, const char *user,
                          const char *resource);
 
-/* Adds a copy of a row. Returns false if rows_max is already reached. */
-bool admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row);
+/* Adds a copy of a row, if it can be among the first rows_max of the page. */
+void admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_session *row);
+
+/* Sorts the rows by key and keeps the first rows_max. */
+void admin_hooks_sort(struct admin_hooks_ask *ask);
 
 /* Returns the query to its originating loop. Any thread. */
 void admin_hooks_answer(struct admin_hooks_ask *ask);

@@ -40,7 +40,7 @@ static void errand_fail(struct rpc_call *call, int rc)
         return;
     case ERR_DENIED:
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
-                      "this node is a witness: it has no users");
+                      "this node is a witness: it serves no users");
         return;
     case ERR_NOT_LEADER:
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",

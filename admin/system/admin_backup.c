@@ -3,6 +3,8 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/object/object_store.h"
+#include "base/event/loop.h"
+#include "base/event/wheel.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -20,7 +22,23 @@ struct backup_ask {
     struct readindex_read read; /* before it: what was acknowledged so far is in the copy */
     struct rpc_call *call;
     void (*answered)(struct backup_ask *ask);
+    struct wheel_timer retry;
+    unsigned retry_count;
 };
+
+/* An older checkpoint is replaced only when nobody has read it for a while. */
+enum {
+    BACKUP_RETRY_MS = 250,
+    BACKUP_RETRIES_MAX = CHECKPOINT_SOURCE_IDLE_MS / BACKUP_RETRY_MS + 4,
+};
+
+static void backup_ask_depot(struct backup_ask *ask);
+
+static void backup_retry(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    backup_ask_depot(arg);
+}
 
 static void backup_ask_done(struct checkpoint_source_question *q)
 {
@@ -32,7 +50,17 @@ static void backup_answered(struct checkpoint_source_question *q, void *owner)
 {
     struct backup_ask *ask = (struct backup_ask *)q;
     (void)owner;
-    if (q->rc == ERR_NOT_FOUND && q->id)
+    if (q->rc == ERR_FULL && !q->id && ask->retry_count++ < BACKUP_RETRIES_MAX) {
+        ask->retry = (struct wheel_timer){.expired = backup_retry, .arg = ask};
+        wheel_set(loop_wheel(q->job.home), &ask->retry,
+                  loop_now_ms(q->job.home) + BACKUP_RETRY_MS);
+        return;
+    }
+    if (q->rc == ERR_FULL)
+        rpc_call_fail(ask->call, rpc_status_of_err(q->rc),
+                      "try again later, or use another node",
+                      "this node is busy with another backup or a snapshot transfer");
+    else if (q->rc == ERR_NOT_FOUND && q->id)
         rpc_call_fail(ask->call, RPC_STATUS_NOT_FOUND, "start again, or use another node",
                       "the checkpoint is gone: it expired or was replaced by a newer one");
     else if (q->rc < 0)

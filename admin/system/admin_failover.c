@@ -84,7 +84,7 @@ static struct order_fault order_check(const struct admin_status_nodes *all,
         const bool is_failover =
             order == PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER;
         if (node->is_witness)
-            return (struct order_fault){"the node is a witness: it has no users", NULL};
+            return (struct order_fault){"the node is a witness: it serves no users", NULL};
         if (!is_serving)
             return (struct order_fault){"the node is already failed over or drained",
                                         "presencectl cluster status"};

@@ -23,6 +23,7 @@
 #include "cluster/pki/jointoken.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
+#include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -258,7 +259,6 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
         node->addresses[node->n_addresses] =
             node_list_copy(list, row->addresses[node->n_addresses]);
     node->port = row->port;
-    node->group = node_list_copy(list, row->group);
     node->version = node_list_copy(list, row->version);
     node->joined_us = row->joined_us;
     node->epoch = row->epoch;
@@ -267,6 +267,16 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
     node->up_us = row->up_us;
     list->nodes[list->count++] = node;
     return list->count < CLUSTER_NODES_MAX;
+}
+
+static bool node_list_set_group(const Store__GroupRow *row, void *arg)
+{
+    struct node_list *list = arg;
+    for (size_t i = 0; i < list->count; i++)
+        for (size_t k = 0; k < row->n_node_ids; k++)
+            if (row->node_ids[k] == list->nodes[i]->node_id)
+                list->nodes[i]->group = node_list_copy(list, row->name);
+    return true;
 }
 
 static int node_by_name(const void *a, const void *b)
@@ -281,8 +291,10 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
     if (!node_is_in_cluster(call))
         return;
     struct node_list list = {.arena = &call->arena};
-    const int rc =
-        read_node_table(replica_view(admin_api_of(call)->replica), node_list_add, &list);
+    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    int rc = read_node_table(view, node_list_add, &list);
+    if (rc >= 0)
+        rc = read_group_table(view, node_list_set_group, &list);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

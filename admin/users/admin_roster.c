@@ -98,13 +98,14 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
 
 /* ---- List ----------------------------------------------------------------------------- */
 
-enum { ROSTER_PAGE_MAX = 1000 };
+/* Stock gRPC clients accept 4 MiB. */
+enum { ROSTER_PAGE_MAX = 1000, ROSTER_PAGE_BYTES = 1024 * 1024 };
 
 struct roster_page {
     struct arena *arena;
     struct span after;
     Presenced__Admin__V1__Contact **contacts;
-    size_t count, max;
+    size_t count, max, size;
     bool has_more;
 };
 
@@ -119,7 +120,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
     struct roster_page *page = arg;
     if (!row->is_listed || span_compare(contact, page->after) <= 0)
         return true;
-    if (page->count == page->max) {
+    if (page->count == page->max || page->size >= ROSTER_PAGE_BYTES) {
         page->has_more = true;
         return false;
     }
@@ -132,6 +133,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
         item->groups[item->n_groups++] = roster_text(page->arena, row->groups[i]);
     item->subscription = (char *)(uintptr_t)subscriptions[row->is_to + 2 * row->is_from];
     item->is_asked = row->is_pending_out;
+    page->size += protobuf_c_message_get_packed_size(&item->base);
     page->contacts[page->count++] = item;
     return true;
 }

@@ -31,7 +31,6 @@ static void sessions_ask_node(struct session_ask *self, enum admin_hooks_verb ve
     struct admin_api *api = admin_api_of(self->call);
     self->ask.home = api->loop;
     self->ask.verb = verb;
-    self->ask.rows_max = ADMIN_HOOKS_SESSIONS_MAX;
     self->ask.answered = answered;
     const int rc = api->hooks->ask ? api->hooks->ask(&self->ask, api->hooks->arg) : 0;
     if (rc < 0 || !api->hooks->ask) {
@@ -85,54 +84,34 @@ void admin_sessions_count(struct rpc_call *call,
 
 /* ---- List ----------------------------------------------------------------------------- */
 
-struct session_list {
-    struct rpc_call *call;
-    const struct admin_hooks_ask *ask;
-    Presenced__Admin__V1__Session **sessions;
-    size_t count;
-    bool has_more;
-};
-
 static char *session_text(struct arena *arena, const char *text)
 {
     return arena_text(arena, span_text(text ? text : ""));
 }
 
-static Presenced__Admin__V1__Session *session_add(struct session_list *list)
-{
-    if (list->count == ADMIN_HOOKS_SESSIONS_MAX) {
-        list->has_more = true;
-        return NULL;
-    }
-    Presenced__Admin__V1__Session *session = arena_zeroed(&list->call->arena, sizeof(*session));
-    presenced__admin__v1__session__init(session);
-    list->sessions[list->count++] = session;
-    return session;
-}
-
 /* The name of a node; "" for one that is gone. */
-static char *session_node(const struct session_list *list, uint64_t node_id)
+static char *session_node(struct rpc_call *call, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
-    if (read_node(replica_view(admin_api_of(list->call)->replica), node_id, &row) < 1)
-        return session_text(&list->call->arena, "");
-    char *name = session_text(&list->call->arena, row->name);
+    if (read_node(replica_view(admin_api_of(call)->replica), node_id, &row) < 1)
+        return session_text(&call->arena, "");
+    char *name = session_text(&call->arena, row->name);
     store__node_row__free_unpacked(row, NULL);
     return name;
 }
 
-static void session_add_live(struct session_list *list, const struct admin_hooks_session *row)
+static Presenced__Admin__V1__Session *session_message(struct rpc_call *call,
+                                                      const struct admin_hooks_session *row)
 {
-    struct arena *arena = &list->call->arena;
-    Presenced__Admin__V1__Session *session = session_add(list);
-    if (!session)
-        return;
+    struct arena *arena = &call->arena;
+    Presenced__Admin__V1__Session *session = arena_zeroed(arena, sizeof(*session));
+    presenced__admin__v1__session__init(session);
     session->session_id.len = sizeof(row->id);
     session->session_id.data = arena_zeroed(arena, sizeof(row->id));
     memcpy(session->session_id.data, row->id, sizeof(row->id));
     session->user = session_text(arena, row->user);
     session->resource = session_text(arena, row->resource);
-    session->node = session_node(list, row->node_id);
+    session->node = session_node(call, row->node_id);
     session->protocol = session_text(arena, row->protocol);
     session->address = session_text(arena, row->address);
     session->tls = session_text(arena, row->tls);
@@ -141,30 +120,21 @@ static void session_add_live(struct session_list *list, const struct admin_hooks
     session->since_us = row->since_us;
     session->is_online = row->is_online;
     session->unacked = row->unacked_count;
+    return session;
 }
 
-/* What the store has and no worker: waits for its client. */
+/* Sessions that no worker has await resumption. */
 static bool session_add_stored(const Store__SessionRow *row, void *arg)
 {
-    struct session_list *list = arg;
-    struct arena *arena = &list->call->arena;
-    if (!admin_hooks_matches(list->ask, row->user, row->resource))
-        return true;
-    for (size_t i = 0; i < list->ask->row_count; i++)
-        if (row->session_id.len == ADMIN_HOOKS_ID_SIZE &&
-            memcmp(list->ask->rows[i].id, row->session_id.data, ADMIN_HOOKS_ID_SIZE) == 0)
-            return true;
-    Presenced__Admin__V1__Session *session = session_add(list);
-    if (!session)
-        return false;
-    const struct span id =
-        arena_copy(arena, span_of(row->session_id.data, row->session_id.len));
-    session->session_id =
-        (ProtobufCBinaryData){.len = id.size, .data = (uint8_t *)(uintptr_t)id.ptr};
-    session->user = session_text(arena, row->user);
-    session->resource = session_text(arena, row->resource);
-    session->node = session_node(list, row->node_id);
-    session->since_us = row->claimed_us;
+    struct admin_hooks_session session = {.user = row->user,
+                                          .resource = row->resource,
+                                          .node_id = row->node_id,
+                                          .since_us = row->claimed_us,
+                                          .is_stored = true};
+    if (row->session_id.len == sizeof(session.id)) {
+        memcpy(session.id, row->session_id.data, sizeof(session.id));
+        admin_hooks_add(arg, &session);
+    }
     return true;
 }
 
@@ -174,22 +144,22 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     struct rpc_call *call = sessions_answered(ask);
     if (!call)
         return;
-    struct session_list list = {.call = call, .ask = ask, .has_more = ask->has_more};
-    list.sessions = arena_zeroed(&call->arena, ADMIN_HOOKS_SESSIONS_MAX * sizeof(void *));
-    for (size_t i = 0; i < ask->row_count; i++)
-        session_add_live(&list, &ask->rows[i]);
     const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
     const int rc = ask->user
-                       ? read_sessions_of(view, span_text(ask->user), session_add_stored, &list)
-                       : read_sessions(view, session_add_stored, &list);
+                       ? read_sessions_of(view, span_text(ask->user), session_add_stored, ask)
+                       : read_sessions(view, session_add_stored, ask);
+    admin_hooks_sort(ask);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     } else {
         Presenced__Admin__V1__ListSessionsResponse answer =
             PRESENCED__ADMIN__V1__LIST_SESSIONS_RESPONSE__INIT;
-        answer.sessions = list.sessions;
-        answer.n_sessions = list.count;
-        answer.has_more = list.has_more;
+        answer.sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
+        for (size_t i = 0; i < ask->row_count; i++)
+            answer.sessions[answer.n_sessions++] = session_message(call, &ask->rows[i]);
+        answer.has_more = ask->has_more;
+        if (ask->has_more)
+            answer.next_page_token = ask->rows[ask->row_count - 1].key;
         rpc_call_finish(call, &answer.base);
     }
     admin_hooks_ask_done(ask);
@@ -207,7 +177,12 @@ void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
         if (!user)
             return;
     }
-    sessions_ask(call, ADMIN_HOOKS_LIST, user, NULL, sessions_listed);
+    struct session_ask *self = sessions_ask_new(call);
+    const bool is_small = ask->page_size > 0 && ask->page_size < ADMIN_HOOKS_SESSIONS_MAX;
+    self->ask.user = user;
+    self->ask.after = session_text(&call->arena, ask->page_token);
+    self->ask.rows_max = is_small ? ask->page_size : ADMIN_HOOKS_SESSIONS_MAX;
+    sessions_ask_node(self, ADMIN_HOOKS_LIST, sessions_listed);
 }
 
 /* ---- End ------------------------------------------------------------------------------ */

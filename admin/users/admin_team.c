@@ -223,11 +223,14 @@ static bool team_add_name(struct span name, void *arg)
 
 void admin_team_fill(struct rpc_call *call, Presenced__Admin__V1__User *user)
 {
-    struct team_page page = team_page_new(call, 0);
+    void *names[TEAM_PAGE_MAX];
+    struct team_page page = {
+        .arena = &call->arena, .last = "", .next = "", .items = names, .max = TEAM_PAGE_MAX};
     Store__ArchivePolicy policy;
     (void)read_account_policy(team_view(call), span_text(user->user), &policy);
     user->archive = admin_archive_policy(&call->arena, &policy);
     (void)read_team_of(team_view(call), span_text(user->user), team_add_name, &page);
-    user->teams = (char **)page.items;
+    user->teams = arena_zeroed(&call->arena, (page.count + 1) * sizeof(char *));
+    memcpy(user->teams, names, page.count * sizeof(char *));
     user->n_teams = page.count;
 }

@@ -50,6 +50,13 @@ static bool user_count_session(const Store__SessionRow *row, void *arg)
     return true;
 }
 
+static void user_add_details(struct rpc_call *call, Presenced__Admin__V1__User *user)
+{
+    (void)read_sessions_of(replica_view(admin_api_of(call)->replica), span_text(user->user),
+                           user_count_session, &user->sessions);
+    admin_team_fill(call, user);
+}
+
 /* Answers with the user as the store has it now. */
 static void user_answer(struct rpc_call *call, const char *name)
 {
@@ -62,7 +69,6 @@ static void user_answer(struct rpc_call *call, const char *name)
         return;
     }
     Presenced__Admin__V1__User *user = user_make(&call->arena, span_text(name), row);
-    (void)read_sessions_of(view, span_text(name), user_count_session, &user->sessions);
 
     char **list = arena_zeroed(&call->arena, (row->n_verifiers + 1) * sizeof(*list));
     for (size_t i = 0; i < row->n_verifiers; i++) {
@@ -72,7 +78,7 @@ static void user_answer(struct rpc_call *call, const char *name)
                 (char *)(uintptr_t)scram_verifier_kind_name((enum scram_verifier_kind)kind);
     }
     user->mechanisms = list;
-    admin_team_fill(call, user);
+    user_add_details(call, user);
     rpc_call_finish(call, &user->base);
 }
 
@@ -130,6 +136,8 @@ void admin_users_list(struct rpc_call *call, const ProtobufCMessage *request)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
+    for (size_t i = 0; i < page.count; i++)
+        user_add_details(call, page.users[i]);
     Presenced__Admin__V1__ListUsersResponse answer =
         PRESENCED__ADMIN__V1__LIST_USERS_RESPONSE__INIT;
     answer.users = page.users;

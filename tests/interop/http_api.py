@@ -77,7 +77,7 @@ def an_object_can_be_sent_back_as_it_was_read():
 def bad_input_is_named_and_changes_nothing():
     rows = [("POST", "/v1/users", '{"user": "x", "password": hunter2}', 400, "line 1, column"),
             ("POST", "/v1/users", '{"user": "x", "user": "y"}', 400, "duplicate"),
-            ("POST", "/v1/users", '{"user": "x", "pasword": "y"}', 400, "pasword is not a field"),
+            ("POST", "/v1/users", '{"user": "x", "colour": "y"}', 400, "colour is not a field"),
             ("POST", "/v1/users", '{"user": 7}', 400, "user must be a string"),
             ("POST", "/v1/users", '{"user": "x\\u0000"}', 400, "U+0000"),
             ("POST", "/v1/users", "[]", 400, "JSON object"),

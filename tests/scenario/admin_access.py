@@ -197,6 +197,12 @@ def the_trail_has_changes_and_refusals_without_secrets():
 
 
 @case
+def the_node_list_shows_groups():
+    ctl("group", "add", "pair", "n1", "n2")
+    expect([node["group"] for node in ctl_json(cluster().nodes[0], "node", "list")["nodes"]] == ["pair"] * 2)
+
+
+@case
 def without_a_quorum_logins_work_and_records_wait():
     first = cluster().nodes[0]
     first.kill()

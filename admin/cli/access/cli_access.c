@@ -209,10 +209,9 @@ static int cli_access_audit(struct cli_command *command)
     do {
         request.page_size = left;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__AuditRecordList *page =
-            cli_command_call(command, "/presenced.admin.v1.AuditRecordService/List",
-                             &request.base,
-                             &presenced__admin__v1__audit_record_list__descriptor, &exit_code);
+        Presenced__Admin__V1__AuditRecordList *page = cli_command_call(
+            command, "/presenced.admin.v1.AuditRecordService/List", &request.base,
+            &presenced__admin__v1__audit_record_list__descriptor, &exit_code);
         for (size_t i = 0; page && i < page->n_records && left > 0; i++, left--)
             cli_access_add_record(table, records, page->records[i]);
         request.page_token = arena_text(&arena, span_text(page ? page->next_page_token : ""));

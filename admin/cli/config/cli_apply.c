@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <strings.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "admin/cli/cli_job.h"
@@ -207,7 +208,7 @@ static int cli_apply_initialise(struct cli_change *c, const char *domain)
     for (int i = 0; !c->is_dry && i < CLI_APPLY_START_POLLS && (status = cli_apply_status(c)) &&
                     status->is_degraded;
          i++)
-        (void)usleep(CLI_APPLY_POLL_US);
+        (void)nanosleep(&(struct timespec){.tv_nsec = CLI_APPLY_POLL_US * 1000L}, NULL);
     return CLI_EXIT_OK;
 }
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <yaml.h>
 
 #include "base/util/mem.h"
 
@@ -29,73 +30,61 @@ void cli_output_setup(void)
 
 /* ---- JSON and YAML -------------------------------------------------------------------- */
 
-static void yaml_value(const json_t *json, int depth);
-
-static void yaml_indent(int depth)
+static int yaml_add_text(yaml_document_t *d, const char *text, yaml_scalar_style_t style)
 {
-    (void)printf("%*s", depth * 2, "");
+    return yaml_document_add_scalar(d, NULL, (const yaml_char_t *)text, -1, style);
 }
 
-static bool yaml_is_block(const json_t *json)
-{
-    return (json_is_object(json) && json_object_size(json) > 0) ||
-           (json_is_array(json) && json_array_size(json) > 0);
-}
-
-static void yaml_object(const json_t *object, int depth, bool is_in_list)
+/* Texts are always quoted, so that none reads as a number or a truth value. */
+static int yaml_add_json(yaml_document_t *d, json_t *json)
 {
     const char *key;
-    json_t *value;
-    bool is_first = is_in_list; /* its first key stands behind the dash */
-    json_object_foreach((json_t *)(uintptr_t)object, key, value)
-    {
-        if (!is_first)
-            yaml_indent(depth);
-        is_first = false;
-        (void)printf("%s:", key);
-        if (yaml_is_block(value)) {
-            (void)printf("\n");
-            yaml_value(value, json_is_array(value) ? depth : depth + 1);
-        } else {
-            (void)printf(" ");
-            yaml_value(value, depth);
-        }
-    }
-}
-
-static void yaml_list(const json_t *list, int depth)
-{
     size_t index;
     json_t *value;
-    json_array_foreach(list, index, value)
-    {
-        yaml_indent(depth);
-        (void)printf("- ");
-        if (json_is_object(value) && json_object_size(value) > 0)
-            yaml_object(value, depth + 1, true);
-        else
-            yaml_value(value, depth + 1);
+    int node;
+    if (json_is_object(json)) {
+        node = yaml_document_add_mapping(d, NULL, YAML_BLOCK_MAPPING_STYLE);
+        json_object_foreach(json, key, value)
+        {
+            const int name = yaml_add_text(d, key, YAML_ANY_SCALAR_STYLE);
+            (void)yaml_document_append_mapping_pair(d, node, name, yaml_add_json(d, value));
+        }
+    } else if (json_is_array(json)) {
+        node = yaml_document_add_sequence(d, NULL, YAML_BLOCK_SEQUENCE_STYLE);
+        json_array_foreach(json, index, value)
+        {
+            (void)yaml_document_append_sequence_item(d, node, yaml_add_json(d, value));
+        }
+    } else if (json_is_string(json)) {
+        node = yaml_add_text(d, json_string_value(json), YAML_DOUBLE_QUOTED_SCALAR_STYLE);
+    } else {
+        char *text = json_dumps(json, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+        node = yaml_add_text(d, text, YAML_PLAIN_SCALAR_STYLE);
+        free(text);
     }
+    return node;
 }
 
-/* Scalars are written as JSON, which is YAML. */
-static void yaml_value(const json_t *json, int depth)
+static void yaml_print_json(json_t *json)
 {
-    if (yaml_is_block(json)) {
-        if (json_is_object(json))
-            yaml_object(json, depth, false);
-        else
-            yaml_list(json, depth);
-        return;
-    }
-    (void)json_dumpf(json, stdout, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
-    (void)printf("\n");
+    yaml_document_t d;
+    yaml_emitter_t emitter;
+    if (!yaml_document_initialize(&d, NULL, NULL, NULL, 1, 1) ||
+        !yaml_emitter_initialize(&emitter))
+        abort(); /* out of memory */
+    (void)yaml_add_json(&d, json);
+    yaml_emitter_set_output_file(&emitter, stdout);
+    yaml_emitter_set_unicode(&emitter, 1);
+    yaml_emitter_set_width(&emitter, -1);
+    (void)yaml_emitter_dump(&emitter, &d); /* deletes d */
+    (void)yaml_emitter_flush(&emitter);
+    yaml_emitter_delete(&emitter);
 }
 
 void cli_output_json(json_t *json, enum cli_format format)
 {
     if (format == CLI_YAML) {
-        yaml_value(json, 0);
+        yaml_print_json(json);
     } else {
         (void)json_dumpf(json, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
         (void)printf("\n");
@@ -138,11 +127,28 @@ void cli_output_print(struct cli_table *t)
 
 /* ---- Errors and cells ----------------------------------------------------------------- */
 
-/* Text from outside must not steer the terminal. */
-static void print_safe(const char *text)
+/* Text from outside must neither steer the terminal nor forge a line: C0 and C1 controls become
+ * question marks. */
+static void print_safe(const char *text, FILE *to)
 {
-    for (; *text; text++)
-        (void)fputc((unsigned char)*text < ' ' || *text == 0x7f ? '?' : *text, stderr);
+    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
+        const bool is_c1 = c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0;
+        (void)fputc(is_c1 || *c < ' ' || *c == 0x7f ? '?' : *c, to);
+        c += is_c1;
+    }
+}
+
+void cli_output_line(const char *format, ...)
+{
+    char *text = NULL;
+    va_list args;
+    va_start(args, format);
+    if (vasprintf(&text, format, args) < 0)
+        abort(); /* out of memory */
+    va_end(args);
+    print_safe(text, stdout);
+    (void)putchar('\n');
+    free(text);
 }
 
 void cli_output_error(const char *hint, const char *format, ...)
@@ -154,11 +160,11 @@ void cli_output_error(const char *hint, const char *format, ...)
     va_end(args);
     (void)fflush(stdout);
     (void)fputs("presencectl: ", stderr);
-    print_safe(text);
+    print_safe(text, stderr);
     (void)fputc('\n', stderr);
     if (hint && hint[0]) {
         (void)fputs("hint: ", stderr);
-        print_safe(hint);
+        print_safe(hint, stderr);
         (void)fputc('\n', stderr);
     }
 }

@@ -41,10 +41,14 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
         strbuf_clear(&token);
         strbuf_add_text(&token, *pages_field(page, "next_page_token"));
     } while (token.size > 0);
-    if (table)
+    if (table) {
         cli_output_print(table);
-    else if (exit_code == CLI_EXIT_OK)
-        cli_output_json(json_pack("{s:O}", pages->name, list), command->format);
+    } else if (exit_code == CLI_EXIT_OK) {
+        json_t *document = json_pack("{s:O}", pages->name, list);
+        if (pages->more_key)
+            (void)json_object_set_new(document, pages->more_key, json_false());
+        cli_output_json(document, command->format);
+    }
     json_decref(list);
     return exit_code;
 }

@@ -47,8 +47,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
         .is_online = l->has_client,
     };
     memcpy(row.id, l->id, sizeof(row.id));
-    if (!admin_hooks_add(ask, &row))
-        ask->has_more = true;
+    admin_hooks_add(ask, &row);
     free(row.user);
     free(row.resource);
     free(row.protocol);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/config/config_file.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "tests/support/unit.h"
+#include "proto/config/config_file.h"
 
 static void refuses_with_the_line_and_the_cause(void **state)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/config/config_writer.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
-#include "tests/support/unit.h"
+#include "proto/config/config_writer.h"
 
 static void writes_what_it_has_read(void **state)
 {

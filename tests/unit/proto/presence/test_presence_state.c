@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/presence/presence_state.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
-#include "tests/support/unit.h"
+#include "proto/presence/presence_state.h"
 
 static void survives_packing(void **state)
 {

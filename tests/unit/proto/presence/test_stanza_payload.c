@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/presence/stanza_payload.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
-#include "tests/support/unit.h"
+#include "proto/presence/stanza_payload.h"
 
 #define RPID(name)                                                                             \
     "<activities xmlns='urn:ietf:params:xml:ns:pidf:rpid'><" name "/></activities>"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/rpc/rpc_json_input.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_json.h"
+#include "proto/rpc/rpc_json_input.h"
 #include "proto/rpc/rpc_message.h"
-#include "tests/support/unit.h"
 
 #define TYPE(name) &presenced__admin__v1__##name##__descriptor
 

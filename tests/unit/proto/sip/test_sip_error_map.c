@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/sip/sip_error_map.h"
-
 #include "tests/support/unit.h"
+
+#include "proto/sip/sip_error_map.h"
 
 static void maps_statuses_and_conditions(void **state)
 {

@@ -183,7 +183,7 @@ static void a_full_user_loses_only_the_same_source_s_oldest(void **state)
         ERR_FULL);
 }
 
-static void user_changed(void *arg, struct span user, bool is_signed_in, bool is_dnd)
+static void hub_test_user_changed(void *arg, struct span user, bool is_signed_in, bool is_dnd)
 {
     (void)arg;
     strbuf_printf(&events, "%.*s:%d%d ", SPAN_ARG(user), is_signed_in, is_dnd);
@@ -203,7 +203,7 @@ static void a_phone_shows_while_its_user_is_signed_in(void **state)
     assert_int_equal(publish(N2, phone, 0), 0);
     await_event("active:available");
     watcher_stop(&w);
-    im_hub_observe(hubs[N1], &(struct im_hub_observer){.user_changed = user_changed});
+    im_hub_observe(hubs[N1], &(struct im_hub_observer){.user_changed = hub_test_user_changed});
     await_event(ALICE ":10");
     assert_int_equal(publish_with(N2, NULL, PRESENCE_STATE_DND, 60), 0);
     await_event(ALICE ":11");

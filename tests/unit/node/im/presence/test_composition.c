@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/im/presence/composition.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
-#include "tests/support/unit.h"
+#include "node/im/presence/composition.h"
 
 enum {
     CLIENT = COMPOSITION_CLIENT,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/sip/body/iscomposing.h"
+#include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "tests/support/unit.h"
+#include "proto/sip/body/iscomposing.h"
 
 static int parse(struct span body)
 {
