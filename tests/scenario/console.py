@@ -22,7 +22,7 @@ from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from empty_site import CORP, EmptySite
 from provisioning import ctl_json
-from server import ADMIN_PORT, DOMAIN, Cluster, Server
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from wire import signed_in
 
@@ -223,6 +223,54 @@ def markup_stays_text_and_stale_edits_are_refused():
         page.gone("td", "edited")
 
 
+def log_in(page, user, password):
+    page.fill("main", {"User": user, "Password": password})
+    page.press("main", "Log in")
+
+
+@case
+def login_follows_the_role_and_is_audited():
+    node().ctl("user", "role", "alice", "auditor")
+    with browser().open(node(), certificate=None) as page:
+        log_in(page, "alice", "wrong")
+        page.see("[role=alert]", "password")
+        inspect(page, "login")
+        log_in(page, "alice", PASSWORD.format("alice"))
+        page.go("nodes")
+        page.see("td", "n3")
+        expect(not page.evaluate("!!document.querySelector('td button')"), "an auditor has buttons")
+        page.go("audit")
+        node().ctl("ucservice", "add", "audited", "--host", "a.test", "--description", MARKUP)
+        page.see("td", MARKUP)
+        page.fill("main", {"Refused only": True})
+        page.gone("td", MARKUP)
+        page.see("tr:has(.badge.bad)", "Login")
+        page.press("header.top", "Log out")
+        page.see("h1", "Log in")
+        log_in(page, "alice", PASSWORD.format("alice"))
+        page.go("users")
+        node().ctl("user", "role", "alice", "none")
+        page.see("h1", "Log in")
+
+
+@case
+def a_token_is_issued_and_revoked():
+    with browser().open(node()) as page:
+        page.go("access")
+        page.press("section[aria-label='API tokens']", "Add")
+        page.fill("dialog", {"Holder": "grafana", "Role": "viewer"})
+        page.press("dialog", "Save")
+        page.see(".token", "")
+        token = page.evaluate("document.querySelector('.token').textContent")
+        headers = {"Authorization": f"Bearer {token}"}
+        page.press("dialog", "Close")
+        expect(get("/v1/nodes", is_admin=False, headers=headers).ok, "the token does not work")
+        act(page, row("grafana"), "Revoke")
+        expect(
+            get("/v1/nodes", is_admin=False, headers=headers).status_code == 401, "it still works"
+        )
+
+
 @case
 def users_sessions_and_bulk_jobs():
     users = node().folder / "users.csv"
@@ -290,8 +338,20 @@ def settings_groups_contacts_and_tokens():
 
 
 @case
+def a_peer_is_added_and_its_failure_shows():
+    with contextlib.closing(Server(name="west")) as west, browser().open(node()) as page:
+        token = ctl_json(west.start(), "peer", "token", "east")
+        page.go("peers")
+        act(page, "main", "Add", {"Address": west.address, "Token": token["token"], "Name": "west"})
+        page.go("overview")
+        page.see(".remotes .card.good", "west")
+        west.kill()
+        page.see(".remotes .card.bad", "west")
+
+
+@case
 def pages_are_accessible():
-    """By default one page of each layout; in the long form every kind of object, and both themes."""
+    """Two kinds of object by default; in the long form every kind, and both themes."""
     with Dnsmasq([]) as dns, browser().open(node()) as page:
         node().ctl("setting", "set", "dns.servers", dns.server)
         page.see("nav a", "Overview")

@@ -95,6 +95,7 @@ def walk():
     expect("alice@demo.example" in text and "[7/7]" in text, text)
     expect("DEMO_N2" not in environment(), "more than one node")
     expect("DEMO_LDAP" not in environment(), "another server")
+    expect("Console   https://127.0.1.1:9443/" in text, text)
     expect("Login succeeded: alice@demo.example" in demo("login", "alice"), "no login")
     for _ in range(2):  # grows to three nodes, then has nothing to do
         text = demo()

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { kinds, loadApi, may, request, session, type Identity, type Problem } from "./core/api";
 import { language, setLanguage, t } from "./core/i18n";
 import { useLive, type Live } from "./core/live";
+import { Access } from "./pages/access";
 import { Deployment } from "./pages/deployment";
 import { Jobs } from "./pages/jobs";
 import { Login } from "./pages/login";
@@ -24,9 +25,10 @@ function pages(): Page[] {
     ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers],
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
     ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
-    ["settings", t("Settings"), Settings],
+    ["access", t("Access"), Access], ["settings", t("Settings"), Settings],
   ];
-  return all.filter(([path]) => path !== "audit" || may("AuditRecordService_List"));
+  const needs: Record<string, string> = { audit: "AuditRecordService_List", access: "ApiTokenService_List" };
+  return all.filter(([path]) => may(needs[path] ?? "EventService_Watch"));
 }
 
 function useRoute(): string[] {
@@ -109,7 +111,7 @@ function App({ first, problem }: { first?: Identity; problem?: Problem }) {
             <option value="en" lang="en">English</option>
             <option value="ko" lang="ko">한국어</option>
           </select>
-          {identity && <button onClick={logOut}>{t("Log out")}</button>}
+          {identity && !identity.user.startsWith("CN=") && <button onClick={logOut}>{t("Log out")}</button>}
         </div>
       </header>
       {problem ? <main><ProblemNotice problem={problem} /></main>
@@ -119,8 +121,7 @@ function App({ first, problem }: { first?: Identity; problem?: Problem }) {
 }
 
 async function start(): Promise<void> {
-  const identity = request("/v1/auth:getIdentity").then((response) => response.json() as Promise<Identity>,
-    (p: Problem) => (p.status === 404 ? { user: "certificate", role: "admin" } : undefined));
+  const identity = request("/v1/auth:getIdentity").then((response) => response.json() as Promise<Identity>, () => undefined);
   const problem = await loadApi().then(() => undefined, (failure: Problem) => failure);
   render(<App first={await identity} problem={problem} />, document.body);
 }

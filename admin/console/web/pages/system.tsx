@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { call, type Values } from "../core/api";
 import { t } from "../core/i18n";
-import { POLL, useLoad, useQuery } from "../core/live";
+import { useLoad, useQuery } from "../core/live";
 import { Action } from "../ui/action";
 import { PagedTable, Table } from "../ui/table";
 import { Loaded, Search, Section } from "../ui/widgets";
@@ -52,10 +52,10 @@ export function Audit() {
     </>
   );
   return (
-    <Section title={t("Changes and refusals")} command="audit list" tools={tools}>
-      <PagedTable<Values> id="AuditRecordService_List" values={filter} list="records" topics={["AuditRecord", POLL]}
-        columns={["timeUs", "caller", "address", "node", "method", [t("Request"), (row) => <code>{String(row.request)}</code>],
-                  "code", "message"]} />
+    <Section title={t("Changes and refusals")} command="audit" tools={tools}>
+      <PagedTable<Record<string, string>> id="AuditRecordService_List" values={filter} list="records" topics={["AuditRecord"]}
+        columns={["timeUs", [t("Caller"), (row) => <>{row.caller}<small>{row.address}</small></>], "node",
+                  [t("Request"), (row) => <>{row.method}<small><code>{row.request}</code></small></>], "code", "message"]} />
     </Section>
   );
 }
