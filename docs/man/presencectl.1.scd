@@ -12,7 +12,7 @@ presencectl - administer presenced
 
 *presencectl* inspects and changes a cluster through any of its nodes. On the node's own machine
 it uses the admin socket, which is open to root and the group _presenced_. Remotely it needs a
-client certificate whose OU names a role. _COMMAND_ *--help* lists a command's options.
+client certificate or an API token. _COMMAND_ *--help* lists a command's options.
 
 # CLUSTER
 
@@ -170,7 +170,8 @@ client certificate whose OU names a role. _COMMAND_ *--help* lists a command's o
 
 *setting list*, *setting get* _NAME_, *setting set* _NAME_ _VALUE_, *setting set* _NAME_ --default
 	Show or change cluster settings. Changes apply at once. *component.*_DOMAIN_ admits an
-	external component; its secret is prompted for, or read with --password-stdin.
+	external component; its secret is prompted for, or read with --password-stdin. That option also
+	sets *calls.secret*.
 
 *log set* _LEVEL_ | _MODULE_=_LEVEL_
 	Set this node's log level until it restarts.
@@ -243,6 +244,26 @@ and *update*.
 *oauth keys*, *oauth rotate* [--revoke], *oauth revoke* _USER_ [--client _CLIENT_]
 	List the token keys, make new ones, or revoke a user's tokens.
 
+*config export*, *config diff*|*apply* -f _FILE_
+	Print the cluster's objects and settings as YAML, or compare or apply such a file.
+
+# ACCESS
+
+*apitoken add* _HOLDER_ --role _ROLE_ [--valid _90d_], *apitoken list*, *apitoken remove* _ID_
+	Print a new token for the admin API, list the tokens, or revoke one.
+
+*admincert add* _HOLDER_ _FILE_ --role _ROLE_, *admincert list*, *admincert remove* _ID_
+	The same for client certificates. _FILE_ gets the certificate and its key.
+
+*admincert revoke* _FILE_
+	Revoke an administrator certificate of any CA.
+
+*audit* [_TEXT_] [--caller _TEXT_] [--method _TEXT_] [--refused] [--since _DURATION_]
+	Search the audit trail, newest first.
+
+*completion* _SHELL_
+	Print a completion script.
+
 # STATES
 
 _Normal_
@@ -287,6 +308,9 @@ _Unknown_
 
 PRESENCECTL_NODE, PRESENCECTL_CERT, PRESENCECTL_KEY, PRESENCECTL_CA
 	Defaults for the options of the same name.
+
+PRESENCECTL_TOKEN
+	An API token, used with *--node* instead of a certificate.
 
 # EXIT STATUS
 

@@ -139,6 +139,38 @@ that listener, the node starts without it.
 *listeners.profiles\_http.port* (0 to 65535)
 	Listen port for service profiles over plain HTTP; 0 lets the kernel choose. Default: 6970.
 
+*listeners.sip.enabled* (true, false)
+	Enable the listener for SIP over UDP and TCP. Default: true.
+
+*listeners.sip.address* (text)
+	Listen address for SIP over UDP and TCP; default that of the xmpp listener.
+
+*listeners.sip.port* (0 to 65535)
+	Listen port for SIP over UDP and TCP; 0 lets the kernel choose. Default: 5060.
+
+*listeners.sips.enabled* (true, false)
+	Enable the listener for SIP over TLS. Default: true.
+
+*listeners.sips.address* (text)
+	Listen address for SIP over TLS; default that of the xmpp listener.
+
+*listeners.sips.port* (0 to 65535)
+	Listen port for SIP over TLS; 0 lets the kernel choose. Default: 5061.
+
+*listeners.peering.enabled* (true, false)
+	Enable the listener for peer clusters, once peering is set up. Default: true.
+
+*listeners.peering.address* (text)
+	Listen address for peer clusters, once peering is set up; default the first entry of
+	addresses.
+
+*listeners.peering.port* (0 to 65535)
+	Listen port for peer clusters, once peering is set up; 0 lets the kernel choose. Default:
+	7400.
+
+*peering.advertise* (text)
+	HOST[:PORT] at which peer clusters reach this node, if that is not the listener's address.
+
 *log.level* (debug, info, warn, error)
 	Minimum log level. Default: info.
 
