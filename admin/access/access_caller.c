@@ -208,17 +208,13 @@ static void access_caller_session(const struct statedb_view *view, struct span t
 /* HTTP/2 may split the cookies over several fields. */
 static struct span access_caller_cookie(const struct httpmsg *m)
 {
-    static const struct span name = {ACCESS_CALLER_COOKIE "=", sizeof(ACCESS_CALLER_COOKIE)};
     for (size_t i = 0; i < m->field_count; i++) {
-        struct span rest =
-            span_is(m->fields[i].name, "cookie") ? m->fields[i].value : SPAN_NONE;
-        while (rest.size) {
-            const struct span pair = span_first(rest, span_index(rest, ';'));
-            const struct span trimmed = span_from(pair, span_has_prefix(pair, SPAN(" ")));
-            if (span_has_prefix(trimmed, name))
-                return span_from(trimmed, name.size);
-            rest = span_from(rest, pair.size + 1);
-        }
+        const struct span value =
+            span_is(m->fields[i].name, "cookie")
+                ? http_params_cookie(m->fields[i].value, ACCESS_CALLER_COOKIE)
+                : SPAN_NONE;
+        if (value.size)
+            return value;
     }
     return SPAN_NONE;
 }

@@ -26,7 +26,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from google.protobuf import descriptor_pb2  # type: ignore[import]
+from google.protobuf import descriptor_pb2  # type: ignore[import-untyped]
 
 Json = dict[str, Any]
 Field = descriptor_pb2.FieldDescriptorProto
@@ -192,9 +192,11 @@ class Api:
                       for field in self.types[request].field
                       if field.json_name in in_path or not has_body]
         if route.is_sliced:
-            parameters += [{"name": "pageSize", "in": "query", "schema": SCALARS[Field.TYPE_UINT32]},
-                           {"name": "pageToken", "in": "query", "schema": {"type": "string"}}]
-        media = ("application/x-ndjson", "text/event-stream") if route.method.server_streaming else (
+            parameters += [
+                {"name": "pageSize", "in": "query", "schema": SCALARS[Field.TYPE_UINT32]},
+                {"name": "pageToken", "in": "query", "schema": {"type": "string"}}]
+        is_stream = route.method.server_streaming
+        media = ("application/x-ndjson", "text/event-stream") if is_stream else (
             "application/json",)
         answer = {"schema": reference(self.names[route.method.output_type])}
         tag = route.service.rpartition(".")[2]

@@ -213,7 +213,7 @@ static struct config_file_item *config_file_add(struct config_file_reader *r,
                                                 const yaml_node_t *n)
 {
     if (++r->item_count > CONFIG_FILE_ITEMS_MAX ||
-        arena_size(r->arena) > 16U * CONFIG_FILE_SIZE_MAX) {
+        arena_size(r->arena) > (size_t)16 * CONFIG_FILE_SIZE_MAX) {
         config_file_refuse(r, n,
                            "the file has more than 100,000 items, or 256 MiB with its aliases");
         return NULL;

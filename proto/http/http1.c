@@ -107,6 +107,8 @@ static const char *http1_method(const llhttp_t *parser)
         return "PATCH";
     case HTTP_OPTIONS:
         return "OPTIONS";
+    case HTTP_TRACE: /* so that a route can refuse it with 405 */
+        return "TRACE";
     default:
         return NULL;
     }

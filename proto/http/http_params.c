@@ -137,3 +137,16 @@ void http_params_origin(struct strbuf *out, const char *scheme, const char *host
     strbuf_printf(out, "%s://%s%s%s:%u", scheme, is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "",
                   port);
 }
+
+struct span http_params_cookie(struct span header, const char *name)
+{
+    while (header.size) {
+        const struct span part = span_first(header, span_index(header, ';'));
+        const struct span pair = span_from(part, span_has_prefix(part, SPAN(" ")));
+        const size_t equals = span_index(pair, '=');
+        if (equals < pair.size && span_is(span_first(pair, equals), name))
+            return span_from(pair, equals + 1);
+        header = span_from(header, part.size + 1);
+    }
+    return SPAN_NONE;
+}

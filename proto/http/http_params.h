@@ -34,6 +34,9 @@ struct http_params_authorization {
 struct http_params_authorization http_params_authorization_parse(struct span header,
                                                                  struct arena *arena);
 
+/* The value of a cookie in the value of a Cookie header, borrowed from it, or SPAN_NONE. */
+struct span http_params_cookie(struct span header, const char *name);
+
 /* Appends "scheme://host:port", with brackets around an IPv6 address. */
 void http_params_origin(struct strbuf *out, const char *scheme, const char *host,
                         unsigned port);

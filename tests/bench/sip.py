@@ -5,6 +5,7 @@ build/bench/sip.json.
 
 PRESENCED_BENCH_USERS=N measures the trunk's resynchronization with another number of users.
 """
+
 import contextlib
 import functools
 import json
@@ -45,8 +46,11 @@ request_route {{
     t_release();
 }}
 """
-figures = {"users": USERS, "load_before": os.getloadavg()[0],
-           "machine": machine.describe(("kamailio", "postgresql-15", "sip-tester"))}
+figures = {
+    "users": USERS,
+    "load_before": os.getloadavg()[0],
+    "machine": machine.describe(("kamailio", "postgresql-15", "sip-tester")),
+}
 
 
 def record(**values):
@@ -62,8 +66,11 @@ def presenced(nodes, users):
         node = cluster.nodes[0]
         cluster.wait_well()
         listing = node.folder / "users.xml"
-        listing.write_text(f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>" + "".join(
-            f"<user name='u{n}'/>" for n in range(users + 1)) + "</host></server-data>")
+        listing.write_text(
+            f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>"
+            + "".join(f"<user name='u{n}'/>" for n in range(users + 1))
+            + "</host></server-data>"
+        )
         node.ctl("user", "import", listing, "--format", "xep0227")
         node.ctl("acl", "add", SOURCE)
         node.ctl("setting", "set", "presence.show_offline_phones", "true")
@@ -96,8 +103,9 @@ class Database(contextlib.ExitStack):
 def kamailio(url=None):
     """In memory mode, or writing through to a database."""
     script = PRESENCE.format(cache=0 if url else 2, db_mode=1 if url else 0)
-    settings = "".join(f'modparam("{name}", "db_url", "{url or ""}")\n'
-                       for name in ("presence", "presence_xml"))
+    settings = "".join(
+        f'modparam("{name}", "db_url", "{url or ""}")\n' for name in ("presence", "presence_xml")
+    )
     modules = ("db_postgres",) * bool(url) + ("presence", "presence_xml")
     with contextlib.closing(Kamailio(settings + script, modules, memory_mb=2048)) as server:
         yield server
@@ -105,16 +113,22 @@ def kamailio(url=None):
 
 def cpu_us(server):
     """Of all its processes and threads, from the scheduler."""
-    return sum(int((task / "schedstat").read_text().split()[0])
-               for pid in machine.descendants([server.process.pid])
-               for task in pathlib.Path(f"/proc/{pid}/task").iterdir()) / 1000
+    return (
+        sum(
+            int((task / "schedstat").read_text().split()[0])
+            for pid in machine.descendants([server.process.pid])
+            for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
+        )
+        / 1000
+    )
 
 
 def publish_round(server):
     """Returns CPU per PUBLISH and the rate."""
     count, begun = PUBLISHERS * (MODIFICATIONS + 2), cpu_us(server)
-    seconds = Sipp(server.address, publisher(EACH_USER, MODIFICATIONS, True), PUBLISHERS,
-                   CONCURRENT).wait()
+    seconds = Sipp(
+        server.address, publisher(EACH_USER, MODIFICATIONS, True), PUBLISHERS, CONCURRENT
+    ).wait()
     return (cpu_us(server) - begun) / count, count / seconds
 
 
@@ -134,8 +148,9 @@ def cpu_per_publish():
 
 def notify_round(server, users):
     user = f"u{next(users)}@{DOMAIN}"
-    with contextlib.closing(Sipp(server.address, watcher(user, EACH_USER, CHANGES), WATCHERS,
-                                 WATCHERS, port=5071)) as watchers:
+    with contextlib.closing(
+        Sipp(server.address, watcher(user, EACH_USER, CHANGES), WATCHERS, WATCHERS, port=5071)
+    ) as watchers:
         wait_for("subscriptions", lambda: watchers.received("NOTIFY") >= WATCHERS, 60)
         begun = cpu_us(server)
         Sipp(server.address, publisher(user, CHANGES - 1, False, pause_ms=500), 1, 1).wait()
@@ -147,14 +162,20 @@ def notify_round(server, users):
 def cpu_per_notify():
     with presenced(1, WATCHERS + 2 * ROUNDS) as node, kamailio() as peer:
         users = iter(range(WATCHERS + 1, WATCHERS + 1 + 2 * ROUNDS))
-        cost = alternate(functools.partial(notify_round, users=users), presenced=node, kamailio=peer)
+        cost = alternate(
+            functools.partial(notify_round, users=users), presenced=node, kamailio=peer
+        )
     record(notify_cpu_us=cost)
     expect(cost["presenced"] <= CPU_FACTOR * cost["kamailio"], "CPU per NOTIFY:", cost)
 
 
 @case
 def replicated_publish_rate():
-    with presenced(3, PUBLISHERS) as node, Database() as database, kamailio(database.start()) as peer:
+    with (
+        presenced(3, PUBLISHERS) as node,
+        Database() as database,
+        kamailio(database.start()) as peer,
+    ):
         rate = alternate(lambda server: publish_round(server)[1], presenced=node, kamailio=peer)
         record(publishes_per_s=rate, fdatasync_ms=round(machine.sync_ms(database.folder), 2))
     expect(rate["presenced"] >= RATE_FACTOR * rate["kamailio"], "PUBLISH per second:", rate)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """SIPp scenarios for tests/bench/sip.py. Call N concerns the user uN."""
+
 import csv
 import pathlib
 import subprocess
@@ -45,29 +46,52 @@ Content-Length: [len]
 
 def publisher(user, modifications, is_removed, pause_ms=0):
     """Creates a publication, modifies it, and perhaps removes it."""
-    keep = ('<recv response="200"><action><ereg regexp="[^ ]+" search_in="hdr" header="SIP-ETag:" '
-            'check_it="true" assign_to="etag"/></action></recv>')
+    keep = (
+        '<recv response="200"><action><ereg regexp="[^ ]+" search_in="hdr" header="SIP-ETag:" '
+        'check_it="true" assign_to="etag"/></action></recv>'
+    )
     steps = []
     for number in range(modifications + 1):
-        body = PIDF.format(user=user, number=number,
-                           activity="<rpid:on-the-phone/>" if number % 2 else "")
+        body = PIDF.format(
+            user=user, number=number, activity="<rpid:on-the-phone/>" if number % 2 else ""
+        )
         match = "SIP-If-Match: [$etag]\n" if number else ""
-        steps += [request("PUBLISH", user, user, number + 1,
-                          f"{match}Expires: 3600\nContent-Type: application/pidf+xml", body), keep]
+        steps += [
+            request(
+                "PUBLISH",
+                user,
+                user,
+                number + 1,
+                f"{match}Expires: 3600\nContent-Type: application/pidf+xml",
+                body,
+            ),
+            keep,
+        ]
         steps += [f'<pause milliseconds="{pause_ms}"/>'] * bool(pause_ms)
     if is_removed:
-        steps += [request("PUBLISH", user, user, modifications + 2,
-                          "SIP-If-Match: [$etag]\nExpires: 0"), '<recv response="200"/>']
+        steps += [
+            request("PUBLISH", user, user, modifications + 2, "SIP-If-Match: [$etag]\nExpires: 0"),
+            '<recv response="200"/>',
+        ]
     return [*steps, '<Reference variables="etag"/>']
 
 
 def watcher(user, sender, notifications, expires=3600):
     """Subscribes, and answers the first NOTIFY and so many more. That one may precede the 2xx."""
-    return [request("SUBSCRIBE", user, sender, 1,
-                    "Contact: <sip:watcher@[local_ip]:[local_port];transport=[transport]>\n"
-                    f"Accept: application/pidf+xml\nExpires: {expires}"),
-            '<recv response="202" optional="true" next="accepted"/>', '<recv response="200"/>',
-            '<label id="accepted"/>', *['<recv request="NOTIFY"/>', ANSWER] * (notifications + 1)]
+    return [
+        request(
+            "SUBSCRIBE",
+            user,
+            sender,
+            1,
+            "Contact: <sip:watcher@[local_ip]:[local_port];transport=[transport]>\n"
+            f"Accept: application/pidf+xml\nExpires: {expires}",
+        ),
+        '<recv response="202" optional="true" next="accepted"/>',
+        '<recv response="200"/>',
+        '<label id="accepted"/>',
+        *['<recv request="NOTIFY"/>', ANSWER] * (notifications + 1),
+    ]
 
 
 class Sipp:
@@ -76,24 +100,70 @@ class Sipp:
         self.path = pathlib.Path(self.folder.name)
         self.calls = calls
         (self.path / "s.xml").write_text(
-            '<?xml version="1.0"?>\n<scenario name="bench">\n' + "\n".join(steps) + "\n</scenario>\n")
+            '<?xml version="1.0"?>\n<scenario name="bench">\n'
+            + "\n".join(steps)
+            + "\n</scenario>\n"
+        )
         self.begun = time.monotonic()
         self.process = subprocess.Popen(
-            ["sipp", f"{address}:5060", "-sf", "s.xml", "-i", SOURCE, "-p", str(port), "-ci", SOURCE,
-             "-mi", SOURCE, "-bind_local", "-t", transport, "-m", str(calls), "-l", str(concurrent),
-             "-r", "100000", "-max_socket", "64", "-buff_size", "4194304", "-nostdin",
-             "-timeout", "240s", "-timeout_error", "-default_behaviors", "abortunexp",
-             "-trace_counts", "-trace_err", "-fd", "1"],
-            cwd=self.path, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=subprocess.PIPE, text=True)
+            [
+                "sipp",
+                f"{address}:5060",
+                "-sf",
+                "s.xml",
+                "-i",
+                SOURCE,
+                "-p",
+                str(port),
+                "-ci",
+                SOURCE,
+                "-mi",
+                SOURCE,
+                "-bind_local",
+                "-t",
+                transport,
+                "-m",
+                str(calls),
+                "-l",
+                str(concurrent),
+                "-r",
+                "100000",
+                "-max_socket",
+                "64",
+                "-buff_size",
+                "4194304",
+                "-nostdin",
+                "-timeout",
+                "240s",
+                "-timeout_error",
+                "-default_behaviors",
+                "abortunexp",
+                "-trace_counts",
+                "-trace_err",
+                "-fd",
+                "1",
+            ],
+            cwd=self.path,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE,
+            text=True,
+        )
 
     def received(self, method):
         """Requests received so far; SIPp writes its counts once a second."""
-        rows = [row for path in self.path.glob("*_counts.csv")
-                for row in csv.DictReader(path.read_text().rpartition("\n")[0].splitlines(),
-                                          delimiter=";")]
-        return sum(int(value) for name, value in (rows[-1] if rows else {}).items()
-                   if name.endswith(f"_{method}_Recv"))
+        rows = [
+            row
+            for path in self.path.glob("*_counts.csv")
+            for row in csv.DictReader(
+                path.read_text().rpartition("\n")[0].splitlines(), delimiter=";"
+            )
+        ]
+        return sum(
+            int(value)
+            for name, value in (rows[-1] if rows else {}).items()
+            if name.endswith(f"_{method}_Recv")
+        )
 
     def wait(self):
         """Returns the seconds that it ran. Every call must succeed."""
@@ -102,7 +172,9 @@ class Sipp:
             seconds = time.monotonic() - self.begun
             if self.process.returncode != 0:
                 log = "".join(path.read_text()[:1500] for path in self.path.glob("*_errors.log"))
-                raise AssertionError(f"SIPp ended with {self.process.returncode}: {complaint[-300:]} {log}")
+                raise AssertionError(
+                    f"SIPp ended with {self.process.returncode}: {complaint[-300:]} {log}"
+                )
         return seconds
 
     def close(self):

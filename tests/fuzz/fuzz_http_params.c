@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Any bytes as a form and as an Authorization header: what comes out is text. */
+/* Any bytes as a form, and as an Authorization or Cookie header: what comes out is text. */
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -26,6 +26,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         http_params_authorization_parse(bytes, &arena);
     require_text(login.user);
     require_text(login.secret);
+    value = http_params_cookie(bytes, "name");
+    if (span_index(value, ';') < value.size)
+        abort();
     if (http_params_find(bytes, "name", &arena, &value) != 1)
         return 0;
     require_text(value);

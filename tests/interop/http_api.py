@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The admin API over HTTP/JSON with curl and requests, and gRPC reflection with grpcio."""
+
 import functools
 import graphlib
 import json
@@ -31,27 +32,46 @@ def call(verb, path, body=None, status=200, role="admin", **options):
     session = requests.Session()
     session.trust_env = False
     response = session.request(
-        verb, f"https://{node().address}:9443{path}", json=body, verify=pki / "ca.pem", timeout=60,
-        cert=role and (pki / f"{role}.pem", pki / f"{role}.key"), **options)
+        verb,
+        f"https://{node().address}:9443{path}",
+        json=body,
+        verify=pki / "ca.pem",
+        timeout=60,
+        cert=role and (pki / f"{role}.pem", pki / f"{role}.key"),
+        **options,
+    )
     if response.status_code != status:
         raise AssertionError(f"{verb} {path} gave {response.status_code} {response.text}")
     if status != 200:
-        expect(response.headers["content-type"] == "application/problem+json" and
-               response.json()["status"] == status, "not a problem document:", response.text)
+        expect(
+            response.headers["content-type"] == "application/problem+json"
+            and response.json()["status"] == status,
+            "not a problem document:",
+            response.text,
+        )
     return response
 
 
 def curl(*arguments):
-    return subprocess.run(["curl", "-sS", "--unix-socket", f"{node().folder}/run/admin.sock",
-                           *arguments], capture_output=True, text=True, timeout=60, check=True).stdout
+    return subprocess.run(
+        ["curl", "-sS", "--unix-socket", f"{node().folder}/run/admin.sock", *arguments],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=True,
+    ).stdout
 
 
 @case
 def users_by_curl():
     made = json.loads(curl("-d", '{"user": "dora", "password": "pw"}', "http://localhost/v1/users"))
     expect(made["user"] == f"dora@{DOMAIN}", made)
-    curl("--http2-prior-knowledge", "-d", '{"is_disabled": true}',
-         "http://localhost/v1/users/dora:setDisabled")
+    curl(
+        "--http2-prior-knowledge",
+        "-d",
+        '{"is_disabled": true}',
+        "http://localhost/v1/users/dora:setDisabled",
+    )
     expect(call("GET", f"/v1/users/dora%40{DOMAIN}").json()["isDisabled"], "not disabled")
     listed = call("GET", "/v1/users?isDisabled=true&pageSize=5&consistent=true").json()
     expect([user["user"] for user in listed["users"]] == [f"dora@{DOMAIN}"], listed)
@@ -62,12 +82,17 @@ def users_by_curl():
 @case
 def an_object_can_be_sent_back_as_it_was_read():
     made = call("POST", "/v1/appUsers", {"name": "app", "password": "pw", "roles": ["axl"]})
-    expect("password" not in made.json() and made.headers["etag"] == f'"{made.json()["version"]}"',
-           made.text, made.headers)
+    expect(
+        "password" not in made.json() and made.headers["etag"] == f'"{made.json()["version"]}"',
+        made.text,
+        made.headers,
+    )
     changed = call("PATCH", "/v1/appUsers/app", {**made.json(), "description": "<b>한</b>"}).json()
     expect(changed["description"] == "<b>한</b>" and changed["roles"] == ["axl"], changed)
-    for stale in ({"body": {**made.json(), "description": "x"}},
-                  {"body": {"description": "x"}, "headers": {"If-Match": made.headers["etag"]}}):
+    for stale in (
+        {"body": {**made.json(), "description": "x"}},
+        {"body": {"description": "x"}, "headers": {"If-Match": made.headers["etag"]}},
+    ):
         problem = call("PATCH", "/v1/appUsers/app", status=409, **stale).json()
         expect("version" in problem["detail"], problem)
     expect(call("GET", "/v1/appUsers").json()["objects"] == [changed], "it was changed")
@@ -75,29 +100,41 @@ def an_object_can_be_sent_back_as_it_was_read():
 
 @case
 def bad_input_is_named_and_changes_nothing():
-    rows = [("POST", "/v1/users", '{"user": "x", "password": hunter2}', 400, "line 1, column"),
-            ("POST", "/v1/users", '{"user": "x", "user": "y"}', 400, "duplicate"),
-            ("POST", "/v1/users", '{"user": "x", "colour": "y"}', 400, "colour is not a field"),
-            ("POST", "/v1/users", '{"user": 7}', 400, "user must be a string"),
-            ("POST", "/v1/users", '{"user": "x\\u0000"}', 400, "U+0000"),
-            ("POST", "/v1/users", "[]", 400, "JSON object"),
-            ("POST", "/v1/users", "[" * 100000, 400, "not valid JSON"),
-            ("POST", "/v1/users:import", '{"rows": [{}, {"line": -1}]}', 400, "rows[1].line is out"),
-            ("POST", "/v1/users/a:setRole", '{"user": "b"}', 400, "user is given twice"),
-            ("POST", "/v1/nodes/n1:order", '{"order": "x"}', 400, "FAILOVER"),
-            ("POST", "/v1/domains", '{"name": "a.test", "colour": 1}', 400, "colour is not a field"),
-            ("GET", "/v1/users?limit=3", None, 400, "limit is not a parameter"),
-            ("GET", "/v1/users?pageSize=many", None, 400, "must be an integer"),
-            ("GET", "/v1/users/%ff", None, 400, "UTF-8"),
-            ("GET", "/v1/people", None, 404, "no route"),
-            ("PUT", "/v1/users", "{}", 405, "POST, GET")]
+    rows = [
+        ("POST", "/v1/users", '{"user": "x", "password": hunter2}', 400, "line 1, column"),
+        ("POST", "/v1/users", '{"user": "x", "user": "y"}', 400, "duplicate"),
+        ("POST", "/v1/users", '{"user": "x", "colour": "y"}', 400, "colour is not a field"),
+        ("POST", "/v1/users", '{"user": 7}', 400, "user must be a string"),
+        ("POST", "/v1/users", '{"user": "x\\u0000"}', 400, "U+0000"),
+        ("POST", "/v1/users", "[]", 400, "JSON object"),
+        ("POST", "/v1/users", "[" * 100000, 400, "not valid JSON"),
+        ("POST", "/v1/users:import", '{"rows": [{}, {"line": -1}]}', 400, "rows[1].line is out"),
+        ("POST", "/v1/users/a:setRole", '{"user": "b"}', 400, "user is given twice"),
+        ("POST", "/v1/nodes/n1:order", '{"order": "x"}', 400, "FAILOVER"),
+        ("POST", "/v1/domains", '{"name": "a.test", "colour": 1}', 400, "colour is not a field"),
+        ("GET", "/v1/users?limit=3", None, 400, "limit is not a parameter"),
+        ("GET", "/v1/users?pageSize=many", None, 400, "must be an integer"),
+        ("GET", "/v1/users/%ff", None, 400, "UTF-8"),
+        ("GET", "/v1/people", None, 404, "no route"),
+        ("PUT", "/v1/users", "{}", 405, "POST, GET"),
+        ("TRACE", "/v1/users", None, 405, "POST, GET"),
+    ]
     for verb, path, text, status, cause in rows:
         detail = call(verb, path, status=status, data=text).json()["detail"]
         expect(cause in detail and "hunter2" not in detail, verb, path, "gave:", detail)
     call("POST", "/v1/users", status=415, data="<a/>", headers={"Content-Type": "text/xml"})
-    call("POST", "/v1/users", {"user": "x", "password": "y"}, 403, headers={"Origin": "https://a.test"})
-    expect(not call("GET", "/v1/users").json()["users"] and
-           not call("GET", "/v1/domains").json()["objects"], "something was created")
+    call(
+        "POST",
+        "/v1/users",
+        {"user": "x", "password": "y"},
+        403,
+        headers={"Origin": "https://a.test"},
+    )
+    expect(
+        not call("GET", "/v1/users").json()["users"]
+        and not call("GET", "/v1/domains").json()["objects"],
+        "something was created",
+    )
 
 
 @case
@@ -119,8 +156,10 @@ def a_list_without_pages_gets_them():
 
 @case
 def a_stream_sends_each_message_at_once():
-    for accept, line in (("*/*", b'{"status":"SERVING"}'),
-                         ("text/event-stream", b'data: {"status":"SERVING"}')):
+    for accept, line in (
+        ("*/*", b'{"status":"SERVING"}'),
+        ("text/event-stream", b'data: {"status":"SERVING"}'),
+    ):
         with call("GET", "/v1/health:watch", stream=True, headers={"Accept": accept}) as response:
             expect(next(response.iter_lines(chunk_size=None)) == line, "another first line")
 
@@ -130,22 +169,42 @@ def reflected(version="v1"):
     """The services, and a pool with what the node says about them."""
     root = ROOT / "proto/rpc"
     own = descriptor_pool.DescriptorPool()
-    own.Add(descriptor_pb2.FileDescriptorSet.FromString(subprocess.check_output(
-        ["protoc", "-o/dev/stdout", "grpc/reflection/v1/reflection.proto"], cwd=root)).file[0])
-    request, response = (message_factory.MessageFactory(own).GetPrototype(own.FindMessageTypeByName(
-        f"grpc.reflection.v1.ServerReflection{name}")) for name in ("Request", "Response"))
-    with grpc.insecure_channel(f"unix:{node().folder}/run/admin.sock",
-                               [("grpc.default_authority", "localhost")]) as channel:
-        ask = channel.stream_stream(f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo",
-                                    request.SerializeToString, response.FromString)
+    own.Add(
+        descriptor_pb2.FileDescriptorSet.FromString(
+            subprocess.check_output(
+                ["protoc", "-o/dev/stdout", "grpc/reflection/v1/reflection.proto"], cwd=root
+            )
+        ).file[0]
+    )
+    request, response = (
+        message_factory.MessageFactory(own).GetPrototype(
+            own.FindMessageTypeByName(f"grpc.reflection.v1.ServerReflection{name}")
+        )
+        for name in ("Request", "Response")
+    )
+    with grpc.insecure_channel(
+        f"unix:{node().folder}/run/admin.sock", [("grpc.default_authority", "localhost")]
+    ) as channel:
+        ask = channel.stream_stream(
+            f"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo",
+            request.SerializeToString,
+            response.FromString,
+        )
         listed, unknown = ask(iter([request(list_services="*"), request(file_by_filename="x")]))
         expect(unknown.error_response.error_code == 5, unknown)
         names = [service.name for service in listed.list_services_response.service]
-        files = {data for answer in ask(request(file_containing_symbol=name) for name in names)
-                 for data in answer.file_descriptor_response.file_descriptor_proto}
+        files = {
+            data
+            for answer in ask(request(file_containing_symbol=name) for name in names)
+            for data in answer.file_descriptor_response.file_descriptor_proto
+        }
     pool = descriptor_pool.DescriptorPool()
-    by_name = {file.name: file for file in map(descriptor_pb2.FileDescriptorProto.FromString, files)}
-    for name in graphlib.TopologicalSorter({n: f.dependency for n, f in by_name.items()}).static_order():
+    by_name = {
+        file.name: file for file in map(descriptor_pb2.FileDescriptorProto.FromString, files)
+    }
+    for name in graphlib.TopologicalSorter(
+        {n: f.dependency for n, f in by_name.items()}
+    ).static_order():
         pool.Add(by_name[name])
     return [pool.FindServiceByName(name) for name in names], pool
 
@@ -153,12 +212,21 @@ def reflected(version="v1"):
 @case
 def every_method_has_a_route_and_a_role():
     document = call("GET", "/openapi.json", role=None).json()
-    roles = {operation["x-grpc-method"]: operation.get("x-role")
-             for verbs in document["paths"].values() for operation in verbs.values()}
-    declared = sum(path.read_text().count("\n  rpc ") for pattern in ("presenced/admin", "grpc/health")
-                   for path in (ROOT / "proto/rpc" / pattern).rglob("*.proto"))
-    methods = [f"/{service.full_name}/{method.name}" for service in reflected("v1alpha")[0]
-               for method in service.methods]
+    roles = {
+        operation["x-grpc-method"]: operation.get("x-role")
+        for verbs in document["paths"].values()
+        for operation in verbs.values()
+    }
+    declared = sum(
+        path.read_text().count("\n  rpc ")
+        for pattern in ("presenced/admin", "grpc/health")
+        for path in (ROOT / "proto/rpc" / pattern).rglob("*.proto")
+    )
+    methods = [
+        f"/{service.full_name}/{method.name}"
+        for service in reflected("v1alpha")[0]
+        for method in service.methods
+    ]
     expect(len(methods) == declared, len(methods), "methods are listed of", declared)
     expect(all(roles.get(name) for name in methods), [n for n in methods if not roles.get(n)])
 
@@ -169,8 +237,12 @@ def protobuf_reads_every_answer():
     pool, count = reflected()[1], 0
     for path, verbs in call("GET", "/openapi.json").json()["paths"].items():
         name = verbs.get("get", {}).get("x-grpc-method", "")[1:].replace("/", ".")
-        if "{" in path or not name.endswith((".List", ".GetStatus")) or "roster" in path or (
-                "Probe" in name):
+        if (
+            "{" in path
+            or not name.endswith((".List", ".GetStatus"))
+            or "roster" in path
+            or ("Probe" in name)
+        ):
             continue
         answer = call("GET", path).json()
         kind = pool.FindMethodByName(name).output_type
@@ -186,9 +258,24 @@ def a_grpc_error_is_one_frame():
     """Clients retry only such an answer (gRFC A6)."""
     pki = node().pki
     trace = subprocess.run(
-        ["nghttp", "-v", "-d", "/dev/null", "-H", "te: trailers", "-H", "content-type: application/grpc",
-         f"--cert={pki}/admin.pem", f"--key={pki}/admin.key", f"https://{node().address}:9443/a.B/C"],
-        capture_output=True, text=True, timeout=60, check=True).stdout
+        [
+            "nghttp",
+            "-v",
+            "-d",
+            "/dev/null",
+            "-H",
+            "te: trailers",
+            "-H",
+            "content-type: application/grpc",
+            f"--cert={pki}/admin.pem",
+            f"--key={pki}/admin.key",
+            f"https://{node().address}:9443/a.B/C",
+        ],
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=True,
+    ).stdout
     expect(trace.count("recv HEADERS frame") == 1 and "grpc-status: 12" in trace, trace)
 
 

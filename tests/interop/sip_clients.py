@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """baresip and linphone register, publish, watch and chat with an XMPP user, directly and through
 Kamailio as a proxy. linphone runs with `./tests/run interop sip_clients`."""
+
 import contextlib
 import functools
 import json
@@ -46,8 +47,12 @@ class Client:
         command = self.configure(user, f"sip:{first_hop}:5060;transport={transport}", transport)
         with open(self.folder / "log", "wb") as log:
             self.process = subprocess.Popen(
-                ["stdbuf", "-oL", *command], stdin=subprocess.PIPE, stdout=log, stderr=log,
-                env={**os.environ, "HOME": str(self.folder)})
+                ["stdbuf", "-oL", *command],
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
+                env={**os.environ, "HOME": str(self.folder)},
+            )
 
     def output(self):
         return (self.folder / "log").read_text(errors="replace")
@@ -69,22 +74,34 @@ class Client:
 
 class Baresip(Client):
     def configure(self, user, outbound, _):
-        modules = ("module stdio", "module g711", "module_tmp account", "module_app contact", "module_app menu",
-                   "module_app presence", "module_app ctrl_tcp")
+        modules = (
+            "module stdio",
+            "module g711",
+            "module_tmp account",
+            "module_app contact",
+            "module_app menu",
+            "module_app presence",
+            "module_app ctrl_tcp",
+        )
         (self.folder / "config").write_text(
             f"sip_listen {self.address}:5080\nctrl_tcp_listen {self.address}:4444\n"
-            f"dns_server {self.address}:5353\nmodule_path /usr/lib/baresip/modules\n" +
-            "".join(f"{module}.so\n" for module in modules))
+            f"dns_server {self.address}:5353\nmodule_path /usr/lib/baresip/modules\n"
+            + "".join(f"{module}.so\n" for module in modules)
+        )
         (self.folder / "accounts").write_text(
             f'<sip:{user}@{DOMAIN}>;auth_pass={SIP_PASSWORD.format(user)};outbound="{outbound}";'
-            "regint=600;pubint=600\n")
+            "regint=600;pubint=600\n"
+        )
         (self.folder / "contacts").write_text(f"<{self.contact}>;presence=p2p\n")
         return ["baresip", "-4", "-f", self.folder]
 
     def command(self, name, parameter=""):
         """JSON in a netstring."""
         request = json.dumps({"command": name, "params": parameter}).encode()
-        with socket.create_connection((self.address, 4444), LIMIT_S) as line, line.makefile("rb") as lines:
+        with (
+            socket.create_connection((self.address, 4444), LIMIT_S) as line,
+            line.makefile("rb") as lines,
+        ):
             line.sendall(b"%d:%s," % (len(request), request))
             while True:
                 size = b"".join(iter(lambda: lines.read(1) or b":", b":"))
@@ -142,8 +159,10 @@ domain={DOMAIN}
         self.process.stdin.flush()
 
     def go_online(self):
-        self.expect("registration", lambda: self.command("status register") or
-                    "registered, identity" in self.output())
+        self.expect(
+            "registration",
+            lambda: self.command("status register") or "registered, identity" in self.output(),
+        )
         self.command(f"friend add contact {self.contact}")
 
     def sees_online(self):
@@ -165,8 +184,14 @@ def talk(kind, first_hop, transport):
     wire.message(f"{user}@{DOMAIN}", "while you were away")
 
     def presence(wanted):
-        wire.until(lambda e: e.tag == CLIENT + "presence" and e.get("type") == wanted and
-                   e.get("from") == f"{user}@{DOMAIN}/published", LIMIT_S)
+        wire.until(
+            lambda e: (
+                e.tag == CLIENT + "presence"
+                and e.get("type") == wanted
+                and e.get("from") == f"{user}@{DOMAIN}/published"
+            ),
+            LIMIT_S,
+        )
 
     with contextlib.closing(kind(user, other, first_hop.address, transport)) as client:
         client.go_online()
@@ -211,12 +236,17 @@ def isolate():
     reach. The clients want an interface with a route besides loopback."""
     if os.environ.get("PRESENCED_ISOLATED") or "--list" in sys.argv:
         return
-    setup = ("ip link set lo up && ip link add v0 type veth peer name v1 && ip link set v0 up && "
-             "ip link set v1 up && ip address add 192.0.2.1/24 dev v0 && "
-             'ip route add default via 192.0.2.2 && exec "$@"')
+    setup = (
+        "ip link set lo up && ip link add v0 type veth peer name v1 && ip link set v0 up && "
+        "ip link set v1 up && ip address add 192.0.2.1/24 dev v0 && "
+        'ip route add default via 192.0.2.2 && exec "$@"'
+    )
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
-    os.execvpe("unshare", ["unshare", "--net", *user, "sh", "-c", setup, "sh", sys.executable, "-B",
-                           *sys.argv], {**os.environ, "PRESENCED_ISOLATED": "1"})
+    os.execvpe(
+        "unshare",
+        ["unshare", "--net", *user, "sh", "-c", setup, "sh", sys.executable, "-B", *sys.argv],
+        {**os.environ, "PRESENCED_ISOLATED": "1"},
+    )
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Administrators' tokens, certificates and logins, and the audit trail, on a pair of nodes."""
+
 import contextlib
 import functools
 import json
@@ -46,9 +47,15 @@ def client(token=None, certificate=None):
 
 
 def call(session, path, body=None, status=200, says=""):
-    answer = session.request("GET" if body is None else "POST",
-                             f"https://{cluster().nodes[1].address}:9443{path}", json=body, timeout=60)
-    expect(answer.status_code == status and says in answer.text, path, answer.status_code, answer.text)
+    answer = session.request(
+        "GET" if body is None else "POST",
+        f"https://{cluster().nodes[1].address}:9443{path}",
+        json=body,
+        timeout=60,
+    )
+    expect(
+        answer.status_code == status and says in answer.text, path, answer.status_code, answer.text
+    )
     return answer
 
 
@@ -67,8 +74,20 @@ def a_token_has_its_role_until_it_is_revoked():
     call(session, "/v1/auth:getIdentity", says="token monitor")
     call(session, "/v1/users", {"user": "x", "password": "y"}, 403, "helpdesk")
     call(client(token[:-1] + "x"), "/v1/users", status=401, says="unknown")
-    subprocess.run([node.build / "presencectl", "--node", node.address, "--ca", node.pki / "ca.pem",
-                    "user", "list"], env={"PRESENCECTL_TOKEN": token}, check=True, capture_output=True)
+    subprocess.run(
+        [
+            node.build / "presencectl",
+            "--node",
+            node.address,
+            "--ca",
+            node.pki / "ca.pem",
+            "user",
+            "list",
+        ],
+        env={"PRESENCECTL_TOKEN": token},
+        check=True,
+        capture_output=True,
+    )
     listed = ctl("apitoken", "list", "-o", "json")
     expect(token[20:] not in listed, "the secret is listed")
     ctl("apitoken", "remove", json.loads(listed)["credentials"][0]["name"])
@@ -126,8 +145,18 @@ def a_changed_ca_file_counts_at_once():
     call(new, "/v1/users")
     call(client(certificate=pair_of(root / "sibling", "admin")), "/v1/users", status=401)
     (issuing / "index").touch()
-    (issuing / "conf").write_text(f"[ca]\ndefault_ca=c\n[c]\ndatabase={issuing}/index\ndefault_md=sha256\n")
-    signer = ("ca", "-config", issuing / "conf", "-cert", issuing / "ca.pem", "-keyfile", issuing / "ca.key")
+    (issuing / "conf").write_text(
+        f"[ca]\ndefault_ca=c\n[c]\ndatabase={issuing}/index\ndefault_md=sha256\n"
+    )
+    signer = (
+        "ca",
+        "-config",
+        issuing / "conf",
+        "-cert",
+        issuing / "ca.pem",
+        "-keyfile",
+        issuing / "ca.key",
+    )
     openssl(*signer, "-revoke", issuing / "admin.pem")
     openssl(*signer, "-gencrl", "-crldays", 1, "-out", issuing / "crl")
     trusted.write_bytes((issuing / "ca.pem").read_bytes() + (issuing / "crl").read_bytes())
@@ -136,16 +165,23 @@ def a_changed_ca_file_counts_at_once():
 
 def login(user, password=None, status=200):
     session = client()
-    answer = call(session, "/v1/auth:login", {"user": user, "password": password or PASSWORD.format(user)},
-                  status)
+    answer = call(
+        session,
+        "/v1/auth:login",
+        {"user": user, "password": password or PASSWORD.format(user)},
+        status,
+    )
     return session, answer
 
 
 @case
 def a_login_follows_the_user():
     session, answer = login("alice")
-    expect(answer.json() == {"user": f"alice@{DOMAIN}", "role": "operator"} and
-           "HttpOnly; Secure; SameSite=Strict" in answer.headers["set-cookie"], answer.text)
+    expect(
+        answer.json() == {"user": f"alice@{DOMAIN}", "role": "operator"}
+        and "HttpOnly; Secure; SameSite=Strict" in answer.headers["set-cookie"],
+        answer.text,
+    )
     login("alice", "wrong-password", 401)
     login("bob", status=403)
     ctl("user", "role", "alice", "viewer")
@@ -178,28 +214,50 @@ def the_trail_has_changes_and_refusals_without_secrets():
     second.ctl("user", "add", "audited", "--password-stdin", stdin="hunter2")
     second.ctl("user", "disable", "audited")
     second.ctl("user", "enable", "audited")
-    second.ctl("setting", "set", f"component.a.{DOMAIN}", "--password-stdin", stdin="hunter2-and-more")
+    second.ctl(
+        "setting", "set", f"component.a.{DOMAIN}", "--password-stdin", stdin="hunter2-and-more"
+    )
     second.ctl("appuser", "add", "audited", "--password-stdin", stdin="hunter2")
     second.add_users("hunter")
     second.ctl("user", "remove", "audited-nobody", "--yes", may_fail=True)
     call(client(ctl("apitoken", "add", "audited", "--role", "viewer")), "/v1/sessions:end", {}, 403)
     refused = wait_for("records", lambda: records("--refused", "--caller", "token audited"), 30)
-    expect(refused[0]["code"] == "PERMISSION_DENIED" and refused[0]["node"] == "n2" and
-           refused[0]["address"].startswith("127."), refused)
-    seen = [(r["method"], r["request"], r["code"]) for r in
-            records("audited", "--method", "userservice/")]
-    expect(seen[0][2] == "NOT_FOUND" and [request for _, request, _ in seen[2:]] == [
-        '{"user":"audited","isDisabled":false}', '{"user":"audited","isDisabled":true}',
-        '{"user":"audited"}'], seen)
+    expect(
+        refused[0]["code"] == "PERMISSION_DENIED"
+        and refused[0]["node"] == "n2"
+        and refused[0]["address"].startswith("127."),
+        refused,
+    )
+    seen = [
+        (r["method"], r["request"], r["code"])
+        for r in records("audited", "--method", "userservice/")
+    ]
+    expect(
+        seen[0][2] == "NOT_FOUND"
+        and [request for _, request, _ in seen[2:]]
+        == [
+            '{"user":"audited","isDisabled":false}',
+            '{"user":"audited","isDisabled":true}',
+            '{"user":"audited"}',
+        ],
+        seen,
+    )
     everything = json.dumps(records())
-    expect("hunter2" not in everything and "secret-" not in everything and "wrong-password" not in everything,
-           everything)
+    expect(
+        "hunter2" not in everything
+        and "secret-" not in everything
+        and "wrong-password" not in everything,
+        everything,
+    )
 
 
 @case
 def the_node_list_shows_groups():
     ctl("group", "add", "pair", "n1", "n2")
-    expect([node["group"] for node in ctl_json(cluster().nodes[0], "node", "list")["nodes"]] == ["pair"] * 2)
+    expect(
+        [node["group"] for node in ctl_json(cluster().nodes[0], "node", "list")["nodes"]]
+        == ["pair"] * 2
+    )
 
 
 @case

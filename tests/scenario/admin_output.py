@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The admin API's lists are complete and in pages, and presencectl keeps users' text as text."""
+
 import contextlib
 import functools
 import json
@@ -32,8 +33,11 @@ def pages(path, **query):
     session.cert = (node().pki / "admin.pem", node().pki / "admin.key")
     found, token = [], ""
     while token or not found:
-        answer = session.get(f"https://{node().address}:9443/v1/{path}", params={**query, "pageToken": token},
-                             timeout=60)
+        answer = session.get(
+            f"https://{node().address}:9443/v1/{path}",
+            params={**query, "pageToken": token},
+            timeout=60,
+        )
         expect(answer.ok, answer.text)
         found.append(answer.json())
         token = found[-1]["nextPageToken"]
@@ -46,13 +50,23 @@ def sessions_come_in_pages():
     clients = [signed_in(node(), *name) for name in names]
     for size in (1, 5, 12):
         found = pages("sessions", pageSize=size)
-        rows = [(row["user"].partition("@")[0], row["resource"]) for page in found for row in page["sessions"]]
+        rows = [
+            (row["user"].partition("@")[0], row["resource"])
+            for page in found
+            for row in page["sessions"]
+        ]
         expect(len(found) == -(-12 // size) and sorted(rows) == sorted(names), size, rows)
-        expect(rows[0][0] == "alice" and all(row["isOnline"] for page in found for row in page["sessions"]), found)
+        expect(
+            rows[0][0] == "alice"
+            and all(row["isOnline"] for page in found for row in page["sessions"]),
+            found,
+        )
     listed = ctl_json(node(), "session", "list")
     expect(len(listed["sessions"]) == 12 and listed["hasMore"] is False, listed)
     user = ctl_json(node(), "user", "show", "alice")
-    wait_for("stored sessions", lambda: ctl_json(node(), "user", "list")["users"][0]["sessions"] == 4, 30)
+    wait_for(
+        "stored sessions", lambda: ctl_json(node(), "user", "list")["users"][0]["sessions"] == 4, 30
+    )
     expect(ctl_json(node(), "user", "list")["users"][0]["archive"] == user["archive"] != "", user)
     for client in clients:
         client.leave()
@@ -63,7 +77,10 @@ def a_roster_page_ends_by_size():
     bob = signed_in(node(), "bob")
     groups = "".join(f"<group>{n:0200}</group>" for n in range(60))
     for n in range(100):
-        answer = bob.ask(f"<query xmlns='jabber:iq:roster'><item jid='c{n}@{DOMAIN}'>{groups}</item></query>", "set")
+        answer = bob.ask(
+            f"<query xmlns='jabber:iq:roster'><item jid='c{n}@{DOMAIN}'>{groups}</item></query>",
+            "set",
+        )
         expect(answer.get("type") == "result", "contact", n, "was refused")
     sizes = [len(page["contacts"]) for page in pages("rosters", user="bob")]
     expect(len(sizes) == 2 and sum(sizes) == 100, sizes)
@@ -78,7 +95,9 @@ def a_name_cannot_forge_a_line():
     shown = node().ctl("user", "show", "alice").stdout
     expect("name        A?role        admin??2J\nrole        none\n" in shown, shown)
     listed = yaml.load(node().ctl("user", "list", "-o", "yaml").stdout, yaml.CSafeLoader)
-    expect(listed == ctl_json(node(), "user", "list") and listed["users"][0]["name"] == FORGED, listed)
+    expect(
+        listed == ctl_json(node(), "user", "list") and listed["users"][0]["name"] == FORGED, listed
+    )
     alice.leave()
 
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A centralized deployment from empty clusters, by curl alone and by `config apply` alone; and
 config export, diff and completion."""
+
 import contextlib
 import functools
 import json
@@ -25,11 +26,27 @@ to_close = contextlib.ExitStack()
 def curl(node, path, body=None, verb=None):
     pki = node.pki
     done = subprocess.run(
-        ["curl", "-sS", "--fail-with-body", "--noproxy", "*", "--cacert", pki / "ca.pem",
-         "--cert", pki / "admin.pem", "--key", pki / "admin.key", *(["-X", verb] if verb else []),
-         *([] if body is None else ["--json", json.dumps(body)]),
-         f"https://{node.address}:9443/v1/{path}"],
-        capture_output=True, text=True, timeout=120, check=False)
+        [
+            "curl",
+            "-sS",
+            "--fail-with-body",
+            "--noproxy",
+            "*",
+            "--cacert",
+            pki / "ca.pem",
+            "--cert",
+            pki / "admin.pem",
+            "--key",
+            pki / "admin.key",
+            *(["-X", verb] if verb else []),
+            *([] if body is None else ["--json", json.dumps(body)]),
+            f"https://{node.address}:9443/v1/{path}",
+        ],
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
     expect(done.returncode == 0, path, done.stdout, done.stderr)
     return json.loads(done.stdout)
 
@@ -42,27 +59,62 @@ def curl_alone():
             curl(node, "cluster:initialize", {"domain": DOMAIN})
         curl(central, "settings/directory.im_address_scheme", {"value": "directory-uri"}, "PATCH")
         curl(central, "domains", {"name": CORP, "authentication": "ldap"})
-        curl(central, "featureGroupTemplates", {"name": "all", "homeCluster": True, "imEnabled": True})
+        curl(
+            central,
+            "featureGroupTemplates",
+            {"name": "all", "homeCluster": True, "imEnabled": True},
+        )
         curl(telephony, "ucServices", {"name": "n1", "host": central.address})
-        curl(telephony, "serviceProfiles", {"name": "central", "imPrimary": "n1", "isDefault": True})
-        curl(telephony, "featureGroupTemplates", {"name": "all", "homeCluster": True, "imEnabled": False})
+        curl(
+            telephony, "serviceProfiles", {"name": "central", "imPrimary": "n1", "isDefault": True}
+        )
+        curl(
+            telephony,
+            "featureGroupTemplates",
+            {"name": "all", "homeCluster": True, "imEnabled": False},
+        )
         for node in (central, telephony):
-            curl(node, "ldapDirectories", {
-                "name": "corp", "servers": [site.slapd.tls_uri], "caCertificate": ca,
-                "bindDn": MANAGER_DN, "bindPassword": MANAGER_PASSWORD, "searchBase": PEOPLE,
-                "featureGroupTemplate": "all"})
+            curl(
+                node,
+                "ldapDirectories",
+                {
+                    "name": "corp",
+                    "servers": [site.slapd.tls_uri],
+                    "caCertificate": ca,
+                    "bindDn": MANAGER_DN,
+                    "bindPassword": MANAGER_PASSWORD,
+                    "searchBase": PEOPLE,
+                    "featureGroupTemplate": "all",
+                },
+            )
             job = "jobs/" + curl(node, "ldap:sync", {"name": "corp"})["name"]
             wait_for("sync", lambda node=node, job=job: curl(node, job)["state"] == "succeeded", 60)
             curl(node, "ldapAuthentication", {"enabled": True}, "PATCH")
         curl(telephony, "settings/oauth.enabled", {"value": "true"}, "PATCH")
-        curl(telephony, "oauthClients", {"name": tokens.CLIENT_ID, "redirectUris": [tokens.REDIRECT_URI]})
+        curl(
+            telephony,
+            "oauthClients",
+            {"name": tokens.CLIENT_ID, "redirectUris": [tokens.REDIRECT_URI]},
+        )
         curl(telephony, "appUsers", {"name": "axl", "password": "axl-secret", "roles": ["axl"]})
         wait_for("keys", lambda: curl(telephony, "oauth:listKeys")["keys"], 60)
-        curl(central, "telephonyClusters", {"name": "t1", "address": telephony.address, "axlUser": "axl",
-                                            "axlPassword": "axl-secret", "caCertificate": ca})
+        curl(
+            central,
+            "telephonyClusters",
+            {
+                "name": "t1",
+                "address": telephony.address,
+                "axlUser": "axl",
+                "axlPassword": "axl-secret",
+                "caCertificate": ca,
+            },
+        )
         site.expect_working()
         for listing, key in (("users", "users"), ("endUsers", "objects")):
-            found = [len(curl(central, f"{listing}?prefix={prefix}")[key]) for prefix in ("Er", "eq", "es")]
+            found = [
+                len(curl(central, f"{listing}?prefix={prefix}")[key])
+                for prefix in ("Er", "eq", "es")
+            ]
             expect(found == [1, 0, 0], listing, found)
 
 
@@ -118,11 +170,20 @@ def config(node, verb, text, *options, code=0):
 def config_apply_alone():
     with EmptySite() as site:
         node = site.central
-        text = DEPLOYMENT.format(domain=DOMAIN, corp=CORP, manager=MANAGER_DN, people=PEOPLE,
-                                 client=tokens.CLIENT_ID, redirect=tokens.REDIRECT_URI, **vars(site))
+        text = DEPLOYMENT.format(
+            domain=DOMAIN,
+            corp=CORP,
+            manager=MANAGER_DN,
+            people=PEOPLE,
+            client=tokens.CLIENT_ID,
+            redirect=tokens.REDIRECT_URI,
+            **vars(site),
+        )
         node.environment["LDAP_SECRET"] = MANAGER_PASSWORD
         expect("axl.secret: No such file" in config(node, "apply", text, code=1), "another error")
-        expect(not curl(site.telephony, "cluster")["isInitialised"], "a faulty file changed something")
+        expect(
+            not curl(site.telephony, "cluster")["isInitialised"], "a faulty file changed something"
+        )
         (node.folder / "axl.secret").write_text("axl-secret\r\n")
         expect("+ telephony t1" in config(node, "diff", text, code=4), "diff lacks an addition")
         config(node, "apply", text)
@@ -131,8 +192,11 @@ def config_apply_alone():
         for cluster in (node, site.telephony):
             exported = cluster.ctl("config", "export").stdout
             expect(MANAGER_PASSWORD not in exported and "axl-secret" not in exported, exported)
-            expect(yaml.safe_load(exported)["ldap"][0]["bind_password"]["env"] ==
-                   "PRESENCED_LDAP_CORP_BIND_PASSWORD", exported)
+            expect(
+                yaml.safe_load(exported)["ldap"][0]["bind_password"]["env"]
+                == "PRESENCED_LDAP_CORP_BIND_PASSWORD",
+                exported,
+            )
             config(cluster, "diff", exported, "--prune")
 
 
@@ -144,40 +208,52 @@ def server():
 @case
 def an_export_restores_what_was_changed():
     node = server()
-    node.ctl("ucservice", "add", "null", "--host", "a.test", "--description", "한: #1 \"x\"")
+    node.ctl("ucservice", "add", "null", "--host", "a.test", "--description", '한: #1 "x"')
     node.ctl("setting", "set", "roster.max", "77")
-    node.ctl("setting", "set", f"component.gw.{DOMAIN}", "--password-stdin", stdin="component-secret")
+    node.ctl(
+        "setting", "set", f"component.gw.{DOMAIN}", "--password-stdin", stdin="component-secret"
+    )
     before = node.ctl("config", "export").stdout
     node.ctl("ucservice", "update", "null", "--host", "b.test")
     node.ctl("ucservice", "add", "extra", "--host", "c.test")
     node.ctl("setting", "set", "roster.max", "78")
     node.ctl("setting", "set", "block.max", "5")
     shown = config(node, "diff", before, "--prune", code=4)
-    for line in ("host: b.test -> a.test", "roster.max: 78 -> 77", "- ucservice extra",
-                 "- setting block.max"):
+    for line in (
+        "host: b.test -> a.test",
+        "roster.max: 78 -> 77",
+        "- ucservice extra",
+        "- setting block.max",
+    ):
         expect(line in shown, shown)
     config(node, "apply", b"\xef\xbb\xbf" + before.replace("\n", "\r\n").encode())
     node.ctl("ucservice", "show", "extra")
     config(node, "apply", before.encode("utf-16"), "--prune")
-    expect(node.ctl("config", "export").stdout == before and "component-secret" not in before, before)
+    expect(
+        node.ctl("config", "export").stdout == before and "component-secret" not in before, before
+    )
 
 
 @case
 def faults_are_named_with_their_line():
     good = "ucservice: [{name: unmade, host: a.test}]\n"
-    rows = [("settings: {roster.max: many}", "line 2: setting roster.max"),
-            ("settings: {roster.mux: 1}", "roster.max"),
-            ("ucservices: []", "line 2: ucservices is not"),
-            ("domain: [{name: a.test, colour: red}]", "no field colour"),
-            ("domain: [{name: a.test, authentication: x}]", "line 2: domain a.test"),
-            ("appuser: [{name: a, password: hunter2}]", "password is a secret"),
-            ("appuser: [{name: a, password: {env: UNSET_VARIABLE}}]", "UNSET_VARIABLE is not set"),
-            ("cluster: {domain: other.test}", "another domain"),
-            ("\tx: 1", "line 2: not valid YAML")]
+    rows = [
+        ("settings: {roster.max: many}", "line 2: setting roster.max"),
+        ("settings: {roster.mux: 1}", "roster.max"),
+        ("ucservices: []", "line 2: ucservices is not"),
+        ("domain: [{name: a.test, colour: red}]", "no field colour"),
+        ("domain: [{name: a.test, authentication: x}]", "line 2: domain a.test"),
+        ("appuser: [{name: a, password: hunter2}]", "password is a secret"),
+        ("appuser: [{name: a, password: {env: UNSET_VARIABLE}}]", "UNSET_VARIABLE is not set"),
+        ("cluster: {domain: other.test}", "another domain"),
+        ("\tx: 1", "line 2: not valid YAML"),
+    ]
     for text, cause in rows:
         said = config(server(), "apply", good + text, code=1)
         expect(cause in said and "hunter2" not in said, text, "gave:", said)
-    expect(server().ctl("ucservice", "show", "unmade", may_fail=True).returncode == 1, "it was made")
+    expect(
+        server().ctl("ucservice", "show", "unmade", may_fail=True).returncode == 1, "it was made"
+    )
     said = config(server(), "apply", "template: [{name: t, service_profile: missing}]", code=1)
     expect("missing" in said and "0 changes made" in said, said)
 
@@ -185,21 +261,37 @@ def faults_are_named_with_their_line():
 @case
 def an_end_user_gets_a_password_by_reference():
     server().environment["USER_SECRET"] = PASSWORD.format("zoe")
-    text = "enduser: [{name: zoe, home_cluster: true, im_enabled: true, password: {env: USER_SECRET}}]"
+    text = (
+        "enduser: [{name: zoe, home_cluster: true, im_enabled: true, password: {env: USER_SECRET}}]"
+    )
     config(server(), "apply", text)
     expect(can_sign_in(server(), "zoe", PASSWORD.format("zoe")), "the password does not work")
     config(server(), "diff", text)
-    expect("password: replaced" in config(server(), "diff", text, "--secrets", code=4), "not listed")
+    expect(
+        "password: replaced" in config(server(), "diff", text, "--secrets", code=4), "not listed"
+    )
 
 
 @case
 def bash_completes_commands_and_options():
     script = server().ctl("completion", "bash").stdout
-    for words, wanted in (("conf", "config"), ("--node x config di", "diff"),
-                          ("ldap add corp --bind-d", "--bind-dn"), ("user list -o y", "yaml")):
-        completed = subprocess.check_output(["bash", "-c", script + f"""
+    for words, wanted in (
+        ("conf", "config"),
+        ("--node x config di", "diff"),
+        ("ldap add corp --bind-d", "--bind-dn"),
+        ("user list -o y", "yaml"),
+    ):
+        completed = subprocess.check_output(
+            [
+                "bash",
+                "-c",
+                script
+                + f"""
             COMP_WORDS=(presencectl {words}); COMP_CWORD={len(words.split())}
-            _presencectl; echo "${{COMPREPLY[@]}}" """], text=True)
+            _presencectl; echo "${{COMPREPLY[@]}}" """,
+            ],
+            text=True,
+        )
         expect(completed.strip() == wanted, words, "gave", completed)
 
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Messages and subscription requests between SIP and XMPP users."""
+
 import functools
 import pathlib
 import sys
@@ -45,14 +46,28 @@ def text_crosses_both_ways_and_is_archived():
     agent, wire, other = pair()
     agent.register()
     text = "</body> & 안녕"
-    agent.message(other, text, {"Subject": "Lunch", "Content-Language": "ko", "Call-ID": "a@b"}, 200)
+    agent.message(
+        other, text, {"Subject": "Lunch", "Content-Language": "ko", "Call-ID": "a@b"}, 200
+    )
     got = wire.wait_message(text)
-    expect(got.get("from") == jid(agent) and got.findtext(CLIENT + "subject") == "Lunch" and
-           got.get("{http://www.w3.org/XML/1998/namespace}lang") == "ko", show(got))
-    wire.message(jid(agent), "yes", extra="<thread>a@b</thread><subject>A&#13;&#10;Via: x</subject>")
+    expect(
+        got.get("from") == jid(agent)
+        and got.findtext(CLIENT + "subject") == "Lunch"
+        and got.get("{http://www.w3.org/XML/1998/namespace}lang") == "ko",
+        show(got),
+    )
+    wire.message(
+        jid(agent), "yes", extra="<thread>a@b</thread><subject>A&#13;&#10;Via: x</subject>"
+    )
     reply = agent.receive("MESSAGE")
-    expect(text_of(reply) == "yes" and reply["Call-ID"] == "a@b" and f"<sip:{other}@" in reply["From"]
-           and len(reply.all("Via")) == 1 and not reply["Date"], reply)
+    expect(
+        text_of(reply) == "yes"
+        and reply["Call-ID"] == "a@b"
+        and f"<sip:{other}@" in reply["From"]
+        and len(reply.all("Via")) == 1
+        and not reply["Date"],
+        reply,
+    )
     expect(len(wire.archive(jid(agent))) == 2, "the archive does not have both")
 
 
@@ -62,10 +77,17 @@ def typing_crosses_both_ways():
     agent.register()
     wire.message(jid(agent), "first")  # once it has arrived, every node knows the registration
     agent.receive("MESSAGE")
-    agent.message(other, "<isComposing xmlns='urn:ietf:params:xml:ns:im-iscomposing'><state>active"
-                  "</state></isComposing>", {"Content-Type": IS_COMPOSING}, 200)
+    agent.message(
+        other,
+        "<isComposing xmlns='urn:ietf:params:xml:ns:im-iscomposing'><state>active"
+        "</state></isComposing>",
+        {"Content-Type": IS_COMPOSING},
+        200,
+    )
     wire.until(lambda e: e.find(COMPOSING) is not None)
-    wire.send(f"<message type='chat' to='{jid(agent)}'><composing xmlns='{COMPOSING[1:-10]}'/></message>")
+    wire.send(
+        f"<message type='chat' to='{jid(agent)}'><composing xmlns='{COMPOSING[1:-10]}'/></message>"
+    )
     typing = agent.receive("MESSAGE")
     expect(typing["Content-Type"] == IS_COMPOSING and ">active<" in text_of(typing), typing)
 
@@ -117,10 +139,19 @@ def the_sip_client_answers_a_subscription_request():
         asked = agent.receive("SUBSCRIBE")
         agent.answer(asked, status, {"Expires": 600, "Contact": agent.contact})
         if status == 200:
-            agent.request("NOTIFY", asked["Contact"].strip("<>"), {
-                "From": asked["To"] + ";tag=ua", "To": asked["From"], "Call-ID": asked["Call-ID"],
-                "Event": "presence", "Subscription-State": "active;expires=600",
-                "Contact": agent.contact}, status=200)
+            agent.request(
+                "NOTIFY",
+                asked["Contact"].strip("<>"),
+                {
+                    "From": asked["To"] + ";tag=ua",
+                    "To": asked["From"],
+                    "Call-ID": asked["Call-ID"],
+                    "Event": "presence",
+                    "Subscription-State": "active;expires=600",
+                    "Contact": agent.contact,
+                },
+                status=200,
+            )
         wire.until(lambda e, answer=answer: e.get("type") == answer)
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What an administrator starts a centralized deployment with: an LDAP server with the user erin,
 and a central and a telephony node that run but have no cluster."""
+
 import contextlib
 
 import tokens
@@ -20,7 +21,8 @@ class EmptySite(contextlib.ExitStack):
             pki = self.central.pki
             self.telephony = started.enter_context(contextlib.closing(Telephony(pki=pki)))
             self.slapd = started.enter_context(
-                contextlib.closing(Slapd([person("erin", f"erin@{CORP}")], pki=pki)))
+                contextlib.closing(Slapd([person("erin", f"erin@{CORP}")], pki=pki))
+            )
             self.slapd.start()
             self.central.start_blank()
             self.telephony.start_blank()
@@ -34,7 +36,10 @@ class EmptySite(contextlib.ExitStack):
         servers = im_servers(self.telephony, "erin")
         expect(self.central.address in str(servers), "the profile names", servers)
         token = tokens.get_tokens(self.telephony, "erin")["access_token"]
-        wait_for("login by token",
-                 lambda: tokens.attempt(self.central, tokens.oauthbearer(token), CORP) == "success", 90)
+        wait_for(
+            "login by token",
+            lambda: tokens.attempt(self.central, tokens.oauthbearer(token), CORP) == "success",
+            90,
+        )
         wire = tokens.token_login(self.central, token, CORP)
         expect(wire.jid.startswith(f"erin@{CORP}/"), wire.jid)

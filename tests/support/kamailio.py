@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debian's Kamailio on a loopback address of its own, with a configuration that the caller gives."""
+"""Debian's Kamailio on a loopback address of its own, with the caller's configuration."""
+
 import os
 import pathlib
 import shutil
@@ -36,13 +37,33 @@ class Kamailio:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="kamailio-"))
         self.log = self.folder / "log"
         config = self.folder / "kamailio.cfg"
-        config.write_text(HEAD.format(children=children, address=self.address, port=PORT) + "".join(
-            f'loadmodule "{name}.so"\n' for name in (*MODULES, *modules)) + script)
+        config.write_text(
+            HEAD.format(children=children, address=self.address, port=PORT)
+            + "".join(f'loadmodule "{name}.so"\n' for name in (*MODULES, *modules))
+            + script
+        )
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(
-                ["/usr/sbin/kamailio", "-f", config, "-DD", "-E", "-m", str(memory_mb), "-M", "32",
-                 "-Y", self.folder, "-w", self.folder],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+                [
+                    "/usr/sbin/kamailio",
+                    "-f",
+                    config,
+                    "-DD",
+                    "-E",
+                    "-m",
+                    str(memory_mb),
+                    "-M",
+                    "32",
+                    "-Y",
+                    self.folder,
+                    "-w",
+                    self.folder,
+                ],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+            )
         try:
             wait_for("answer from Kamailio", self.answers, 60)
         except BaseException:
@@ -54,11 +75,13 @@ class Kamailio:
         expect(self.process.poll() is None, "Kamailio ended:", self.log.read_text()[-2000:])
         with socket.socket(type=socket.SOCK_DGRAM) as probe:
             probe.settimeout(0.1)
-            probe.sendto(f"OPTIONS sip:{self.address} SIP/2.0\r\n"
-                         "Via: SIP/2.0/UDP 127.0.0.1;rport;branch=z9hG4bKprobe\r\nMax-Forwards: 0\r\n"
-                         "From: <sip:probe@invalid>;tag=1\r\nTo: <sip:probe@invalid>\r\n"
-                         "Call-ID: probe\r\nCSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n".encode(),
-                         (self.address, PORT))
+            probe.sendto(
+                f"OPTIONS sip:{self.address} SIP/2.0\r\n"
+                "Via: SIP/2.0/UDP 127.0.0.1;rport;branch=z9hG4bKprobe\r\nMax-Forwards: 0\r\n"
+                "From: <sip:probe@invalid>;tag=1\r\nTo: <sip:probe@invalid>\r\n"
+                "Call-ID: probe\r\nCSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n".encode(),
+                (self.address, PORT),
+            )
             try:
                 return probe.recv(2000).startswith(b"SIP/2.0 483")
             except TimeoutError:
@@ -75,11 +98,15 @@ class Kamailio:
 
 def proxy_to(node):
     """A record-routing edge proxy that adds Path (RFC 3327), in front of a node."""
-    return Kamailio(f"""
+    return Kamailio(
+        f"""
 request_route {{
     if (!mf_process_maxfwd_header("10")) {{ sl_send_reply("483", "Too Many Hops"); exit; }}
     if (!loose_route() && src_ip != {node.address}) {{ $du = "sip:{node.address}:{PORT}"; }}
     if (is_method("REGISTER")) {{ add_path(); }} else {{ record_route(); }}
     if (!t_relay()) {{ sl_reply_error(); }}
 }}
-""", modules=("path",), children=1)
+""",
+        modules=("path",),
+        children=1,
+    )
