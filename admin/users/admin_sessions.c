@@ -100,8 +100,8 @@ static char *session_node(struct rpc_call *call, uint64_t node_id)
     return name;
 }
 
-static Presenced__Admin__V1__Session *session_message(struct rpc_call *call,
-                                                      const struct admin_hooks_session *row)
+static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
+                                                       const struct admin_hooks_session *row)
 {
     struct arena *arena = &call->arena;
     Presenced__Admin__V1__Session *session = arena_zeroed(arena, sizeof(*session));
@@ -156,7 +156,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
             PRESENCED__ADMIN__V1__LIST_SESSIONS_RESPONSE__INIT;
         answer.sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
         for (size_t i = 0; i < ask->row_count; i++)
-            answer.sessions[answer.n_sessions++] = session_message(call, &ask->rows[i]);
+            answer.sessions[answer.n_sessions++] = session_describe(call, &ask->rows[i]);
         answer.has_more = ask->has_more;
         if (ask->has_more)
             answer.next_page_token = ask->rows[ask->row_count - 1].key;
