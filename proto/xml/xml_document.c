@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xml/xml_document.h"
 
-#include <expat.h>
-
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"

@@ -2,9 +2,6 @@
 #include "proto/xml/xml_reader.h"
 
 #include <assert.h>
-#define XML_DTD 1 /* else expat.h hides what we need */
-#define XML_GE  1
-#include <expat.h>
 #include <strings.h>
 
 #include "base/util/cleanup.h"

@@ -28,7 +28,8 @@ def promtool(*arguments):
 
 
 def rules():
-    return [rule for group in yaml.safe_load(ALERTS.read_text())["groups"] for rule in group["rules"]]
+    groups = yaml.safe_load(ALERTS.read_text())["groups"]
+    return [rule for group in groups for rule in group["rules"]]
 
 
 def dashboard_queries():
@@ -66,7 +67,8 @@ def each_alert_fires_only_for_its_fault():
 
 @case
 def dashboard_queries_parse():
-    records = [{"record": f"panel{i}", "expr": query} for i, query in enumerate(dashboard_queries())]
+    records = [{"record": f"panel{i}", "expr": query}
+               for i, query in enumerate(dashboard_queries())]
     expect(records, "the dashboard has no queries")
     with tempfile.NamedTemporaryFile("w") as file:
         json.dump({"groups": [{"name": "dashboard", "rules": records}]}, file)

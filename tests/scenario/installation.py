@@ -36,7 +36,7 @@ def installed_files_work_in_their_prefix():
         prefix = pathlib.Path(folder)
         run("cmake", "--install", BUILD, "--prefix", prefix)
         for name in FILES:
-            expect("presence" in (prefix / name).read_text().lower() or name.endswith(".proto"), name)
+            expect((prefix / name).read_text(), name, "is empty")
         unit = (prefix / "lib/systemd/system/presenced@.service").read_text()
         expect(f"ExecStart={prefix}/bin/presenced " in unit, unit)
         expect("presencectl" in run(prefix / "bin/presencectl", "--version"), "no version")

@@ -17,7 +17,8 @@ COMMAND_LIMIT_S = 3000
 BOOT_LIMIT_S = 180
 HOST_CAS = "/run/host-certificates.crt"
 # The system sees one new control group as the whole tree, whatever the host's layout is.
-ENTER_GROUP = """echo $$ >"$0/cgroup.procs" && exec unshare --cgroup --pid --fork --mount-proc sh -ec '
+ENTER_GROUP = """echo $$ >"$0/cgroup.procs" &&
+    exec unshare --cgroup --pid --fork --mount-proc sh -ec '
     mount -t tmpfs none /sys/fs/cgroup
     mount -t cgroup2 none /sys/fs/cgroup
     mount --mkdir -t tmpfs none /run/systemd/nspawn
@@ -87,6 +88,7 @@ class DebianRoot:
             self.process = subprocess.Popen(
                 ["sh", "-c", ENTER_GROUP, self.group, "systemd-nspawn", "--boot", "--register=no",
                  "--keep-unit", "--link-journal=no", "--console=passive", "--resolv-conf=copy-host",
+                 "--timezone=off",  # or tzdata cannot replace /etc/localtime
                  f"--machine={self.folder.name.replace('_', 'x')}", f"--directory={self.path}",
                  f"--bind-ro=/etc/ssl/certs/ca-certificates.crt:{HOST_CAS}",
                  *([f"--bind={cache}:/root/.cache/ccache"] if cache else [])],
