@@ -77,8 +77,8 @@ bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result 
                       "this needs the new version on every node; not upgraded yet: %s",
                       old.data);
     else
-        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL,
-                      "the store does not support this command");
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a name or value is empty, too long, or has a forbidden character");
     return false;
 }
 
