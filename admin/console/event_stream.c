@@ -185,7 +185,7 @@ static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
         first--;
     const bool is_short = ask->seconds > 0 && ask->seconds < EVENT_SECONDS_MAX;
     *w = (struct event_watcher){.call = call,
-                                .tick = s->tick,
+                                .tick = after ? first : s->tick,
                                 .last_tick =
                                     s->tick + (is_short ? ask->seconds : EVENT_SECONDS_MAX)};
     call->user = w;

@@ -106,11 +106,14 @@ def events_report_changes_and_resume():
             last = next(events)
             missing -= set(last["changed"])
     expect(last["samples"][-1]["residentBytes"] > 1e6, last)
+    node().ctl("oauthclient", "add", "unwatched", "--redirect-uri", tokens.REDIRECT_URI)
+    get("/v1/events?seconds=1")  # lets a sample pass
     lines = get(
         "/v1/events?seconds=1",
         headers={"Accept": "text/event-stream", "Last-Event-ID": last["eventId"]},
     ).text.splitlines()
     resumed = [json.loads(line[6:]) for line in lines if line.startswith("data: ")]
+    expect("OauthClient" in resumed[0]["changed"], "a change between two streams was lost")
     times = [int(sample["timeUs"]) for event in resumed for sample in event["samples"]]
     expect(lines[0] == f"id: {resumed[0]['eventId']}" and min(times) > int(last["eventId"]), lines)
     expect(

@@ -71,9 +71,9 @@ export function useLive(): { live?: Live; problem?: Problem } {
         await readEvents(after, stop.signal, take).catch((error: unknown) => {
           if (error instanceof Problem) setProblem(error);
           setLive((old) => old && { ...old, staleSince: heard });
+          hasGap = true;
           return new Promise((resume) => setTimeout(resume, RETRY_MS));
         });
-        hasGap = true;
       }
     })();
     return () => stop.abort();
