@@ -206,7 +206,7 @@ def clone_and_package_on_debian_13():
             cd /root/presenced
             ./deploy/debian/build
             {APT_INSTALL} ./build/deb/presenced_*.deb
-            ./deploy/packages --list interop | xargs apt-get install --simulate""")
+            ./deploy/packages --list test | xargs apt-get install --simulate""")
 
 
 if __name__ == "__main__":
