@@ -183,6 +183,10 @@ def talk(kind, first_hop, transport):
     wire = signed_in(node(), other)
     wire.message(f"{user}@{DOMAIN}", "while you were away")
 
+    def publications():
+        listed = node().ctl("sip", "publications", user, "-o", "json").stdout
+        return len(json.loads(listed)["records"])
+
     def presence(wanted):
         wire.until(
             lambda e: (
@@ -206,8 +210,13 @@ def talk(kind, first_hop, transport):
         client.expect("contact offline", lambda: not client.sees_online())
         wire.send("<presence/>")
         presence(None)
+        # At its start baresip can send a second initial PUBLISH before the first is answered.
+        # It forgets one entity tag then, and that publication stays until it expires.
+        count = publications()
         client.quit()
-        presence("unavailable")
+        client.expect("unpublished presence", lambda: publications() < count)
+        if count == 1:
+            presence("unavailable")
     expect(len(wire.archive(f"{user}@{DOMAIN}")) == 3, "the archive lacks a message")
 
 

@@ -250,7 +250,7 @@ def http_on_the_same_port():
     for path, status, word in (("/livez", 200, "ok"), ("/readyz?verbose", 200, "[+]raft ok"),
                                ("/metrics", 200, "presenced_raft_applied_index"),
                                ("/readyz/disk", 200, "ok"), ("/readyz/nothing", 503, "not ready"),
-                               ("/v1/../metrics", 404, "not found")):
+                               ("/v1/../metrics", 404, "no route")):
         connection.request("GET", path)
         answer = connection.getresponse()
         body = answer.read().decode()
