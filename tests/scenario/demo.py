@@ -53,10 +53,10 @@ def sign_in(user, address="127.0.1.1", domain="demo.example"):
 
 
 class Chat:
-    """`demo chat` as a person has it, who talks to carol. It ends after a minute."""
+    """`demo chat` as a person has it, who talks to another user. It ends after a minute."""
 
-    def __init__(self, user):
-        command = ["timeout", "60", str(ROOT / "deploy/demo"), "chat", user, "carol"]
+    def __init__(self, user, other="carol"):
+        command = ["timeout", "60", str(ROOT / "deploy/demo"), "chat", user, other]
         self.process = subprocess.Popen(command, text=True, stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE)
 
@@ -85,6 +85,7 @@ def need_free_address():
 def contract():
     need_free_address()
     try:
+        demo("reset")  # a stopped demo may have left its state
         walk()
     finally:
         demo("reset")
@@ -139,6 +140,9 @@ def walk():
     erin = sign_in("erin", domain="corp.demo.example")
     phone = frank.until(lambda e: e.findtext(CLIENT + "status") == "On the phone").get("from")
     expect(phone.startswith("erin@corp.demo.example"), phone)
+    terminal = Chat("frank", "erin")
+    terminal.wait("erin: On the phone")
+    terminal.process.communicate(timeout=30)
     expect("signed out" not in demo("call", "erin", "off"), "erin is signed in")
     frank.until(lambda e: e.get("from") == phone and e.find(CLIENT + "status") is None)
     erin.leave()
