@@ -223,11 +223,11 @@ static bool credential_page_add(const void *object, void *arg)
 static void credential_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
-    const size_t wished = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
-    struct credential_page page = {.arena = &call->arena,
-                                   .list = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL_LIST__INIT,
-                                   .max = wished < CREDENTIAL_PAGE_MAX ? wished
-                                                                       : CREDENTIAL_PAGE_MAX};
+    const size_t requested = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
+    struct credential_page page = {
+        .arena = &call->arena,
+        .list = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL_LIST__INIT,
+        .max = requested < CREDENTIAL_PAGE_MAX ? requested : CREDENTIAL_PAGE_MAX};
     if (!admin_api_has_directory(call))
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));

@@ -225,11 +225,11 @@ static bool audit_visit(const void *object, void *arg)
 static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListAuditRecordsRequest *ask = (const void *)request;
-    const size_t wished = ask->page_size ? ask->page_size : AUDIT_PAGE;
+    const size_t requested = ask->page_size ? ask->page_size : AUDIT_PAGE;
     struct audit_search s = {.ask = ask,
                              .arena = &call->arena,
                              .list = PRESENCED__ADMIN__V1__AUDIT_RECORD_LIST__INIT,
-                             .max = wished < AUDIT_PAGE_MAX ? wished : AUDIT_PAGE_MAX};
+                             .max = requested < AUDIT_PAGE_MAX ? requested : AUDIT_PAGE_MAX};
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token
                             : audit_name(ask->until_us, "", &call->arena);

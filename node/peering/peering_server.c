@@ -66,7 +66,7 @@ static void peering_joined(int rc, const Store__Result *result, void *arg)
         peering_reply_info(call);
 }
 
-/* Checked before proposing, so that strangers cannot write to the log. */
+/* Checked before proposing, so that unauthenticated clients cannot write to the log. */
 static bool peering_knows_token(const Store__PeeringRow *identity, const uint8_t *hash)
 {
     for (size_t i = 0; identity && i < identity->n_tokens; i++)

@@ -41,8 +41,8 @@ static int cli_apply_fail(const struct cli_apply *a, const struct cli_apply_step
 /* ---- The order -------------------------------------------------------------------------- */
 
 /* The longest chain of references from a kind. */
-static unsigned cli_apply_depth(const struct object_kind *kind, /* NOLINT(misc-no-recursion) */
-                                unsigned limit)
+/* NOLINTNEXTLINE(misc-no-recursion): limit bounds the depth */
+static unsigned cli_apply_depth(const struct object_kind *kind, unsigned limit)
 {
     unsigned depth = 0;
     for (size_t i = 0; kind && limit > 0 && i < kind->field_count; i++) {

@@ -140,7 +140,7 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
                row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION) {
         /* A request that is denied or withdrawn may have a row for one side only. */
         hub_link_reauthorize(w, user, contact);
-        /* NOLINTNEXTLINE(readability-suspicious-call-argument) */
+        /* NOLINTNEXTLINE(readability-suspicious-call-argument): the reverse direction */
         hub_link_reauthorize(w, contact, user);
     }
 }

@@ -229,6 +229,7 @@ void record_channel_close(struct record_channel *c, void (*closed)(void *arg), v
     c->closed = closed;
     c->closed_arg = arg;
     while (c->pings)
-        record_channel_ping_end(c->pings); /* NOLINT(clang-analyzer-unix.Malloc): unlinks it */
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): each is unlinked before it is freed */
+        record_channel_ping_end(c->pings);
     record_channel_ask_turn(c);
 }

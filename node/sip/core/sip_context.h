@@ -53,7 +53,7 @@ struct sip_context {
 /* Reads the settings again if they have changed. */
 void sip_context_refresh(struct sip_context *context);
 
-/* Who may send a request. */
+/* The senders that a route admits. */
 enum sip_context_admit {
     SIP_ADMIT_USER = 1,  /* an end user, by digest or TLS certificate */
     SIP_ADMIT_TRUNK = 2, /* a trusted peer, by ACL or TLS subject */

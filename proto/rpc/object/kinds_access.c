@@ -3,7 +3,7 @@
 
 #include "presenced/admin/v1/access.pb-c.h"
 
-/* NOLINTNEXTLINE(bugprone-macro-parentheses) */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): a designated initializer */
 #define CREDENTIAL .type = &presenced__admin__v1__admin_credential__descriptor
 
 const struct object_kind kinds_access_token = {.id = 140, .title = "API token", CREDENTIAL};

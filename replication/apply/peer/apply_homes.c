@@ -17,7 +17,7 @@ enum {
     HOMES_ENTRIES_MAX = 2000000, /* users, and rooms, of one peer */
 };
 
-/* ---- Who is home ------------------------------------------------------------------------ */
+/* ---- Home clusters ---------------------------------------------------------------------- */
 
 static bool homes_is_local(struct apply *a, struct span address)
 {
