@@ -62,6 +62,7 @@
  *                 'o' room\0 session:16                 RoomOccupantRow
  *                 'n' room\0 nick\0                     RoomNickRow
  *                 's' session:16                        RoomSessionRow
+ *                 'v' room\0                            RoomVcard
  *   probes        'r' name\0                            a register's value
  *                 'c' name\0                            u64: a counter's sum
  *                 'l' name\0                            u64: how many values a list has
@@ -129,6 +130,7 @@ enum keyspace_mention {
     KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks the named */
     KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row of the named */
     KEYSPACE_MENTION_ROOM = 'm',    /* user is a room, and the named a member or outcast */
+    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub service node that lists the named */
     KEYSPACE_MENTION_WORD = 'w', /* named: KEYSPACE_WORD, which no address holds, and a word */
     KEYSPACE_MENTION_POLICY = 'p', /* named: empty; user has had an archive policy, or a team */
     KEYSPACE_MENTION_TEAM = 't',   /* named: a team; user is in it */
@@ -192,6 +194,7 @@ enum keyspace_room {
     KEYSPACE_ROOM_OCCUPANT = 'o',
     KEYSPACE_ROOM_NICK = 'n',
     KEYSPACE_ROOM_SESSION = 's',
+    KEYSPACE_ROOM_VCARD = 'v',
 };
 /* The row of a room; the prefix of its other rows; room SPAN_NONE: of the rows of all rooms. */
 void keyspace_room(struct strbuf *key, uint32_t group, enum keyspace_room what,

@@ -58,6 +58,9 @@ struct frontend {
     void (*safe_moved)(void *arg, uint64_t safe);
     /* Flow control. false: stop reading, too many stanzas await commit; true: continue. */
     void (*window)(void *arg, bool is_open);
+    /* A durable request is no longer pending (input_order.h). index: its log entry, or 0 if it
+     * was refused before. May be NULL. */
+    void (*change_finished)(void *arg, uint64_t index);
     /* The user published to this PEP node (pep_notify.h). May be NULL. */
     void (*published)(void *arg, struct span node);
     /* The session has released this front end. Called once, unless the front end itself
