@@ -132,10 +132,17 @@ struct admin_hooks_restore {
     struct arena *arena;
     const char *user;
     struct span xml;
+    const struct statedb_view *view;
+    bool is_new;   /* the first command creates the user */
+    bool is_merge; /* leave out what the user already has */
+    bool is_dry_run;
     Store__Command **commands; /* output, in the arena */
     size_t command_count;
     const char **refused; /* output, in the arena: what cannot be imported, and why */
     size_t refused_count;
+    const char **warnings; /* output, in the arena */
+    size_t warning_count;
+    size_t skipped; /* output: items that a merge left out */
 };
 
 /* A check of a user's password, throttled by the peer's address. */

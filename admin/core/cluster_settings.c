@@ -132,6 +132,9 @@ static const struct settings_key keys[] = {
                  "1000000", "PBKDF2 iterations for newly set passwords."),
     SETTINGS_BOOL(struct cluster_settings, auth_plain, "auth.plain", "true",
                   "Whether SASL PLAIN is allowed (over TLS only)."),
+    SETTINGS_TEXT(struct cluster_settings, auth_scram_mechanisms, "auth.scram_mechanisms",
+                  "SCRAM-SHA-1 SCRAM-SHA-256 SCRAM-SHA-512",
+                  "The offered SCRAM mechanisms, each with its -PLUS variant, or none."),
     SETTINGS_U32(
         struct cluster_settings, auth_token_days, "auth.token_days", "30", "0", "365",
         "Days a FAST token (login without the password) stays valid; 0 disables tokens."),

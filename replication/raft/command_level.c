@@ -8,6 +8,9 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__command__descriptor, "object_change", 1},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__command__descriptor, "peer_change", 1},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "requester", 1},
+    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "original_us", 1},
+    {STORE__COMMAND__BODY_USER_PUT, &store__user_put__descriptor, "upgrade_of", 1},
+    {STORE__COMMAND__BODY_USER_IMPORT, &store__user_put__descriptor, "upgrade_of", 1},
 };
 
 const struct command_level_table command_level_rules = {

@@ -412,15 +412,17 @@ void apply_message_put(struct apply *a, const Store__MessagePut *c)
 {
     if (!apply_message_is_new(a, c))
         return;
-    if (c->past_of[0]) {
+    const char *refusal = c->past_of[0] ? NULL : apply_message_refusal(a, c);
+    const uint64_t now_us = a->stamp_us;
+    if (c->original_us && c->original_us < now_us && !refusal && !a->session)
+        a->stamp_us = c->original_us;
+    if (c->past_of[0])
         message_put_past(a, c);
-        return;
-    }
-    const char *refusal = apply_message_refusal(a, c);
-    if (refusal)
+    else if (refusal)
         apply_message_bounce(a, c, refusal);
     else
         apply_message_store(a, c);
+    a->stamp_us = now_us;
 }
 
 /* ---- Removal ---------------------------------------------------------------------------- */

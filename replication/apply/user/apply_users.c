@@ -109,6 +109,27 @@ static void directory_replace(struct apply *a, const Store__UserPut *c, Store__U
     directory_revoke(a, c->user, row);
 }
 
+/* The password stays the same, so sessions and tokens do too. */
+static void directory_add_verifiers(struct apply *a, const Store__UserPut *c,
+                                    Store__UserRow *row)
+{
+    Store__Verifier **all =
+        arena_zeroed(a->arena, (row->n_verifiers + c->n_verifiers + 1) * sizeof(void *));
+    size_t count = 0;
+    unsigned kinds = 0;
+
+    for (size_t i = 0; i < row->n_verifiers + c->n_verifiers; i++) {
+        const bool is_stored = i < row->n_verifiers;
+        Store__Verifier *v = is_stored ? row->verifiers[i] : c->verifiers[i - row->n_verifiers];
+        if (is_stored || !(kinds & 1U << v->kind))
+            all[count++] = v;
+        kinds |= 1U << v->kind;
+    }
+    row->verifiers = all;
+    row->n_verifiers = count;
+    apply_user_put(a, span_text(c->user), row);
+}
+
 static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPut *c)
 {
     const struct span user = span_text(c->user);
@@ -129,9 +150,13 @@ static Store__Result__Outcome directory_put(struct apply *a, const Store__UserPu
         }
         directory_create(a, c);
     } else {
-        if (!row)
+        if (!row ||
+            (c->upgrade_of && (c->upgrade_of != row->credentials_index || !row->n_verifiers)))
             return STORE__RESULT__OUTCOME__NOT_FOUND;
-        directory_replace(a, c, row);
+        if (c->upgrade_of)
+            directory_add_verifiers(a, c, row);
+        else
+            directory_replace(a, c, row);
     }
     apply_homes_user_changed(a, user);
     return STORE__RESULT__OUTCOME__DONE;
