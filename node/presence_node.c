@@ -41,6 +41,7 @@ enum {
     NODE_POOL_QUEUE_MAX = 65536, /* sign-ins with PLAIN that wait for a thread */
     NODE_STOP_MS = 20000,        /* for an orderly stop; then the process just ends */
     NODE_LEADERLESS_MS = 3000, /* of it, for a leader that takes the farewells; two elections */
+    NODE_QUORUM_WAIT_MS = 4000, /* at the start, before serving from local state */
     NODE_DEBUG_MS = 600000,    /* of debug level after USR1 */
 };
 
@@ -75,7 +76,21 @@ static void node_crew_opened(int rc, const char *why, void *arg)
              LOG_MS("after", loop_now_ms(node->main) - node->started_ms));
 }
 
-/* Serves as soon as the replica takes proposals and the cluster has a domain. */
+/* Whether the node has waited long enough for a quorum, and its state shows it as a member. */
+static bool node_may_serve_alone(const struct presence_node *node,
+                                 const struct replica_status *status)
+{
+    Store__NodeRow *self = NULL;
+    if (status->leader_id != 0 || monoclock_ms() - node->started_ms < NODE_QUORUM_WAIT_MS ||
+        read_node(replica_view(node->replica), status->node_id, &self) != 1)
+        return false;
+    const bool is_member = !self->is_removed && self->epoch > 0;
+    store__node_row__free_unpacked(self, NULL);
+    return is_member;
+}
+
+/* Serves as soon as the cluster has a domain and the replica takes proposals, or has waited for
+ * a quorum in vain. */
 static void node_try_serving(void *arg)
 {
     struct presence_node *node = arg;
@@ -84,7 +99,8 @@ static void node_try_serving(void *arg)
 
     node_notify(node);
     replica_status(node->replica, &status);
-    if (node_phase_of(node) != NODE_WAITING || !status.is_ready)
+    if (node_phase_of(node) != NODE_WAITING ||
+        !(status.is_ready || node_may_serve_alone(node, &status)))
         return;
     const int found = read_cluster(replica_view(node->replica), &cluster);
     if (found <= 0 && node->is_waiting_told)
@@ -104,14 +120,26 @@ static void node_try_serving(void *arg)
     }
     atomic_cell_set(&node->phase, NODE_OPENING);
     web_server_set_available(node->web);
-    const int rc = worker_set_open(node->crew, cluster->domain);
+    if (!status.is_ready)
+        log_warn("node: no quorum, serving from local state",
+                 LOG_U64("applied", status.applied_index), LOG_U64("log", status.last_index));
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const int rc = worker_set_open(node->crew, cluster->domain, &why);
     store__cluster_row__free_unpacked(cluster, NULL);
     for (unsigned i = 0; i < worker_set_worker_count(node->crew); i++)
         node_monitor_add_loop(node->watch, worker_set_loop(node->crew, i));
     if (rc < 0) {
-        log_error("node: cannot start its workers", LOG_RC(rc));
+        log_error("node: cannot start its workers", LOG_STR("why", strbuf_span(&why).ptr), LOG_RC(rc));
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
     }
+}
+
+static void node_quorum_overdue(struct wheel_timer *timer, void *arg)
+{
+    struct presence_node *node = arg;
+    node_try_serving(node);
+    if (node_phase_of(node) == NODE_WAITING)
+        wheel_set(loop_wheel(node->main), timer, loop_now_ms(node->main) + NODE_QUORUM_WAIT_MS / 8);
 }
 
 /* ---- What others tell the node ----------------------------------------------------------- */
@@ -214,6 +242,7 @@ static void node_replica_closed(void *arg)
         return; /* it was closed before its turn: node_farewell_overdue() */
     wheel_cancel(loop_wheel(node->main), &node->stop_deadline);
     wheel_cancel(loop_wheel(node->main), &node->debug_end);
+    wheel_cancel(loop_wheel(node->main), &node->quorum_wait);
     node_monitor_close(node->watch);
     node->watch = NULL;
     loop_stop(node->main);
@@ -515,6 +544,7 @@ int presence_node_run(const struct node_config *config, const char *version)
     node.session_teardown_end =
         (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};
+    node.quorum_wait = (struct wheel_timer){.expired = node_quorum_overdue, .arg = &node};
     log_set_node(config->name);
     node_report_configure_log(config, NULL);
 
@@ -524,7 +554,7 @@ int presence_node_run(const struct node_config *config, const char *version)
         node.exit = node_exit_of(rc);
     } else {
         log_info("node: started", LOG_STR("version", version));
-        node_try_serving(&node);
+        node_quorum_overdue(&node.quorum_wait, &node);
         loop_run(node.main);
         log_info("node: stopped");
     }

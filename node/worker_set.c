@@ -23,6 +23,9 @@
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "replication/replica.h"
+#include "node/im/spool/spool.h"
+#include "node/im/spool/spool_backlog.h"
+#include "replication/read/read.h"
 
 enum { WORKER_SET_MAILBOX_MAX = 65536 }; /* messages of a worker: a storm of presence fits */
 
@@ -34,6 +37,7 @@ struct worker_set {
     struct register_limit newcomers;
     struct upload_config uploads;
     struct im *im;
+    struct spool *spool;
     struct bosh_hall *hall;
     unsigned count, opened_count, closed_count;
     struct loop *loops[WORKER_SET_WORKERS_MAX];
@@ -81,6 +85,8 @@ static void worker_set_worker_reported(void *arg)
     struct worker_set *crew = report->crew;
 
     crew->opened_count++;
+    if (crew->opened_count == crew->count)
+        spool_replay(crew->spool, spool_backlog_post, crew->im);
     if (report->rc < 0 || crew->opened_count == crew->count)
         crew->config.opened(report->rc, report->why, crew->config.arg);
     free(report);
@@ -98,8 +104,10 @@ static void worker_set_worker_opened(struct worker *worker, int rc, const char *
 static void worker_set_counted_out(void *arg)
 {
     struct worker_set *crew = arg;
-    if (++crew->closed_count == crew->count)
-        crew->config.closed(crew->config.arg);
+    if (++crew->closed_count < crew->count)
+        return;
+    spool_halt(crew->spool);
+    crew->config.closed(crew->config.arg);
 }
 
 static void worker_set_worker_closed(struct worker *worker, void *arg)
@@ -127,6 +135,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         .shows_offline_phone = settings.shows_offline_phone,
         .blocked_max = settings.block_max,
         .inbox_max = settings.inbox_max,
+        .spool_size_max = settings.spool_size_max,
         .item_nodes_max = settings.item_nodes_max,
         .items_max = settings.items_max,
         .items_size_max = settings.items_size_max,
@@ -228,15 +237,30 @@ static void worker_set_listen(const struct worker_set *crew)
         cluster_set_live(crew->config.cluster, &live);
 }
 
-int worker_set_open(struct worker_set *crew, const char *domain)
+/* The epoch that the node will ask for when there is a quorum, as in livelink_life(). */
+static uint64_t worker_set_next_epoch(const struct worker_set *crew, uint64_t node_id)
 {
+    Store__NodeRow *row = NULL;
+    (void)read_node(replica_view(crew->config.replica), node_id, &row);
+    const uint64_t epoch = (row ? row->epoch : 0) + 1;
+    store__node_row__free_unpacked(row, NULL);
+    return epoch;
+}
+
+int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *why)
+{
+    int rc = spool_open(crew->config.node->data_dir, crew->config.replica, &crew->spool, why);
+    if (rc < 0)
+        return rc;
     struct replica_status status;
     replica_status(crew->config.replica, &status);
     crew->domain = mem_text(domain, strlen(domain));
     const struct im_config im = {.replica = crew->config.replica,
+                                 .spool = crew->spool,
                                  .domain = crew->domain,
                                  .node_id = status.node_id,
-                                 .node_epoch = status.epoch,
+                                 .node_epoch = status.epoch ? status.epoch : worker_set_next_epoch(crew, status.node_id),
+                                 .is_epoch_assumed = status.epoch == 0,
                                  .loops = crew->loops,
                                  .worker_count = crew->count,
                                  .load_settings = worker_set_load_settings,
@@ -252,7 +276,7 @@ int worker_set_open(struct worker_set *crew, const char *domain)
         .replica = crew->config.replica,
         .desk = crew->config.cluster ? cluster_files(crew->config.cluster) : NULL};
     crew->hall = bosh_hall_new(crew->loops, crew->count);
-    int rc = im_new(&im, &crew->im);
+    rc = im_new(&im, &crew->im);
     for (unsigned i = 0; i < crew->count && rc == 0; i++)
         rc = worker_set_start_worker(crew, i);
     if (rc == 0)
@@ -273,8 +297,10 @@ void worker_set_close(struct worker_set *crew)
             crew->closed_count++;
         has_worker |= crew->workers[i] != NULL;
     }
-    if (!has_worker)
-        crew->config.closed(crew->config.arg);
+    if (has_worker)
+        return;
+    spool_halt(crew->spool);
+    crew->config.closed(crew->config.arg);
 }
 
 void worker_set_free(struct worker_set *crew)
@@ -286,6 +312,7 @@ void worker_set_free(struct worker_set *crew)
         if (crew->workers[i])
             loop_join(crew->loops[i]);
     }
+    spool_free(crew->spool);
     im_lifecycle_free(crew->im);
     for (unsigned i = 0; i < crew->count; i++) {
         worker_free(crew->workers[i]);

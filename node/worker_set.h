@@ -19,6 +19,7 @@ struct loop;
 struct node_config;
 struct pool;
 struct replica;
+struct strbuf;
 struct tlsctx;
 
 enum { WORKER_SET_WORKERS_MAX = 64 };
@@ -43,7 +44,7 @@ int worker_set_new(const struct worker_set_config *config, struct worker_set **r
 
 /* Starts the workers for a domain (copied). Returns 0, and opened() follows; or a negative
  * error, and the caller must still close what was started. */
-int worker_set_open(struct worker_set *crew, const char *domain);
+int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *why);
 
 /* Ends all sessions and connections. closed() follows, at once if nothing was started. */
 void worker_set_close(struct worker_set *crew);

@@ -544,6 +544,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .is_leader = atomic_cell_get(&s->is_leader),
         .is_ready = atomic_cell_get(&s->is_ready),
         .is_failed = atomic_cell_get(&s->is_failed),
+        .is_needed = atomic_cell_get(&s->is_needed),
         .node_id = r->config.node_id,
         .epoch = atomic_cell_get(&s->epoch),
         .leader_id = atomic_cell_get(&s->leader_id),

@@ -178,6 +178,7 @@ struct replica_status {
     bool is_leader;
     bool is_ready; /* this node is up, and there is a leader: proposals get into the log */
     bool is_failed;
+    bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */
     uint64_t commit_index, applied_index;

@@ -65,9 +65,13 @@ void replicator_ask_turn(struct replicator *r)
 static void share(struct replicator *r)
 {
     struct replicator_shared *s = r->shared;
+    const struct membership *all = consensus_membership(r->consensus);
+    const struct membership_member *self = membership_find(all, r->config->node_id);
     atomic_cell_set(&s->is_leader, consensus_role(r->consensus) == CONSENSUS_LEADER);
     atomic_cell_set(&s->is_ready,
                     r->is_up && !r->is_failed && consensus_leader(r->consensus) != 0);
+    atomic_cell_set(&s->is_needed,
+                    self && self->role == MEMBERSHIP_VOTER && membership_voter_count(all) <= 2);
     atomic_cell_set(&s->epoch, r->own.epoch);
     atomic_cell_set(&s->leader_id, consensus_leader(r->consensus));
     atomic_cell_set(&s->term, consensus_term(r->consensus));

@@ -71,6 +71,8 @@ static const struct settings_key keys[] = {
                  "Maximum blocked addresses per user."),
     SETTINGS_U32(struct cluster_settings, inbox_max, "inbox.max", "10000", "1", "1000000",
                  "Maximum undelivered messages per user."),
+    SETTINGS_SIZE(struct cluster_settings, spool_size_max, "spool.size_max", "256MiB", "64KiB",
+                  "4GiB", "Size of each node's spool for messages accepted without a quorum."),
     SETTINGS_DURATION(
         struct cluster_settings, unreached_ms, "inbox.unreached_after", "10s", "1s", "10m",
         "Time after which a message that no client has acknowledged counts as unreached."),

@@ -75,6 +75,7 @@ struct cluster_settings {
     uint64_t admin_session_ms, audit_retention_ms;
     uint32_t block_max;                         /* blocked JIDs per user */
     uint32_t inbox_max;                         /* waiting messages per user */
+    uint64_t spool_size_max;                    /* bytes per node */
     uint64_t unreached_ms;                      /* delay before a message counts as unreached */
     uint32_t item_nodes_max;                    /* PEP nodes per user */
     uint32_t items_max;                         /* items per PEP node */

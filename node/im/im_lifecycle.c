@@ -83,6 +83,7 @@ static void im_worker_closed(struct message *m, void *owner)
     live_send_done(&w->outlet);
     live_receive_done(&w->inlet);
     trace_done(w);
+    spool_backlog_done(&w->backlog);
     free(w->outboxes);
     w->outboxes = NULL;
     w->closed(w->closed_arg);

@@ -30,6 +30,7 @@
 #include "replication/raft/command_level.h"
 #include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
+#include "replication/apply/chat/apply_spool.h"
 
 /* Sequences of one proposer whose results may be kept at once; the window of a proposer
  * that names an older one is moved up. Far above what a replica keeps in flight. */
@@ -357,7 +358,9 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         applier_dispatch_session(a, c);
         return;
     case STORE__COMMAND__BODY_MESSAGE_PUT:
-        if (c->message_put->room[0])
+        if (c->message_put->spooled)
+            apply_spool_put(a, c->message_put);
+        else if (c->message_put->room[0])
             apply_groupchat_put(a, c->message_put);
         else
             apply_message_put(a, c->message_put);
@@ -449,6 +452,8 @@ int applier_apply(struct statedb_batch *batch, uint64_t index,
             apply_outcome(&a, STORE__RESULT__OUTCOME__MALFORMED);
         else if (apply_session_origin(&a, applier_origin(command)))
             applier_dispatch(&a, command);
+        if (a.session && command && command->body_case != STORE__COMMAND__BODY_MESSAGE_PUT)
+            apply_session_note_refusal(&a);
         apply_counters_write(&a);
         applier_keep_result(&a, header);
     }

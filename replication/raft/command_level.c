@@ -11,6 +11,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "original_us", 1},
     {STORE__COMMAND__BODY_USER_PUT, &store__user_put__descriptor, "upgrade_of", 1},
     {STORE__COMMAND__BODY_USER_IMPORT, &store__user_put__descriptor, "upgrade_of", 1},
+    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "spooled", 1},
 };
 
 const struct command_level_table command_level_rules = {

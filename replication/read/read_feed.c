@@ -134,7 +134,7 @@ static int feed_derive(struct feed_merge *m, uint64_t index, const Store__Messag
     const struct span from = feed_bare(message->from), to = feed_bare(message->to);
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
-    if (message->is_past)
+    if (message->is_past || message->is_delivered)
         return 0;
 
     row.kind =

@@ -89,6 +89,12 @@ void keyspace_node(struct strbuf *key, uint32_t group, uint64_t node_id)
     strbuf_add_u64be(key, node_id);
 }
 
+void keyspace_spool(struct strbuf *key, uint32_t group, uint64_t node_id)
+{
+    keyspace_cluster(key, group, 's');
+    strbuf_add_u64be(key, node_id);
+}
+
 void keyspace_redundancy(struct strbuf *key, uint32_t group, struct span name)
 {
     keyspace_cluster(key, group, 'g');

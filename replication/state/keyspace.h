@@ -16,6 +16,7 @@
  *                                                        origin_ids below it are trimmed
  *                 't'                                    u64: messages up to it have left
  *                                                        every archive
+ *                 's' node:u64                           u64: last committed spool sequence
  *                 'k'                                    TicketKeyRow
  *                 'i' iterations:u64                     u64: users whose password has so many
  *                 'm' kind:u64                           AnnouncementRow
@@ -144,6 +145,7 @@ void keyspace_announcement(struct strbuf *key, uint32_t group, uint64_t kind);
 /* The prefix of the rows of all words that begin like this; with a NUL: of this word. */
 void keyspace_word(struct strbuf *key, uint32_t group, struct span word);
 void keyspace_node(struct strbuf *key, uint32_t group, uint64_t node_id);
+void keyspace_spool(struct strbuf *key, uint32_t group, uint64_t node_id);
 void keyspace_redundancy(struct strbuf *key, uint32_t group, struct span name);
 void keyspace_team(struct strbuf *key, uint32_t group, struct span name);
 void keyspace_node_event(struct strbuf *key, uint32_t group, uint64_t index, uint64_t node_id);

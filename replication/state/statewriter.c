@@ -14,6 +14,7 @@
 /* Of the writing thread: it must not hold up what people wait for, where all share a core, nor
  * starve when that core is full. */
 enum { WRITER_STANDBACK = 4 };
+enum { WRITER_BUSY_LOOKS = 10 }; /* between two flushes under load, at most */
 
 struct statewriter {
     struct loop *loop; /* the writing thread */
@@ -23,6 +24,7 @@ struct statewriter {
     statewriter_written_fn written;
     struct wheel_timer look;
     struct idle_release quiet;
+    unsigned look_count;
     struct statewriter_job *job; /* under way */
 };
 
@@ -143,10 +145,14 @@ void statewriter_flush(struct statewriter *w)
 static void quiet_looked(struct wheel_timer *timer, void *arg)
 {
     struct statewriter *w = arg;
-    const enum idle_release_action action =
-        idle_release_step(&w->quiet, statedb_get_applied(w->statedb)->index);
+    const uint64_t applied = statedb_get_applied(w->statedb)->index;
+    /* A node that restarts without a quorum serves from what was flushed, because only a leader
+     * can tell it which entries of its log are committed. */
+    const bool is_due = applied - w->quiet.seen <= IDLE_RELEASE_ENTRIES_MAX ||
+                        ++w->look_count % WRITER_BUSY_LOOKS == 0;
+    const enum idle_release_action action = idle_release_step(&w->quiet, applied);
     wheel_set(loop_wheel(w->home), timer, loop_now_ms(w->home) + IDLE_RELEASE_LOOK_MS);
-    if (action == IDLE_RELEASE_FLUSH)
+    if (action == IDLE_RELEASE_FLUSH || (is_due && action != IDLE_RELEASE_COOL))
         statewriter_flush(w);
     if (action != IDLE_RELEASE_COOL || w->job)
         return;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The thread that writes state flushes, one at a time, in the background. When the store is
+/* The thread that writes state flushes, one at a time, in the background: within two
+ * seconds of the last entry, and every ten seconds under load. When the store is
  * idle (idle_release.h) it flushes the rest and releases the caches of both databases and free
  * heap memory.
  *

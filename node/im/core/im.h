@@ -23,6 +23,7 @@ struct im;
 struct im_worker;
 struct loop;
 struct replica;
+struct spool;
 struct statedb_view;
 
 struct im_settings {
@@ -35,6 +36,7 @@ struct im_settings {
     bool shows_offline_phone;   /* show the phones of users who are signed out: false */
     uint32_t blocked_max;       /* items per user: 1,000 */
     uint32_t inbox_max;         /* waiting messages per user: 10,000 */
+    uint64_t spool_size_max;    /* bytes, see spool.h: 256 MiB */
     uint32_t item_nodes_max;    /* PEP nodes per user: 256 */
     uint32_t items_max;         /* items per PEP node: 1,000 */
     uint64_t items_size_max;    /* published bytes per user: 16 MiB */
@@ -59,8 +61,10 @@ void im_settings_init(struct im_settings *ret_settings);
 
 struct im_config {
     struct replica *replica; /* borrowed, outlives the core */
+    struct spool *spool;     /* borrowed; NULL: messages wait in memory without a quorum */
     const char *domain;      /* the default domain */
     uint64_t node_id, node_epoch;
+    bool is_epoch_assumed; /* the node started without a quorum, so the log has no epoch yet */
     struct loop *const *loops; /* one per worker; borrowed until im_lifecycle_free() */
     unsigned worker_count;
     /* Fills in the current settings; called on each worker when it opens and whenever a

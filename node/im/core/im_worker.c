@@ -73,6 +73,8 @@ void im_worker_load_nodes(struct im_worker *w)
     if (config->post)
         (void)read_node_table(im_view(w->im), im_worker_look_at_node, &nodes);
     w->is_alone = !nodes.has_other;
+    uint32_t level = 0;
+    w->has_spool = config->spool && read_node_level(im_view(w->im), &level) == 0 && level >= 1;
     drain_follow(&w->drain, nodes.is_sent_away && nodes.has_refuge);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);

@@ -26,6 +26,7 @@
 #include "node/im/sync/feed.h"
 #include "node/im/sync/live_receive.h"
 #include "node/im/sync/live_send.h"
+#include "node/im/spool/spool_backlog.h"
 
 struct hub_link;
 struct metric;
@@ -58,6 +59,7 @@ struct im_worker {
     struct progress progress;
     struct orphans orphans;
     struct degraded_mode outage;
+    struct spool_backlog backlog;
     struct drain drain;
     struct live_send outlet;
     struct live_receive inlet;
@@ -78,6 +80,7 @@ struct im_worker {
     struct presentity_queue presentities;
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_slim_asked;
+    bool has_spool; /* all nodes can apply spooled messages */
     bool is_alone; /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
@@ -89,7 +92,7 @@ void im_worker_settled(struct im_worker *w);
 /* Schedules user_slim() for the end of the loop iteration. */
 void im_worker_slim_later(struct im_worker *w);
 void im_worker_load_settings(struct im_worker *w);
-void im_worker_load_nodes(struct im_worker *w); /* updates is_alone and drain */
+void im_worker_load_nodes(struct im_worker *w); /* updates is_alone, has_spool and drain */
 uint64_t im_worker_now_ms(const struct im_worker *w);
 
 /* The process-wide gauge, and a change to this worker's share of it. */

@@ -207,6 +207,8 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
     m.wrap = (uint32_t)wrap;
     m.former_n = p->former_n;
     m.bound_index = p->bound_index;
+    m.spool_node = p->spool_node;
+    m.spool_sequence = p->spool_sequence;
     m.stanza = &stanza.message;
     Live__Note note = LIVE__NOTE__INIT;
     note.after_index = after_index;

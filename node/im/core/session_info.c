@@ -19,7 +19,7 @@ uint64_t session_info_safe(const struct session *s)
     uint64_t safe = s->inbound.safe;
     if (!s->worker->is_alone && s->safe_applied < safe)
         safe = s->safe_applied;
-    return inbound_seq_safe_h(&s->inbound, safe);
+    return inbound_seq_safe_h(&s->inbound, safe > s->safe_local ? safe : s->safe_local);
 }
 
 uint32_t session_info_resume_window_ms(const struct session *s)

@@ -40,6 +40,8 @@ struct session {
     struct pending_op *works, *works_tail; /* pending operations, ordered by n */
     struct order_barrier_log said;
     uint64_t safe_told;
+    uint64_t safe_local;     /* acknowledged without a quorum (degraded_send.h) */
+    uint64_t spool_sequence; /* of its last spooled message */
     /* advertised resume window; a shorter setting does not reduce it */
     uint32_t window_told_ms;
     struct fanout_limit reach;
@@ -68,7 +70,8 @@ struct session {
     unsigned claim_count; /* claims in flight; not freed until they finish */
 
     bool is_window_closed;
-    bool is_pumping;
+    bool is_pumping, is_diverting;
+    bool may_resend; /* its user failed to resume a session just before it was bound */
     bool is_in_progress; /* in the worker's list */
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */

@@ -12,6 +12,8 @@
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "node/im/spool/spool_send.h"
+#include "base/sys/entropy.h"
 
 /* It runs on the recipient's worker, which knows whether the recipient is online. */
 struct hub_send_call {
@@ -79,6 +81,27 @@ static void hub_send_propose(struct hub_send_call *c, struct im_worker *w)
         w->pending++;
 }
 
+static void hub_send_spooled(void *arg, const char *refusal, uint64_t sequence)
+{
+    struct hub_send_call *c = arg;
+    (void)sequence;
+    hub_send_finish(c, refusal ? ERR_FULL : hub_send_outcome(c->call.link->worker, c->packet),
+                    NULL);
+}
+
+static void hub_send_spool(struct hub_send_call *c, struct im_worker *w)
+{
+    const char *refusal = spool_send_refusal(w, c->packet);
+    struct packet identified = *c->packet;
+    if (refusal) {
+        hub_send_finish(c, ERR_DENIED, refusal);
+        return;
+    }
+    entropy_fill(identified.sender_id, sizeof(identified.sender_id));
+    identified.n = 1;
+    spool_send_message(w, &identified, (struct spool_send_options){0}, hub_send_spooled, c);
+}
+
 static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
 {
     const struct packet *p = c->packet;
@@ -104,6 +127,8 @@ static void hub_send_run(struct hub_link_call *call)
         hub_send_finish(c, ERR_DENIED, "forbidden");
     else if (c->packet && c->packet->class == PACKET_PASS)
         hub_send_transient(c, w);
+    else if (c->packet && spool_send_is_required(w))
+        hub_send_spool(c, w);
     else
         hub_send_propose(c, w);
 }

@@ -14,7 +14,7 @@ enum { HUB_SEND_DELIVERED = 0, HUB_SEND_STORED = 1 /* the recipient is offline o
 
 /* rc is one of the above, or:
  *   ERR_DENIED   refused; `reason` is one of frontend.h
- *   ERR_FULL     no quorum, no space or overload; nothing was changed
+ *   ERR_FULL     no space, overload, or a subscription without a quorum; nothing was changed
  *   ERR_UNKNOWN  it may or may not take effect
  *   ERR_CLOSED   the same, because the hub closes */
 typedef void (*hub_send_done_fn)(void *arg, int rc, const char *reason);

@@ -8,6 +8,7 @@
 #include "node/im/message/degraded_send.h"
 #include "node/im/stream/session_input.h"
 #include "replication/replica.h"
+#include "node/im/spool/spool.h"
 
 /* Those too that have ended since: what they sent still counts. */
 static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct session *s))
@@ -27,6 +28,21 @@ static void degraded_mode_go_on(struct session *s)
     session_input_moved(s);
 }
 
+static void degraded_mode_forget_resumes(struct degraded_mode *o)
+{
+    hashmap_done(&o->failed_resumes);
+    o->failed_resumes = (struct hashmap){0};
+}
+
+static void degraded_mode_trim(struct degraded_mode *o, uint64_t now_ms)
+{
+    struct im_worker *w = o->worker;
+    if (w->im->config.spool)
+        spool_backlog_trim(&w->backlog, spool_committed(w->im->config.spool));
+    if (now_ms - o->failed_resume_ms > DEGRADED_MODE_REBIND_MS)
+        degraded_mode_forget_resumes(o);
+}
+
 static void degraded_mode_look(struct wheel_timer *t, void *arg)
 {
     struct degraded_mode *o = arg;
@@ -35,10 +51,13 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     struct replica_status status;
     replica_status(im_replica(w->im), &status);
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
+    degraded_mode_trim(o, now_ms);
     if (status.leader_id != 0) {
         const bool is_over = o->is_on || o->has_stalled;
+        if (o->is_on && w->index == 0)
+            log_info("im: quorum restored, degraded mode ends");
         o->since_ms = 0;
-        o->is_on = o->has_stalled = false;
+        o->is_on = o->is_total = o->is_lasting = o->has_stalled = false;
         if (is_over)
             degraded_mode_each_session(w, degraded_mode_go_on);
         return;
@@ -47,6 +66,8 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
         o->since_ms = now_ms;
     if (now_ms - o->since_ms >= DEGRADED_MODE_PATIENCE_MS)
         degraded_mode_begin(o);
+    o->is_total = o->is_on && status.is_needed;
+    o->is_lasting = o->is_total || now_ms - o->since_ms >= DEGRADED_MODE_LASTING_MS;
     if (o->is_on)
         degraded_mode_each_session(w, degraded_send_session);
 }
@@ -54,7 +75,8 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
 void degraded_mode_begin(struct degraded_mode *o)
 {
     if (!o->is_on && o->worker->index == 0)
-        log_warn("im: no leader, degraded mode: messages are relayed but not stored");
+        log_warn("im: no quorum, degraded mode begins",
+ LOG_STR("messages", o->worker->has_spool ? "spooled" : "held in memory"));
     o->is_on = true;
 }
 
@@ -63,15 +85,33 @@ void degraded_mode_stalled(struct degraded_mode *o)
     o->has_stalled = true;
 }
 
+void degraded_mode_resume_failed(struct degraded_mode *o, struct span user)
+{
+    if (o->worker->is_closing)
+        return;
+    hashmap_set(&o->failed_resumes, user, o);
+    o->failed_resume_ms = im_worker_now_ms(o->worker);
+}
+
+bool degraded_mode_may_resend(const struct degraded_mode *o, struct span user)
+{
+    return hashmap_find(&o->failed_resumes, user) != NULL;
+}
+
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
 {
+    struct replica_status status;
+    replica_status(im_replica(w->im), &status);
     o->worker = w;
+    if (status.epoch == 0 && status.leader_id == 0) /* the node has started without a quorum */
+        degraded_mode_begin(o);
     o->timer = (struct wheel_timer){.expired = degraded_mode_look, .arg = o};
     wheel_set(loop_wheel(w->loop), &o->timer, im_worker_now_ms(w) + DEGRADED_MODE_LOOK_MS);
 }
 
 void degraded_mode_close(struct degraded_mode *o)
 {
+    degraded_mode_forget_resumes(o);
     if (o->worker)
         wheel_cancel(loop_wheel(o->worker->loop), &o->timer);
 }

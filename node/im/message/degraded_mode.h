@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Degraded mode: a worker's behaviour while there is no leader. Messages wait for a leader and
- * are sent as early copies meanwhile (early_delivery.h). Other durable requests are refused.
+/* Degraded mode: a worker's behaviour without a quorum. One-to-one messages go to the spool
+ * (spool.h) and are sent as early copies (early_delivery.h). Other durable requests are refused.
  * Presence is unaffected.
+ *
+ * The spool needs command level 1. Until all nodes have it, messages wait in their session
+ * instead.
  *
  * Threads: the owning worker. */
 #pragma once
@@ -10,25 +13,39 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
 
 struct im_worker;
 
 enum {
     DEGRADED_MODE_LOOK_MS = 250,
     DEGRADED_MODE_PATIENCE_MS = 2000, /* so that an election does not count as an outage */
+    DEGRADED_MODE_LASTING_MS = 15000, /* by then a client would have found a quorum elsewhere */
+    DEGRADED_MODE_REBIND_MS = 60000,  /* from a failed resumption to the client's new login */
 };
 
 struct degraded_mode {
     struct im_worker *worker;
     struct wheel_timer timer;
-    uint64_t since_ms; /* when the leader was lost; 0: there is one */
+    uint64_t since_ms;             /* when the quorum was lost; 0: there is one */
+    struct hashmap failed_resumes; /* set of bare JIDs */
+    uint64_t failed_resume_ms;     /* the last addition to it */
     bool is_on;
-    bool has_stalled; /* sessions are waiting for space in the log */
+    bool is_total;    /* it is on, and the other nodes cannot have a quorum either */
+    bool is_lasting;  /* it is total, or has lasted long: stop waiting for the log */
+    bool has_stalled; /* sessions are waiting for something that does not notify them */
 };
 
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w);
 void degraded_mode_close(struct degraded_mode *o);
 
-/* The log refused a message for lack of a leader, or of space. It is retried later. */
+/* The log refused a message for lack of a leader. */
 void degraded_mode_begin(struct degraded_mode *o);
+/* A session cannot continue now. All sessions try again at the next check. */
 void degraded_mode_stalled(struct degraded_mode *o);
+
+/* A resumption failed without telling the client what had arrived, so its next session may
+ * start by resending messages. */
+void degraded_mode_resume_failed(struct degraded_mode *o, struct span user);
+bool degraded_mode_may_resend(const struct degraded_mode *o, struct span user);

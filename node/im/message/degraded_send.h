@@ -1,16 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sending in degraded mode (degraded_mode.h). Without a leader nothing can be stored, so a
- * session's messages are sent as early copies and its other durable requests are refused.
+/* A session's durable stanzas in degraded mode (degraded_mode.h), and while the spool empties
+ * afterwards: messages go to the spool, and the others are refused.
  *
  * Threads: the user's worker. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
+struct pending_op;
 struct sendmarks_mark;
 struct session;
 
-/* Called periodically, because a recipient that was offline may now accept a copy. */
+enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* after a login, in which a client resends */
+
+/* Spools and refuses whatever cannot go to the log now. Does nothing in normal operation. */
+void degraded_send_divert(struct session *s);
+/* Whether a message must wait until the session's spooled messages are committed. */
+bool degraded_send_holds(const struct pending_op *work);
+/* Whether the session's count may be acknowledged before the log has it, because no other node
+ * can resume the session with a lower one. */
+bool degraded_send_is_acknowledged(const struct session *s);
+
+/* Called periodically in degraded mode. */
 void degraded_send_session(struct session *s);
-/* Records that a recipient session was sent the early copy of stanza n. */
+/* Without a spool: records that a recipient session was sent the early copy of stanza n. */
 void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_mark *by);

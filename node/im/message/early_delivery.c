@@ -14,6 +14,7 @@
 #include "node/im/sync/feed.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "replication/read/read_spool.h"
 
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
@@ -61,7 +62,11 @@ static bool early_delivery_has_stanza(const struct im_worker *w, const struct pa
 
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
 {
-    return early_delivery_has_stanza(w, p, p->n);
+    uint64_t committed = 0;
+    if (p->spool_sequence == 0)
+        return early_delivery_has_stanza(w, p, p->n);
+    (void)read_spool_committed(im_view(w->im), p->spool_node, &committed);
+    return p->spool_sequence <= committed;
 }
 
 /* The one before it was shown, as a copy or as the message itself: else it waits for that. */
@@ -103,6 +108,8 @@ void early_delivery_written(struct session *s, const struct outbound_queue_item 
         return;
     copy->seq = item->seq;
     early_delivery_mark(s, copy);
+    if (item->packet->spool_sequence)
+        return;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_TAKEN);
     actor_msg_add_user(n, im_bare(item->packet->from));
     memcpy(n->sender_id, copy->identity.sender_id, PACKET_SENDER_SIZE);
@@ -135,6 +142,9 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
     if (!copy)
         return;
     copy->is_confirmed = true;
+    if (item->packet->spool_sequence && !copy->row)
+        spool_backlog_confirm(s->worker, s->live.bare, item->packet->spool_node,
+                              item->packet->spool_sequence);
     if (copy->row)
         early_delivery_settle(s, copy, copy->row);
 }

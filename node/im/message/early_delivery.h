@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Early copies: message delivery without a leader, when nothing can be stored. The recipient
- * gets an early copy, but the message is not acknowledged to the sender. It is stored once
- * there is a leader again, and a client that had the copy gets no duplicate.
+ * gets an early copy. The message is stored once there is a leader again, and a client that had
+ * the copy gets no duplicate.
  *
- * A copy is identified by the sender's session and stanza number n. The sender learns which
- * sessions were sent it under which sequence number, and the stored message records that. An
- * acknowledgement of that number then counts even if the client has moved to another node.
+ * A copy is identified by the sender's session and stanza number n. The spool learns which of its
+ * messages were confirmed (spool_backlog.h). Without a spool, the sender learns which sessions
+ * were sent the copy under which sequence number, and the stored message records that.
  *
  * Threads: the given session's worker. */
 #pragma once

@@ -283,6 +283,7 @@ void availability_receive(struct session *s)
     live_send_tell(s, 0, NULL);
     if (!s->is_resuming)
         inbox_flush(s);
+    spool_backlog_flush(s->worker, s->live.bare);
     read_roster(im_view(s->worker->im), s->live.bare, availability_show_request, s);
 }
 
@@ -290,6 +291,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
 {
     struct live_session *l = &s->live;
     const bool is_first = !l->is_available, is_new = l->presence_n == 0;
+    const bool took_messages = live_session_takes_messages(l);
     if (n <= l->presence_n)
         return; /* the client says again what another node had heard */
     l->presence_n = n;
@@ -300,6 +302,8 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
             availability_arrived(s);
         if (l->shown->priority >= 0 && !s->flushed_to && !s->is_resuming)
             inbox_flush(s);
+        if (!took_messages)
+            spool_backlog_flush(s->worker, l->bare);
         if (is_new)
             announcement_greet(s);
     } else {

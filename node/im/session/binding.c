@@ -57,6 +57,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->front = r->front;
     s->front_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
+    s->may_resend = degraded_mode_may_resend(&w->outage, s->live.bare);
     return s;
 }
 
@@ -143,6 +144,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     struct live_session *former = user_live(s->user, s->live.resource);
     user_add_live(s->user, &s->live);
     s->live.epoch = row->epoch;
+    s->live.node_epoch = row->node_epoch;
     s->live.bound_index = row->claim_index;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
@@ -200,7 +202,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     r->claimed = binding_confirmed;
     binding_add(s);
     live_send_tell(s, 0, NULL);
-    log_info("im: session bound in degraded mode, without the store",
+    log_debug("im: provisional session bound without a quorum",
              LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);
 }
@@ -242,7 +244,7 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
     r->claimed = binding_bound;
     r->patience = (struct wheel_timer){.expired = binding_tired, .arg = r};
     wheel_set(loop_wheel(w->loop), &r->patience,
-              im_worker_now_ms(w) + DEGRADED_MODE_PATIENCE_MS);
+              im_worker_now_ms(w) + (w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS));
     claim_send(r);
 }
 

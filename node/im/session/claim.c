@@ -16,6 +16,7 @@
 
 enum {
     CLAIM_RETRY_MS = 100,
+    CLAIM_OUTAGE_RETRY_MS = 1000, /* for a provisional session */
     CLAIM_TRIES_MAX = 100,   /* for 10 s */
     CLAIM_DETACHED_MAX = 64, /* named in one claim */
 };
@@ -78,6 +79,8 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
                          struct session *s, uint64_t h)
 {
     const session_resumed_fn resumed = r->resumed;
+    if (outcome == SESSION_RESUME_BUSY)
+        degraded_mode_resume_failed(&r->worker->outage, span_text(r->user_name));
     void *arg = r->arg;
     const bool is_cancelled = r->is_cancelled;
     claim_free(r);
@@ -144,10 +147,11 @@ static void claim_answered(struct proposal *p, void *owner)
     const bool is_provisional = r->bound && r->session && claim_is_wanted(r);
     const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
-        r->tries++;
+        const bool is_slow = is_provisional && w->outage.is_on;
+        r->tries = is_slow ? 1 : r->tries + 1;
         r->retry.expired = claim_retry;
         r->retry.arg = r;
-        wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + CLAIM_RETRY_MS);
+        wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + (is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS));
         return;
     }
     if (claim_is_contested(p) && claim_is_wanted(r) && r->tries < CLAIM_TRIES_MAX) {
@@ -196,6 +200,17 @@ static size_t claim_detached(const struct session_request *r, ProtobufCBinaryDat
     return count;
 }
 
+/* A node that started without a quorum had to guess its epoch. The log's replaces the guess, or
+ * the leader would end the session as one of an earlier process. */
+static uint64_t claim_node_epoch(const struct im_worker *w)
+{
+    const struct im_config *config = &w->im->config;
+    struct replica_status status = {.epoch = 0};
+    if (config->is_epoch_assumed)
+        replica_status(im_replica(w->im), &status);
+    return status.epoch ? status.epoch : config->node_epoch;
+}
+
 void claim_send(struct session_request *r)
 {
     const struct im_worker *w = r->worker;
@@ -206,7 +221,7 @@ void claim_send(struct session_request *r)
     claim.user = r->user_name;
     claim.resource = r->resource;
     claim.node_id = w->im->config.node_id;
-    claim.node_epoch = w->im->config.node_epoch;
+    claim.node_epoch = claim_node_epoch(w);
     claim.expected_epoch = r->epoch;
     claim.client_h = r->h;
     claim.is_resumable = r->epoch != 0 || r->is_resumable;

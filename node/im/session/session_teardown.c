@@ -22,6 +22,7 @@
 #include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "node/im/message/degraded_send.h"
 
 enum { SESSION_TEARDOWN_RETRY_MS = 500 };
 
@@ -228,6 +229,7 @@ void session_teardown_end(struct session *s, enum session_end why)
 void session_teardown_give_up(struct im_worker *w)
 {
     for (struct session *s = w->leaving; s && w->outage.is_on; s = s->leaving_next) {
+        degraded_send_divert(s);
         session_input_drop(s); /* its client has no acknowledgement, and sends it again */
         session_teardown_settle(s);
     }

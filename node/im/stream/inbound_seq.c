@@ -42,8 +42,8 @@ static struct inbound_seq_entry *inbound_seq_append(struct inbound_seq *in, uint
     return e;
 }
 
-/* NULL when n is effective and forgotten. */
-static struct inbound_seq_entry *inbound_seq_find(struct inbound_seq *in, uint64_t n)
+/* The position of the first entry from n on. */
+static size_t inbound_seq_search(struct inbound_seq *in, uint64_t n)
 {
     size_t low = 0;
     size_t high = in->count;
@@ -54,6 +54,13 @@ static struct inbound_seq_entry *inbound_seq_find(struct inbound_seq *in, uint64
         else
             high = middle;
     }
+    return low;
+}
+
+/* NULL when n is effective and forgotten. */
+static struct inbound_seq_entry *inbound_seq_find(struct inbound_seq *in, uint64_t n)
+{
+    const size_t low = inbound_seq_search(in, n);
     return low < in->count && inbound_seq_at(in, low)->n == n ? inbound_seq_at(in, low) : NULL;
 }
 
@@ -197,7 +204,39 @@ void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
     assert(e && e->state == INBOUND_SEQ_WAITING);
+    inbound_seq_note_refusal(in, n);
     inbound_seq_effective(in, e);
+}
+
+void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n)
+{
+    struct inbound_seq_entry *e = inbound_seq_find(in, n);
+    assert(e && e->work);
+    if (e->state == INBOUND_SEQ_FLIGHT) {
+        in->flight_count--;
+        in->is_repairing = true;
+    }
+    e->state = INBOUND_SEQ_OPEN;
+    e->work = NULL;
+}
+
+void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
+{
+    in->refused_n = n > in->refused_n ? n : in->refused_n;
+}
+
+uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
+                               bool (*may_wait)(const void *work))
+{
+    uint64_t safe = after > in->safe ? after : in->safe;
+    for (size_t i = inbound_seq_search(in, safe + 1); i < in->count; i++) {
+        const struct inbound_seq_entry *e = inbound_seq_at(in, i);
+        if (e->state != INBOUND_SEQ_EFFECTIVE &&
+            !(e->state == INBOUND_SEQ_WAITING && may_wait(e->work)))
+            break;
+        safe = e->n;
+    }
+    return safe;
 }
 
 void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_verdict verdict)
@@ -208,6 +247,8 @@ void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_v
     e->state = INBOUND_SEQ_RETRY;
     if (verdict != INBOUND_SEQ_APPLIED)
         in->is_repairing = true;
+    if (verdict == INBOUND_SEQ_NEVER)
+        inbound_seq_note_refusal(in, n);
     if (verdict == INBOUND_SEQ_LATER)
         e->tries = 0;
     else if (verdict != INBOUND_SEQ_AGAIN)

@@ -173,7 +173,7 @@ static void outbound_queue_number(struct outbound_queue *o)
 static bool outbound_queue_needs_mark(const struct outbound_queue *o,
                                       const struct outbound_queue_item *item)
 {
-    return o->has_marks && item->message && !item->is_marked;
+    return o->has_marks && item->message && !item->is_marked && !item->is_mark_waived;
 }
 
 static struct outbound_queue_item *outbound_queue_unasked(const struct outbound_queue *o)
@@ -291,7 +291,7 @@ void outbound_queue_unmarked(struct outbound_queue *o, uint64_t seq)
     struct outbound_queue_item *item = outbound_queue_find(o, seq);
     if (!item || !item->is_mark_asked || item->is_marked)
         return;
-    item->is_mark_asked = false;
+    item->is_mark_asked = item->is_mark_waived = false;
     o->unasked_count++;
 }
 
@@ -300,7 +300,17 @@ void outbound_queue_ask_again(struct outbound_queue *o)
     for (struct outbound_queue_item *item = o->unwritten; item; item = item->next) {
         o->unasked_count += item->is_mark_asked && !item->is_marked;
         item->is_mark_asked = item->is_marked;
+        item->is_mark_waived = false;
     }
+}
+
+bool outbound_queue_waive_marks(struct outbound_queue *o)
+{
+    bool is_any = false;
+    for (struct outbound_queue_item *item = o->unwritten; item; item = item->next)
+        if (item->is_mark_asked && outbound_queue_needs_mark(o, item))
+            is_any = item->is_mark_waived = true;
+    return is_any;
 }
 
 /* ---- Confirming and resuming ---------------------------------------------------------- */
@@ -371,7 +381,7 @@ struct outbound_queue_item *outbound_queue_resume(struct outbound_queue *o, uint
     o->unasked_count = 0;
     for (struct outbound_queue_item *item = o->sent.head; item; item = item->next) {
         item->seq = ++seq;
-        item->is_written = item->is_mark_asked = item->is_marked = false;
+        item->is_written = item->is_mark_asked = item->is_marked = item->is_mark_waived = false;
         o->unasked_count += item->message != 0;
     }
     o->unwritten = o->sent.head;

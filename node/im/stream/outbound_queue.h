@@ -69,7 +69,7 @@ struct outbound_queue_item {
     bool can_wait;                     /* CSI may hold it */
     bool is_room;                      /* a room event */
     bool is_said;                      /* a room message */
-    bool is_mark_asked, is_marked, is_written;
+    bool is_mark_asked, is_marked, is_mark_waived, is_written;
 };
 
 struct outbound_queue_list {
@@ -120,6 +120,9 @@ enum outbound_queue_action {
 /* Returns the next action; call until OUTBOUND_QUEUE_NOTHING. The item is borrowed. */
 enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
                                                struct outbound_queue_item **ret_item);
+
+/* Lets the messages that wait for their marks go without. Returns whether there were any. */
+bool outbound_queue_waive_marks(struct outbound_queue *o);
 
 /* Whether the message with this log index is in the queue, written or not. */
 bool outbound_queue_has_message(const struct outbound_queue *o, uint64_t message);

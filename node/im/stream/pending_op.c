@@ -12,6 +12,7 @@ struct pending_op *pending_op_new(struct session *s, uint64_t n)
 {
     struct pending_op *work = mem_zeroed(1, sizeof(*work));
     work->session = s;
+    work->worker = s->worker;
     work->n = n;
     work->previous = s->works_tail;
     if (s->works_tail)
@@ -36,11 +37,18 @@ void pending_op_free(struct session *s, struct pending_op *work)
     order_barrier_forget(&work->passage);
     if (work->command)
         store__command__free_unpacked(work->command, NULL);
-    proposal_release(&work->proposal);
     packet_unref(work->packet);
     presence_unref(work->presence);
     strbuf_done(&work->ticket);
     actor_msg_free(work->note);
+    work->session = NULL;
+    if (!work->is_flying)
+        pending_op_free_answered(work);
+}
+
+void pending_op_free_answered(struct pending_op *work)
+{
+    proposal_release(&work->proposal);
     free(work);
 }
 

@@ -21,6 +21,7 @@
 #include "replication/raft/proposal.h"
 
 struct actor_msg;
+struct im_worker;
 struct presence;
 
 enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
@@ -28,7 +29,8 @@ enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a mess
 struct pending_op {
     struct proposal proposal;           /* must be first; for a command */
     struct pending_op *next, *previous; /* in the session's list, in arrival order */
-    struct session *session;
+    struct session *session;            /* NULL: it was freed while in flight */
+    struct im_worker *worker;
     uint64_t n;
     struct packet *packet;     /* a persistent message */
     Store__Command *command;   /* any other durable stanza */
@@ -41,6 +43,8 @@ struct pending_op {
     uint64_t behind;                   /* for a note: n of the message that it waits for */
     struct order_barrier_wait passage; /* for a message */
     bool is_flying;
+    bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
+    bool is_spooling;  /* the spool is writing it */
     bool is_telling; /* being sent to another node */
     bool is_early_taken;
     uint64_t early_ms; /* when the next early copy is due */
@@ -51,7 +55,9 @@ struct pending_op {
 
 /* Creates a work at the end of the session's list. */
 struct pending_op *pending_op_new(struct session *s, uint64_t n);
+/* For a work in flight, the proposal stays until pending_op_free_answered(). */
 void pending_op_free(struct session *s, struct pending_op *work);
+void pending_op_free_answered(struct pending_op *work);
 
 bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for

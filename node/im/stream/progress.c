@@ -332,8 +332,9 @@ static void progress_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
     struct progress *p = arg;
-    progress_flush(p);
-    if (p->first && !wheel_is_set(&p->timer))
+    if (!p->worker->outage.is_on) /* or refused batches would pile up */
+        progress_flush(p);
+    if ((p->first || p->refused) && !wheel_is_set(&p->timer))
         wheel_set(loop_wheel(p->worker->loop), &p->timer,
                   im_worker_now_ms(p->worker) + PROGRESS_DELAY_MS);
 }
@@ -348,7 +349,8 @@ static void progress_turn(struct message *message, void *owner)
     (void)owner;
     struct progress *p = progress_of_turn(message);
     p->is_turn_asked = false;
-    progress_flush(p);
+    if (!p->worker->outage.is_on)
+        progress_flush(p);
 }
 
 static void progress_turn_discard(struct message *message)

@@ -21,6 +21,7 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "node/im/message/degraded_send.h"
 
 /* Why the packet goes no further, or NULL. Classes it anew where nothing of it is kept. */
 static const char *session_input_refusal(const struct session *s, struct packet *p)
@@ -168,7 +169,7 @@ static void session_input_applied(struct pending_op *work, const Store__Result *
     struct session *s = work->session;
     if (work->packet && result->index > s->live.last_put)
         s->live.last_put = result->index;
-    if (result->outcome != STORE__RESULT__OUTCOME__DUPLICATE) /* else it has said nothing */
+    if (result->outcome != STORE__RESULT__OUTCOME__DUPLICATE && !result->is_repeated)
         session_input_note_safe(s, work->safe);
     if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && work->packet) {
         session_output_bounce(s, work->packet, "internal-server-error", 0);
@@ -219,9 +220,15 @@ static void session_input_answered(struct proposal *p, void *owner)
     (void)owner;
     struct pending_op *work = (struct pending_op *)p;
     struct session *s = work->session;
-    struct im_worker *w = s->worker;
+    struct im_worker *w = work->worker;
     w->pending--;
     work->is_flying = false;
+    if (work->is_withdrawn) {
+        if (!s)
+            pending_op_free_answered(work);
+        im_worker_settled(w);
+        return;
+    }
     const enum inbound_seq_verdict verdict = session_input_judge(work);
     inbound_seq_answered(&s->inbound, work->n, verdict);
     switch (verdict) {
@@ -324,6 +331,7 @@ static int session_input_propose(struct pending_op *work,
 
 void session_input_pump(struct session *s)
 {
+    degraded_send_divert(s);
     while (!s->is_resuming && !s->is_fenced && !s->is_dropped) {
         struct inbound_seq_origin origin;
         if (inbound_seq_wants_repair(&s->inbound))
@@ -331,6 +339,10 @@ void session_input_pump(struct session *s)
         struct pending_op *work = inbound_seq_next(&s->inbound, &origin);
         if (!work || hold_queue_holds(work) || s->worker->outage.is_on)
             return;
+        if (degraded_send_holds(work) || inbound_seq_hides_refusal(&s->inbound, &origin)) {
+            degraded_mode_stalled(&s->worker->outage);
+            return;
+        }
         if (inbound_seq_is_stuck(&s->inbound)) {
             log_error("im: stanza not accepted by the log", LOG_SPAN("user", s->live.bare));
             session_teardown_fence(s);
@@ -360,6 +372,7 @@ void session_input_pump(struct session *s)
 void session_input_go_on(struct session *s)
 {
     const struct im_worker *w = s->worker;
+    degraded_send_divert(s);
     if (s->is_ending && w->is_closing && w->outage.is_on)
         session_input_drop(s); /* nobody will ever take it */
     session_input_pump(s);
@@ -417,7 +430,7 @@ void session_input_abandon(struct session *s)
 static bool session_input_is_flying(const struct session *s, uint64_t n)
 {
     for (const struct pending_op *at = s->works; at; at = at->next)
-        if (at->n == n && at->is_flying)
+        if (at->n == n && (at->is_flying || at->is_spooling))
             return true;
     return false;
 }
@@ -426,7 +439,7 @@ static struct pending_op *session_input_droppable(const struct session *s)
 {
     struct pending_op *work = s->works;
     while (work &&
-           (work->is_flying || (work->note && session_input_is_flying(s, work->behind))))
+           (work->is_flying || work->is_spooling || (work->note && session_input_is_flying(s, work->behind))))
         work = work->next;
     return work;
 }
@@ -467,8 +480,17 @@ static bool session_input_is_known(const struct session *s)
     return s->worker->is_alone || s->safe_applied >= s->inbound.safe;
 }
 
+/* Leaving a room waits for the quorum, but must not keep later stanzas unacknowledged. */
+static bool session_input_is_leave(const void *work)
+{
+    const struct pending_op *op = work;
+    return !op->packet && pending_op_waits(op);
+}
+
 void session_input_moved(struct session *s)
 {
+    if (degraded_send_is_acknowledged(s))
+        s->safe_local = inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
     if (s->inbound.safe > s->safe_stored)
         progress_touch(s);
     const uint64_t safe = session_info_safe(s);

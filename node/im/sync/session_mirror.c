@@ -246,6 +246,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         return;
     if (!l)
         l = session_mirror_new(w, m);
+    const bool took_messages = live_session_takes_messages(l);
     if (l->has_client && !m->has_client)
         l->lost_ms = im_worker_now_ms(w);
     live_session_take(l, m);
@@ -256,6 +257,8 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
     else if (!session_mirror_outdoes(w, l, m))
         session_mirror_show(user_find(w, l->bare), l, m);
     availability_reveal(user_find(w, l->bare));
+    if (!took_messages && live_session_takes_messages(l))
+        spool_backlog_flush(w, l->bare);
 }
 
 static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
@@ -282,6 +285,8 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
     struct packet *p = packet_of_row(m->stanza, 0);
     p->former_n = m->former_n;
     p->bound_index = m->bound_index;
+    p->spool_node = m->spool_node;
+    p->spool_sequence = m->spool_sequence;
     if (early_delivery_is(p) && early_delivery_is_stored(w, p))
         (void)0; /* it was on its way for long: everybody gets, or has, the message itself */
     else if (s && !s->is_ending)
@@ -313,8 +318,10 @@ void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t 
         live_send_taken(w, l, n, by);
 }
 
-static void session_mirror_hear_taken(struct im_worker *w, const Live__Taken *m)
+static void session_mirror_hear_taken(struct im_worker *w, struct span user, const Live__Taken *m)
 {
+    if (m->spool_sequence)
+        spool_backlog_confirm(w, user, w->im->config.node_id, m->spool_sequence);
     struct session *s =
         hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
     struct sendmarks_mark by = {.epoch = m->by ? m->by->epoch : 0,
@@ -359,7 +366,7 @@ void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *n
         session_mirror_echo(w, from, note);
         break;
     case LIVE__NOTE__BODY_TAKEN:
-        session_mirror_hear_taken(w, note->taken);
+        session_mirror_hear_taken(w, span_text(note->user), note->taken);
         break;
     case LIVE__NOTE__BODY_TRACE:
         trace_hear(w, from, note);
@@ -384,7 +391,7 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
     Store__SessionRow *row = NULL;
     if (l->is_replaced)
         return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_HEIR_MS;
-    if (l->epoch == 0) { /* the log does not know it, and never will when its node is gone */
+    if (l->epoch == 0 || w->outage.is_total) { /* no log entry will end it */
         const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
         return lost_ms && im_worker_now_ms(w) - lost_ms > w->settings.resume_window_ms;
     }

@@ -199,6 +199,13 @@ static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is
         row.session_id = c->origin->session_id;
         row.n = c->origin->n;
     }
+    if (c->spooled) {
+        row.session_id = c->spooled->session_id;
+        row.n = c->spooled->n;
+        row.is_delivered = c->spooled->is_delivered;
+        if (c->spooled->accepted_us < row.stamp_us)
+            row.stamp_us = c->spooled->accepted_us;
+    }
     row.is_private = c->is_private;
     row.lang = c->lang;
     row.is_bounced = is_bounced;
@@ -401,7 +408,8 @@ bool apply_message_is_new(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return false;
     }
-    if (apply_dedupe_is_copy(a, c)) {
+    const bool was_spooled = a->session && !c->room[0] && c->origin->n <= a->session->spooled_n;
+    if (was_spooled || apply_dedupe_is_copy(a, c)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
         return false;
     }

@@ -9,10 +9,12 @@
 #include "replication/apply/chat/apply_mark.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/read/read_node.h"
 
 enum {
     SESSION_RESOURCE_MAX = 1023, /* RFC 6122, 2.4: bytes of a resource part */
     SESSION_MARKS_MAX = 32768,   /* of one command; 1 MiB holds no more than that */
+    SESSION_REFUSED_MAX = 16,    /* refused changes that are remembered */
     SESSION_CLAIMS_MAX = 8,      /* moves within an outage that are remembered */
 };
 
@@ -49,6 +51,46 @@ char *apply_session_address(struct apply *a)
     return apply_text(a, strbuf_span(&address));
 }
 
+static void sessionrow_repeat_refusal(struct apply *a, const Store__SessionRow *row, uint64_t n)
+{
+    for (size_t i = 0; i < row->n_refused; i++) {
+        if (row->refused[i]->n != n)
+            continue;
+        apply_outcome(a, (Store__Result__Outcome)row->refused[i]->outcome);
+        a->result->reason = row->refused[i]->reason;
+        a->result->is_repeated = true;
+    }
+}
+
+void apply_session_note_refusal(struct apply *a)
+{
+    const Store__Result__Outcome outcome = a->result->outcome;
+    uint32_t level = 0;
+
+    if (outcome == STORE__RESULT__OUTCOME__DONE || outcome == STORE__RESULT__OUTCOME__DUPLICATE)
+        return;
+    const int rc = read_node_level(a->view, &level);
+    if (rc < 0)
+        a->rc = rc;
+    Store__SessionRow *row = apply_session_find(a, sessionrow_id(a->session));
+    if (level == 0 || !row || !row->is_resumable)
+        return;
+
+    Store__RefusedChange newest = STORE__REFUSED_CHANGE__INIT;
+    Store__RefusedChange *list[SESSION_REFUSED_MAX] = {&newest};
+    Store__SessionRow changed = *row;
+    newest.n = row->durable_n;
+    newest.outcome = (uint32_t)outcome;
+    newest.reason = a->result->reason;
+    changed.refused = list;
+    changed.n_refused = 1;
+    for (size_t i = 0; i < row->n_refused && changed.n_refused < SESSION_REFUSED_MAX; i++)
+        if (row->refused[i]->n > row->safe) /* the client does not resend the others */
+            list[changed.n_refused++] = row->refused[i];
+    if (newest.n > row->safe)
+        apply_session_put(a, &changed);
+}
+
 bool apply_session_origin(struct apply *a, const Store__Origin *origin)
 {
     if (!origin || origin->session_id.len == 0)
@@ -65,6 +107,8 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
     else if (origin->prev != row->durable_n)
         outcome = STORE__RESULT__OUTCOME__GAP;
     apply_outcome(a, outcome);
+    if (outcome == STORE__RESULT__OUTCOME__DUPLICATE)
+        sessionrow_repeat_refusal(a, row, origin->n);
     if (outcome != STORE__RESULT__OUTCOME__DONE)
         return false;
 

@@ -48,3 +48,7 @@ void apply_session_forget(struct apply *a, struct span user);
  * Returns true if the client already has it. Otherwise it is acknowledged like any mark, or, if
  * its fate is unknown, sent again. */
 bool apply_session_sent_early(struct apply *a, const Store__SendMark *m);
+
+/* Call after a session's change. Remembers a refusal that the safe count does not cover yet: a
+ * client that resends the change after resuming must get the refusal again. */
+void apply_session_note_refusal(struct apply *a);

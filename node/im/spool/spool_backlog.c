@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/spool/spool_backlog.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
+#include "node/im/message/delivery.h"
+#include "node/im/spool/spool.h"
+
+struct spool_backlog_item {
+    struct message message; /* must be first; on the way to the worker */
+    struct im_worker *worker;
+    struct packet *packet;
+    struct spool_backlog_item *next;
+};
+
+struct spool_backlog_user {
+    struct spool_backlog_item *head, **tail;
+};
+
+static void spool_backlog_item_free(struct message *message)
+{
+    packet_unref(((struct spool_backlog_item *)message)->packet);
+    free(message);
+}
+
+static void spool_backlog_arrived(struct message *message, void *owner)
+{
+    struct spool_backlog_item *item = (struct spool_backlog_item *)message;
+    struct im_worker *w = item->worker;
+    const struct span name = im_bare(item->packet->to);
+
+    (void)owner;
+    if (!w->is_open || item->packet->spool_sequence <= w->backlog.trimmed_to) {
+        spool_backlog_item_free(message);
+        return;
+    }
+    struct spool_backlog_user *user = hashmap_find(&w->backlog.users, name);
+    if (!user) {
+        user = mem_zeroed(1, sizeof(*user));
+        user->tail = &user->head;
+        hashmap_set(&w->backlog.users, name, user);
+    }
+    *user->tail = item;
+    user->tail = &item->next;
+
+    /* Only a message that has waited is shown with its time. */
+    struct packet *copy = packet_new(item->packet);
+    copy->stamp_us = 0;
+    delivery_live(w, im_bare(copy->to), copy, 0);
+    packet_unref(copy);
+}
+
+void spool_backlog_post(struct packet *p, void *arg)
+{
+    struct im *im = arg;
+
+    if (!im_is_local(im, p->to)) {
+        packet_unref(p);
+        return;
+    }
+    struct spool_backlog_item *item = mem_zeroed(1, sizeof(*item));
+    item->message =
+        (struct message){.deliver = spool_backlog_arrived, .discard = spool_backlog_item_free};
+    item->worker = im_worker_for(im, p->to);
+    item->packet = p;
+    /* The same queue as actor_msg_post(), so that later stanzas do not overtake it. */
+    if (item->worker->loop == loop_current())
+        loop_later(item->worker->loop, &item->message);
+    else
+        loop_reply(item->worker->loop, &item->message);
+}
+
+void spool_backlog_flush(struct im_worker *w, struct span user)
+{
+    const struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
+    struct packet *packets[SPOOL_BACKLOG_FLUSH_COUNT];
+    size_t count = 0, size = 0;
+
+    /* Delivery may confirm messages, which changes the list. */
+    for (const struct spool_backlog_item *item = waiting ? waiting->head : NULL;
+         item && count < SPOOL_BACKLOG_FLUSH_COUNT && size < SPOOL_BACKLOG_FLUSH_SIZE;
+         item = item->next) {
+        packets[count++] = packet_ref(item->packet);
+        size += item->packet->body.size;
+    }
+    for (size_t i = 0; i < count; i++) {
+        delivery_live(w, im_bare(packets[i]->to), packets[i], 0);
+        packet_unref(packets[i]);
+    }
+}
+
+/* Removes the messages with first <= sequence <= last. The list is nearly in sequence order. */
+static void spool_backlog_remove(struct spool_backlog_user *user, uint64_t first, uint64_t last)
+{
+    struct spool_backlog_item **link = &user->head;
+
+    while (*link) {
+        struct spool_backlog_item *item = *link;
+        const uint64_t sequence = item->packet->spool_sequence;
+        if (sequence < first || sequence > last) {
+            link = &item->next;
+            continue;
+        }
+        *link = item->next;
+        spool_backlog_item_free(&item->message);
+        if (first == last && *link)
+            return;
+    }
+    user->tail = link;
+}
+
+void spool_backlog_confirm(struct im_worker *w, struct span user, uint64_t node,
+                           uint64_t sequence)
+{
+    if (node != w->im->config.node_id) {
+        Live__Taken taken = LIVE__TAKEN__INIT;
+        Live__Note note = LIVE__NOTE__INIT;
+        taken.spool_sequence = sequence;
+        note.body_case = LIVE__NOTE__BODY_TAKEN;
+        note.taken = &taken;
+        live_send_say(w, node, user, &note);
+        return;
+    }
+    struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
+    if (!waiting)
+        return;
+    spool_backlog_remove(waiting, sequence, sequence);
+    spool_confirm(w->im->config.spool, sequence);
+}
+
+void spool_backlog_trim(struct spool_backlog *backlog, uint64_t committed)
+{
+    bool is_any_left = false;
+    void *value = NULL;
+
+    if (committed <= backlog->trimmed_to)
+        return;
+    backlog->trimmed_to = committed;
+    for (size_t position = 0; hashmap_next(&backlog->users, &position, NULL, &value);) {
+        struct spool_backlog_user *user = value;
+        spool_backlog_remove(user, 0, committed);
+        is_any_left = is_any_left || user->head;
+    }
+    if (is_any_left)
+        return;
+    for (size_t position = 0; hashmap_next(&backlog->users, &position, NULL, &value);)
+        free(value);
+    hashmap_done(&backlog->users);
+    backlog->users = (struct hashmap){0};
+}
+
+void spool_backlog_done(struct spool_backlog *backlog)
+{
+    spool_backlog_trim(backlog, UINT64_MAX);
+}

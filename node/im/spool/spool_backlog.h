@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The spooled messages (spool.h) that a worker's users have not confirmed yet. It takes the place
+ * of the inbox until they are committed: a user who logs in without a quorum gets them as early
+ * copies.
+ *
+ * Threads: the recipient's worker, unless noted. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/hashmap.h"
+#include "base/util/span.h"
+
+struct im_worker;
+struct packet;
+
+enum {
+    /* Per login; the rest follows at the next one, or from the inbox. Both are well below the
+     * limits of a client's queue. */
+    SPOOL_BACKLOG_FLUSH_COUNT = 1000,
+    SPOOL_BACKLOG_FLUSH_SIZE = 1 << 20,
+};
+
+struct spool_backlog {
+    struct hashmap users; /* bare JID to struct spool_backlog_user */
+    uint64_t trimmed_to;
+};
+
+/* Sends a spooled message to its recipient's worker, if the recipient is local, and takes the
+ * packet. arg is the struct im. Any thread. */
+void spool_backlog_post(struct packet *p, void *arg);
+
+/* Delivers the user's messages to the sessions that do not have them yet. */
+void spool_backlog_flush(struct im_worker *w, struct span user);
+
+/* The user has confirmed a message of that node's spool. */
+void spool_backlog_confirm(struct im_worker *w, struct span user, uint64_t node,
+                           uint64_t sequence);
+
+/* Forgets the messages up to this sequence number, because they are committed. */
+void spool_backlog_trim(struct spool_backlog *backlog, uint64_t committed);
+void spool_backlog_done(struct spool_backlog *backlog);

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_spool.h"
+
+#include <string.h>
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/read/read_spool.h"
+
+/* Accepts the next message of the node's spool, and no other. */
+static bool spooled_is_next(struct apply *a, const Store__Spooled *spooled)
+{
+    keyspace_spool(&a->key, a->group, spooled->node_id);
+    const uint64_t committed = apply_get_number(a, KEYSPACE_CLUSTER);
+
+    if (spooled->sequence <= committed) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+        return false;
+    }
+    if (spooled->previous > committed) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__GAP);
+        return false;
+    }
+    apply_put_number(a, KEYSPACE_CLUSTER, spooled->sequence);
+    return true;
+}
+
+/* The log index under which the message was stored by another path, or 0. */
+static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
+                                 const Store__SessionRow *session)
+{
+    const Store__Spooled *spooled = c->spooled;
+    const bool may_have_moved =
+        spooled->session_epoch != 0 &&
+        (!session || session->ended_us || session->epoch != spooled->session_epoch);
+    uint64_t index = 0;
+
+    if (!may_have_moved && !spooled->was_proposed && !spooled->may_be_resent)
+        return 0;
+    const int rc = read_spool_original(a->view, c,
+                                       may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
+    if (rc < 0)
+        a->rc = rc;
+    return index;
+}
+
+/* What the recipient already has needs no room in the inbox. */
+static const char *spooled_refusal(struct apply *a, const Store__MessagePut *c)
+{
+    const char *refusal = apply_message_refusal(a, c);
+    const bool is_about_inbox =
+        refusal && (strcmp(refusal, "over-quota") == 0 || strcmp(refusal, "offline") == 0);
+
+    return is_about_inbox && c->spooled->is_delivered ? NULL : refusal;
+}
+
+void apply_spool_put(struct apply *a, const Store__MessagePut *c)
+{
+    const Store__Spooled *spooled = c->spooled;
+
+    if (a->session || c->room[0] || c->past_of[0] ||
+        spooled->session_id.len != KEYSPACE_SESSION_SIZE) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!spooled_is_next(a, spooled) || !apply_message_is_new(a, c))
+        return;
+
+    Store__SessionRow *session =
+        apply_session_find(a, span_of(spooled->session_id.data, spooled->session_id.len));
+    const uint64_t original = spooled_original(a, c, session);
+    if (original) {
+        if (spooled->is_delivered)
+            apply_message_delivered(a, apply_bare(span_text(c->to)), original);
+        apply_outcome(a, STORE__RESULT__OUTCOME__DUPLICATE);
+        return;
+    }
+    if (session && spooled->session_epoch != 0 && spooled->n > session->spooled_n) {
+        session->spooled_n = spooled->n; /* its client may still resume and resend it */
+        apply_session_put(a, session);
+    }
+    const char *refusal = spooled_refusal(a, c);
+    if (refusal) {
+        apply_refuse(a, refusal);
+        apply_message_return(a, c, refusal);
+        return;
+    }
+    apply_message_store(a, c);
+    if (spooled->is_delivered)
+        apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_spool.h"
+
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "replication/read/read.h"
+#include "replication/read/read_core.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb.h"
+#include "replication/state/statedb_scan.h"
+
+int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
+                         uint64_t *ret_sequence)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    keyspace_spool(&key, KEYSPACE_GROUP, node_id);
+    const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    *ret_sequence = rc == 1 ? keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t)) : 0;
+    return rc < 0 ? rc : 0;
+}
+
+struct original_search {
+    const struct statedb_view *view;
+    const Store__MessagePut *put;
+    size_t rows_left;
+    uint64_t found;
+};
+
+static bool original_bytes_equal(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
+
+static bool original_matches(const Store__MessagePut *put, const Store__MessageRow *row)
+{
+    if (original_bytes_equal(row->session_id, put->spooled->session_id))
+        return row->n == put->spooled->n;
+    const size_t bare_size = strcspn(put->from, "/");
+    return put->spooled->may_be_resent && put->origin_id[0] != '\0' &&
+           strcmp(row->origin_id, put->origin_id) == 0 && strcmp(row->to, put->to) == 0 &&
+           strncmp(row->from, put->from, bare_size + 1) == 0 &&
+           original_bytes_equal(row->body, put->body);
+}
+
+static int original_check_row(struct span key, ProtobufCMessage *row, void *arg)
+{
+    struct original_search *search = arg;
+    const uint64_t index = keyspace_tail_u64(key, sizeof(index));
+    Store__MessageRow *message = NULL;
+
+    (void)row;
+    const int rc = read_message(search->view, index, &message);
+    if (rc < 0)
+        return rc;
+    if (rc == 1 && original_matches(search->put, message))
+        search->found = index;
+    store__message_row__free_unpacked(message, NULL);
+    return search->found == 0 && --search->rows_left > 0;
+}
+
+static int original_scan(struct original_search *search, enum keyspace_cf cf, bool is_backwards,
+                         size_t rows_max)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+    const struct span user = span_of(search->put->from, strcspn(search->put->from, "/"));
+    const uint64_t middle = search->put->spooled->applied_index + 1;
+    struct statedb_scan *scan = NULL;
+
+    keyspace_user_number(&lower, KEYSPACE_GROUP, user, is_backwards ? 0 : middle);
+    keyspace_user_number(&upper, KEYSPACE_GROUP, user, is_backwards ? middle : UINT64_MAX);
+    search->rows_left = rows_max;
+    const int rc = statedb_scan_open(search->view, cf, strbuf_span(&lower), strbuf_span(&upper),
+                                     is_backwards, &scan);
+    return rc < 0 ? rc : read_rows(scan, NULL, original_check_row, search);
+}
+
+int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
+                        size_t after_max, uint64_t *ret_index)
+{
+    /* A message that is not in its sender's archive has a feed_of row instead. */
+    static const enum keyspace_cf indexes[] = {KEYSPACE_ARCHIVE, KEYSPACE_FEED_OF};
+    struct original_search search = {.view = view, .put = put};
+    int rc = 0;
+
+    for (size_t i = 0; i < 2 && rc >= 0 && !search.found; i++) {
+        rc = original_scan(&search, indexes[i], false, after_max);
+        if (rc >= 0 && !search.found)
+            rc = original_scan(&search, indexes[i], true, READ_SPOOL_NEAR);
+    }
+    *ret_index = search.found;
+    return rc < 0 ? rc : search.found != 0;
+}

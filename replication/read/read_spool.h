@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads what the store knows about spooled messages (Spooled in store.proto). Threads and
+ * errors as in read.h. */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+enum {
+    READ_SPOOL_NEAR = 256, /* rows searched on each side of Spooled.applied_index */
+    READ_SPOOL_FAR = 4096, /* rows searched after it, if the session continued elsewhere */
+};
+
+/* The sequence number of the last committed message of a node's spool; 0 if there is none. */
+int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
+                         uint64_t *ret_sequence);
+
+/* Searches the sender's stored messages for one that `put` repeats: the same stanza of the same
+ * session or, with may_be_resent, the same ID and content from another session. Returns 1 and
+ * its log index, 0, or an error. */
+int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
+                        size_t after_max, uint64_t *ret_index);
