@@ -107,8 +107,7 @@ static void node_try_serving(void *arg)
         return;
     if (found <= 0) {
         node->is_waiting_told = true;
-        log_info("node: waiting for presencectl cluster init",
-                 LOG_STR("node", node->config->name));
+        log_info("node: waiting for presencectl cluster init");
         return;
     }
     if (node->config->role == NODE_CONFIG_WITNESS) {

@@ -35,6 +35,9 @@ void pending_op_free(struct session *s, struct pending_op *work)
     else
         s->works_tail = work->previous;
     order_barrier_forget(&work->passage);
+    const Store__Result *result = work->is_flying ? NULL : work->proposal.result;
+    if (work->command && s->front && s->front->change_finished)
+        s->front->change_finished(s->arg, result ? result->index : 0);
     if (work->command)
         store__command__free_unpacked(work->command, NULL);
     packet_unref(work->packet);
