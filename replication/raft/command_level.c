@@ -12,6 +12,9 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_USER_PUT, &store__user_put__descriptor, "upgrade_of", 1},
     {STORE__COMMAND__BODY_USER_IMPORT, &store__user_put__descriptor, "upgrade_of", 1},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "spooled", 1},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "vcard", 1},
+    {STORE__COMMAND__BODY_SUBSCRIBE, &store__subscribe__descriptor, "is_denial_omitted", 1},
+    {STORE__COMMAND__BODY_ITEMS_CHANGE, &store__items_change__descriptor, "pubsub", 1},
 };
 
 const struct command_level_table command_level_rules = {
