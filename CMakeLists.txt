@@ -53,6 +53,10 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/node/presenced_main.c)
         target_link_libraries(presenced PRIVATE PkgConfig::JEMALLOC)
     endif()
 endif()
+# Only this program links lasso, and with it GLib, libxml2 and xmlsec.
+add_program(presenced-saml PkgConfig::LASSO admin/sso/saml_main.c)
+target_include_directories(presenced-saml PRIVATE ${PROJECT_SOURCE_DIR})
+add_dependencies(presenced presenced-saml)
 # presencectl sees base and proto only.
 file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c)
 if(cli_sources)

@@ -16,6 +16,7 @@
 #include "admin/peering/peer_module.h"
 #include "admin/phone/phone_module.h"
 #include "admin/sip/sip_admin.h"
+#include "admin/sso/sso_module.h"
 #include "admin/telephony/telephony_module.h"
 #include "base/util/mem.h"
 
@@ -26,7 +27,7 @@ static const struct admin_module *const modules[] = {
     &oauth_module,        &telephony_module,
     &peer_module,         &sip_admin_module,
     &phone_module,        &grpc_reflection_module,
-    &event_stream_module,
+    &event_stream_module, &sso_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

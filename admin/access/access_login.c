@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/access/access_login.h"
 
+#include <stdio.h>
 #include <uv.h>
 
 #include "admin/access/access_caller.h"
@@ -8,9 +9,12 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/core/node_config.h"
 #include "admin/object/object_batch.h"
+#include "admin/sso/sso_site.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/replica.h"
@@ -33,6 +37,15 @@ static void login_answer(struct rpc_call *call, const char *user, enum rpc_role 
     rpc_call_finish(call, &answer.base);
 }
 
+/* While the console uses single sign-on, a password would bypass the provider's policy. */
+static bool login_allows_password(const struct statedb_view *view, const char *user,
+                                  struct arena *arena)
+{
+    const Presenced__Admin__V1__SingleSignOn *sso = sso_site_settings(view, arena);
+    return !sso->provider[0] || !sso->console ||
+           (sso->recovery_login && sso_site_is_recovery_user(view, span_text(user)));
+}
+
 static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
 {
     struct rpc_call *call = ((struct login_call *)check)->call;
@@ -42,6 +55,10 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
     CLEANUP(strbuf_wipe) struct strbuf token = {0};
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, view);
+    if (status == 200 && check->is_sso) { /* for the audit trail: the request names no user */
+        (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", text);
+        utf8_repair(call->caller.name);
+    }
     if (status == 401)
         rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
     else if (status != 200)
@@ -51,6 +68,10 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
     else if (role == RPC_ROLE_UNSET)
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "presencectl user role USER ROLE",
                       "%s has no administrative role", text);
+    else if (!check->is_sso && !login_allows_password(view, text, &call->arena))
+        rpc_call_fail(
+            call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",
+            "a password works only for an admin's local recovery login, if that is on");
     else if (!access_caller_new_session(view, span_text(text),
                                         wallclock_us() + settings.admin_session_ms * 1000,
                                         &token))
@@ -70,14 +91,36 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
     if (!admin_api_has_directory(call))
         return;
     login->call = call;
-    login->check = (struct admin_hooks_login){
-        .user = ask->user, .password = ask->password, .checked = login_checked};
+    const bool is_sso = ask->sso_token[0];
+    login->check =
+        (struct admin_hooks_login){.user = is_sso ? ask->sso_secret : ask->user,
+                                   .password = is_sso ? ask->sso_token : ask->password,
+                                   .is_sso = is_sso,
+                                   .checked = login_checked};
     if (uv_ip4_addr(address, 0, (struct sockaddr_in *)peer) != 0)
         (void)uv_ip6_addr(address, 0, (struct sockaddr_in6 *)peer);
     if (hooks->login)
         hooks->login(&login->check, hooks->arg);
     else
         login_checked(&login->check, 503, "this node cannot check passwords");
+}
+
+static void login_options(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LoginOptionsRequest *ask = (const void *)request;
+    const struct admin_api *api = admin_api_of(call);
+    Presenced__Admin__V1__LoginOptions answer = PRESENCED__ADMIN__V1__LOGIN_OPTIONS__INIT;
+    CLEANUP(strbuf_done) struct strbuf url = {0};
+    struct sso_site site;
+    if (api->node->role != NODE_CONFIG_WITNESS &&
+        sso_site_read(replica_view(api->replica), api->node, &call->arena, &site) == 0 &&
+        site.settings->provider[0] && site.settings->console) {
+        const char *base = sso_site_find_host(&site, span_text(ask->host));
+        strbuf_printf(&url, "%s" SSO_SITE_CONSOLE_PATH, base ? base : site.own_url);
+        answer.sso_url = url.data;
+        answer.recovery_login = site.settings->recovery_login;
+    }
+    rpc_call_finish(call, &answer.base);
 }
 
 static void login_identity(struct rpc_call *call, const ProtobufCMessage *request)
@@ -111,6 +154,8 @@ static const struct rpc_method login_methods[] = {
     ADMIN_METHOD("AuthService", "Logout", identity_request, identity, VIEWER, login_end),
     ADMIN_METHOD("AuthService", "GetIdentity", identity_request, identity, VIEWER,
                  login_identity),
+    ADMIN_METHOD("AuthService", "GetOptions", login_options_request, login_options, ANYONE,
+                 login_options),
 };
 
 const struct admin_module access_login_module = {ADMIN_METHODS(login_methods)};

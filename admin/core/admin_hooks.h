@@ -148,6 +148,7 @@ struct admin_hooks_restore {
 /* A check of a user's password, throttled by the peer's address. */
 struct admin_hooks_login {
     const char *user, *password; /* borrowed for the hook */
+    bool is_sso; /* they are the PKCE verifier and the code of a single sign-on login */
     struct sockaddr_storage peer;
     /* Called once, on the admin loop. status 200: text is the user's address. 401, 429 or 503:
      * text says why not. */

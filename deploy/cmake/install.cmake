@@ -17,6 +17,7 @@ add_custom_target(manuals ALL DEPENDS ${pages})
 add_dependencies(presencectl manuals) # building the two programs is enough for an installation
 
 install(TARGETS presenced presencectl)
+install(TARGETS presenced-saml DESTINATION libexec/presenced) # where presenced looks for it
 install(FILES deploy/systemd/presenced.sysusers DESTINATION lib/sysusers.d RENAME presenced.conf)
 install(FILES deploy/systemd/presenced.tmpfiles DESTINATION lib/tmpfiles.d RENAME presenced.conf)
 install(DIRECTORY proto/rpc/presenced proto/rpc/grpc DESTINATION share/presenced/proto)

@@ -57,6 +57,8 @@ static bool bearer_matches_name(struct auth_check *check)
 {
     const struct span name = check->request.name;
     struct auth_account named;
+    if (check->request.is_console_code)
+        return jwt_token_matches_challenge(name, span_text(check->token.claims.code_challenge));
     if (name.size == 0 || span_is(name, check->token.account.name))
         return true;
     if (check->request.is_address)
@@ -77,9 +79,11 @@ static void bearer_verify(struct wheel_timer *timer, void *arg)
 {
     struct auth_check *check = arg;
     const bool is_one_time = check->request.method == AUTH_ONE_TIME;
+    const enum jwt_token_type one_time_type =
+        check->request.is_console_code ? JWT_TOKEN_CONSOLE_CODE : JWT_TOKEN_ONE_TIME;
     (void)timer;
     const enum auth_verdict verdict = auth_token_verify(
-        check->service->keyring, is_one_time ? JWT_TOKEN_ONE_TIME : JWT_TOKEN_ACCESS,
+        check->service->keyring, is_one_time ? one_time_type : JWT_TOKEN_ACCESS,
         check->request.secret, &check->arena, &check->token);
     check->has_account = check->token.account.name != NULL;
     if (check->token.unknown_key && bearer_waits_for_key(check))

@@ -50,6 +50,8 @@ struct auth_request { /* copied by auth_service_check() */
     const struct sockaddr_storage *peer; /* NULL: the caller does the throttling */
     bool needs_im;                       /* refuse users who are not enabled for IM */
     bool is_address; /* name is a prepared bare IM address; try no other interpretation */
+    /* With AUTH_ONE_TIME: secret is the code of a console login, and name its PKCE verifier. */
+    bool is_console_code;
 };
 
 enum auth_verdict {

@@ -162,6 +162,18 @@ enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token
     return token_check_subject(&check);
 }
 
+enum auth_verdict auth_token_unseal(struct auth_keyring *keyring, enum jwt_token_type type,
+                                    struct span text, struct arena *arena,
+                                    struct jwt_claims *ret_claims)
+{
+    struct auth_token token = {0};
+    struct token_check check = {keyring, keyring_begin(keyring), type, arena, &token, false, 0};
+    const struct jwt_token_reader reader = {token_find_key, &check,
+                                            monoclock_wall_us() / 1000000, arena};
+    const int rc = jwt_token_parse(text, type, &reader, ret_claims);
+    return rc == 0 && !check.is_foreign ? AUTH_ACCEPTED : AUTH_REFUSED;
+}
+
 /* ---- Issuing ---------------------------------------------------------------------------- */
 
 struct jwt_claims auth_token_new_claims(const struct auth_account *account, struct arena *arena)

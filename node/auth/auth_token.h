@@ -30,6 +30,11 @@ enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token
                                     struct span text, struct arena *arena,
                                     struct auth_token *ret_token);
 
+/* Checks only key, type and lifetime, for a token that has no user yet. */
+enum auth_verdict auth_token_unseal(struct auth_keyring *keyring, enum jwt_token_type type,
+                                    struct span text, struct arena *arena,
+                                    struct jwt_claims *ret_claims);
+
 /* The claims for an account that has just authenticated, with a new random ID. */
 struct jwt_claims auth_token_new_claims(const struct auth_account *account,
                                         struct arena *arena);

@@ -12,8 +12,8 @@
 #include "replication/replica.h"
 
 enum {
-    USE_KEEP_S = 5 * SINGLE_USE_LIFETIME_S, /* allows for clocks that differ */
-    USE_ENTRIES_MAX = 200000,               /* of one generation; then it is replaced early */
+    USE_KEEP_S = SINGLE_USE_LIFETIME_MAX_S + 240, /* allows for clocks that differ */
+    USE_ENTRIES_MAX = 200000, /* of one generation; then it is replaced early */
 };
 
 /* Two generations: an ID stays for at least USE_KEEP_S. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes sure that an authorization code or a one-time password is used only once.
+/* Makes sure that an authorization code, a one-time password or a single sign-on response is
+ * used only once.
  *
  * The use is recorded in the replicated store, and in this node's memory. A login must not need
  * a quorum, so when the store does not answer within SINGLE_USE_WAIT_MS the memory alone
@@ -16,7 +17,11 @@ struct replica;
 struct single_use;
 struct single_use_table;
 
-enum { SINGLE_USE_WAIT_MS = 2000, SINGLE_USE_LIFETIME_S = 60 /* of such tokens, at most */ };
+enum {
+    SINGLE_USE_WAIT_MS = 2000,
+    SINGLE_USE_LIFETIME_S = 60,      /* of codes and one-time passwords */
+    SINGLE_USE_LIFETIME_MAX_S = 600, /* of anything that is spent here */
+};
 
 struct single_use_table *single_use_table_new(void);
 void single_use_table_free(struct single_use_table *table);

@@ -20,6 +20,7 @@ struct credentials;
 struct node_config;
 struct pool;
 struct replica;
+struct sso_service;
 
 /* All borrowed for the life of the service. */
 struct web_context {
@@ -31,7 +32,8 @@ struct web_context {
     struct pool *pool;          /* for work that would hold up the loop */
     struct credentials *credentials;
     struct auth_service *auth;
-    const char *version; /* of presenced */
+    struct sso_service *sso; /* on port 8443 */
+    const char *version;     /* of presenced */
 };
 
 struct web_service {

@@ -63,6 +63,11 @@ const commands = {
     if (await page.locator("dialog [role=status]").count()) await commands.press(page, "dialog", "Close");
     return (await outcome.jsonValue()).replace(/^done$/, "");
   },
+  async visit(page, url) {
+    await page.goto(url);
+  },
+  type: (page, selector, text) => page.locator(selector).fill(text),
+  click: (page, selector) => page.locator(selector).first().click(),
   evaluate: (page, expression) => page.evaluate(expression),
   scheme: (page, colorScheme) => page.emulateMedia({ colorScheme }),
   async screenshot(page, path) {

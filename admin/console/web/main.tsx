@@ -8,10 +8,11 @@ import { useLive, type Live } from "./core/live";
 import { Access } from "./pages/access";
 import { Deployment } from "./pages/deployment";
 import { Jobs } from "./pages/jobs";
-import { Login } from "./pages/login";
+import { finishSingleSignOn, Login } from "./pages/login";
 import { Nodes, Peers } from "./pages/nodes";
 import { Objects } from "./pages/objects";
 import { Overview } from "./pages/overview";
+import { SingleSignOn } from "./pages/sso";
 import { Audit, Checks, Settings } from "./pages/system";
 import { Sessions, Users } from "./pages/users";
 import { titleOf } from "./ui/action";
@@ -25,7 +26,7 @@ function pages(): Page[] {
     ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers],
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
     ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
-    ["access", t("Access"), Access], ["settings", t("Settings"), Settings],
+    ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["settings", t("Settings"), Settings],
   ];
   const needs: Record<string, string> = { audit: "AuditRecordService_List", access: "ApiTokenService_List" };
   return all.filter(([path]) => may(needs[path] ?? "EventService_Watch"));
@@ -89,7 +90,7 @@ function Console() {
   );
 }
 
-function App({ first, problem }: { first?: Identity; problem?: Problem }) {
+function App({ first, problem, refusal }: { first?: Identity; problem?: Problem; refusal?: Problem }) {
   const [identity, setIdentity] = useState(first);
   const [, setShown] = useState(language);
   session.role = identity?.role ?? "";
@@ -99,7 +100,7 @@ function App({ first, problem }: { first?: Identity; problem?: Problem }) {
     setShown(next);
   };
   const logOut = () => void request("/v1/auth:logout", { method: "POST" }).then(
-    () => location.reload(), (refusal: Problem) => alert(refusal.message));
+    () => location.reload(), (failure: Problem) => alert(failure.message));
   return (
     <>
       <header class="top">
@@ -115,15 +116,16 @@ function App({ first, problem }: { first?: Identity; problem?: Problem }) {
         </div>
       </header>
       {problem ? <main><ProblemNotice problem={problem} /></main>
-        : identity ? <Console key={language} /> : <Login done={setIdentity} />}
+        : identity ? <Console key={language} /> : <Login done={setIdentity} refusal={refusal} />}
     </>
   );
 }
 
 async function start(): Promise<void> {
+  const refusal = await finishSingleSignOn().then(() => undefined, (failure: Problem) => failure);
   const identity = request("/v1/auth:getIdentity").then((response) => response.json() as Promise<Identity>, () => undefined);
   const problem = await loadApi().then(() => undefined, (failure: Problem) => failure);
-  render(<App first={await identity} problem={problem} />, document.body);
+  render(<App first={await identity} problem={problem} refusal={refusal} />, document.body);
 }
 
 void start();

@@ -5,6 +5,7 @@
 #include "node/auth/single_use.h"
 #include "node/soap/oauth/oauth_call.h"
 #include "node/soap/oauth/oauth_page.h"
+#include "node/soap/sso/sso_login.h"
 #include "proto/http/http_params.h"
 
 enum { AUTHORIZE_VALUE_MAX = 2048, AUTHORIZE_SCOPE_MAX = 256, AUTHORIZE_CHALLENGE_SIZE = 43 };
@@ -160,6 +161,23 @@ static void authorize_show_form(struct oauth_call *call, int status, const char 
     oauth_page_reply(call->http, status, &page);
 }
 
+static void authorize_issue_code(struct oauth_call *call, const struct auth_account *account)
+{
+    const struct authorize *a = call->state;
+    struct jwt_claims claims = auth_token_new_claims(account, call->arena);
+    claims.client_id = call->client->name;
+    claims.scope = a->fields[FIELD_SCOPE].value;
+    claims.redirect_uri = a->fields[FIELD_REDIRECT_URI].value;
+    claims.code_challenge = a->fields[FIELD_CHALLENGE].value;
+    const char *code = auth_token_issue(auth_service_keyring(call->web->auth), JWT_TOKEN_CODE,
+                                        &claims, SINGLE_USE_LIFETIME_S, call->arena);
+    if (code)
+        authorize_redirect(call, "code", code, "");
+    else
+        authorize_redirect(call, "error", "temporarily_unavailable",
+                           "The cluster has no token keys yet");
+}
+
 static void authorize_checked(const struct auth_result *result, void *arg)
 {
     struct oauth_call *call = arg;
@@ -172,18 +190,27 @@ static void authorize_checked(const struct auth_result *result, void *arg)
             authorize_show_form(call, status == 401 ? 403 : status, result->reason);
         return;
     }
-    struct jwt_claims claims = auth_token_new_claims(result->account, call->arena);
-    claims.client_id = call->client->name;
-    claims.scope = a->fields[FIELD_SCOPE].value;
-    claims.redirect_uri = a->fields[FIELD_REDIRECT_URI].value;
-    claims.code_challenge = a->fields[FIELD_CHALLENGE].value;
-    const char *code = auth_token_issue(auth_service_keyring(call->web->auth), JWT_TOKEN_CODE,
-                                        &claims, SINGLE_USE_LIFETIME_S, call->arena);
-    if (code)
-        authorize_redirect(call, "code", code, "");
-    else
-        authorize_redirect(call, "error", "temporarily_unavailable",
-                           "The cluster has no token keys yet");
+    authorize_issue_code(call, result->account);
+}
+
+static void authorize_at_provider(struct oauth_call *call, const struct authorize *a)
+{
+    CLEANUP(strbuf_done) struct strbuf query = {0};
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        strbuf_printf(&query, "%s%s=", i ? "&" : "", a->fields[i].name);
+        http_params_encode(&query, span_text(a->fields[i].value));
+    }
+    struct sso_login *login = sso_login_new(call);
+    if (login)
+        sso_login_begin(login, login->site.settings->provider, SSO_FOR_OAUTH,
+                        strbuf_span(&query));
+}
+
+void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *account)
+{
+    call->state = arena_zeroed(call->arena, sizeof(struct authorize));
+    if (oauth_call_is_enabled(call) && authorize_read(call, call->state))
+        authorize_issue_code(call, account);
 }
 
 void oauth_authorize_handle(struct httpd_request *request)
@@ -198,6 +225,10 @@ void oauth_authorize_handle(struct httpd_request *request)
     call->state = a;
     if (!oauth_call_is_enabled(call) || !authorize_read(call, a))
         return;
+    if (sso_site_settings(call->view, call->arena)->provider[0]) {
+        authorize_at_provider(call, a);
+        return;
+    }
     a->username = is_post ? oauth_call_parameter(call, "username") : "";
     a->is_basic = header.scheme == HTTP_PARAMS_BASIC && !a->username[0];
     if (!a->is_basic) {

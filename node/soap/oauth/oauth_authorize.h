@@ -5,4 +5,11 @@
 
 #include "cluster/web/httpd.h"
 
+struct auth_account;
+struct oauth_call;
+
 void oauth_authorize_handle(struct httpd_request *request);
+
+/* Answers the authorization request in call->form for a user whom the identity provider has
+ * authenticated. The request is checked again, because its client may have changed. */
+void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *account);

@@ -170,7 +170,7 @@ static void oauth_call_committed(struct proposal *proposal, void *owner)
         call->next(call);
     else
         oauth_call_fail(call, 503, "temporarily_unavailable",
-                        "The cluster cannot store the revocation now; try again");
+                        "The cluster cannot store the change now; try again");
 }
 
 void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,

@@ -12,7 +12,8 @@ static const char page_head[] =
     "input,button{box-sizing:border-box;width:100%;margin:.2rem 0 1rem;padding:.5rem;"
     "font:inherit}\n"
     "[role=alert]{border-left:.25rem solid #d33;padding-left:.75rem}\n"
-    "</style></head>\n<body><main><h1>Sign in</h1>\n";
+    "pre{white-space:pre-wrap;overflow-wrap:anywhere}\n"
+    "</style></head>\n<body><main>";
 
 /* Appends markup, then a value as text that is safe in content and in a quoted attribute. */
 static void page_add_escaped(struct strbuf *out, const char *markup, const char *value)
@@ -26,11 +27,22 @@ static void page_add_escaped(struct strbuf *out, const char *markup, const char 
     }
 }
 
+static void page_send(struct httpd_request *request, int status, const struct strbuf *out)
+{
+    httpd_add_header(request, "content-security-policy",
+                     SPAN("default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; "
+                          "frame-ancestors 'none'"));
+    httpd_add_header(request, "x-frame-options", SPAN("DENY"));
+    /* With no-referrer, browsers would send "Origin: null" with the form. */
+    httpd_add_header(request, "referrer-policy", SPAN("same-origin"));
+    httpd_reply(request, status, "text/html; charset=utf-8", strbuf_span(out));
+}
+
 void oauth_page_reply(struct httpd_request *request, int status, const struct oauth_page *page)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     strbuf_add_text(&out, page_head);
-    page_add_escaped(&out, "<p>to continue to <strong>", page->client);
+    page_add_escaped(&out, "<h1>Sign in</h1>\n<p>to continue to <strong>", page->client);
     strbuf_add_text(&out, "</strong></p>\n");
     if (page->error[0]) {
         page_add_escaped(&out, "<p role=\"alert\">", page->error);
@@ -55,11 +67,17 @@ void oauth_page_reply(struct httpd_request *request, int status, const struct oa
                           "autocomplete=\"current-password\" required>\n"
                           "<button type=\"submit\">Sign in</button>\n"
                           "</form></main></body></html>\n");
-    httpd_add_header(request, "content-security-policy",
-                     SPAN("default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; "
-                          "frame-ancestors 'none'"));
-    httpd_add_header(request, "x-frame-options", SPAN("DENY"));
-    /* With no-referrer, browsers would send "Origin: null" with the form. */
-    httpd_add_header(request, "referrer-policy", SPAN("same-origin"));
-    httpd_reply(request, status, "text/html; charset=utf-8", strbuf_span(&out));
+    page_send(request, status, &out);
+}
+
+void oauth_page_notice(struct httpd_request *request, int status, const char *title,
+                       const char *text, const char *details)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    strbuf_add_text(&out, page_head);
+    page_add_escaped(&out, "<h1>", title);
+    page_add_escaped(&out, status < 400 ? "</h1>\n<p>" : "</h1>\n<p role=\"alert\">", text);
+    page_add_escaped(&out, "</p>\n<pre>", details);
+    strbuf_add_text(&out, "</pre></main></body></html>\n");
+    page_send(request, status, &out);
 }

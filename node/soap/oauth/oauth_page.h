@@ -17,3 +17,7 @@ struct oauth_page {
 };
 
 void oauth_page_reply(struct httpd_request *request, int status, const struct oauth_page *page);
+
+/* A page with a message instead of the form. details may be "". */
+void oauth_page_notice(struct httpd_request *request, int status, const char *title,
+                       const char *text, const char *details);

@@ -21,6 +21,8 @@ static const struct jwt_format {
     [JWT_TOKEN_SESSION] = {"session", false, true},
     [JWT_TOKEN_APP_SESSION] = {"app-session", false, true},
     [JWT_TOKEN_ONE_TIME] = {"otp", false, true},
+    [JWT_TOKEN_SSO_REQUEST] = {"sso-request", false, true},
+    [JWT_TOKEN_CONSOLE_CODE] = {"console-code", false, true},
 };
 
 static const struct jwt_claim {
@@ -39,6 +41,7 @@ static const struct jwt_claim {
     {"scope", offsetof(struct jwt_claims, scope), false},
     {"redirect_uri", offsetof(struct jwt_claims, redirect_uri), false},
     {"code_challenge", offsetof(struct jwt_claims, code_challenge), false},
+    {"query", offsetof(struct jwt_claims, query), false},
     {"iat", offsetof(struct jwt_claims, issued_s), true},
     {"exp", offsetof(struct jwt_claims, expires_s), true},
     {"auth_ms", offsetof(struct jwt_claims, login_ms), true},

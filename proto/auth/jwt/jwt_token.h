@@ -21,10 +21,12 @@ enum { JWT_TOKEN_SIZE_MAX = 8192 };
 enum jwt_token_type {
     JWT_TOKEN_ACCESS,
     JWT_TOKEN_REFRESH,
-    JWT_TOKEN_CODE,        /* OAuth authorization code */
-    JWT_TOKEN_SESSION,     /* EPASSoap session key of an end user */
-    JWT_TOKEN_APP_SESSION, /* the same of an application user */
-    JWT_TOKEN_ONE_TIME,    /* one-time password for CISCO-VTG-TOKEN */
+    JWT_TOKEN_CODE,         /* OAuth authorization code */
+    JWT_TOKEN_SESSION,      /* EPASSoap session key of an end user */
+    JWT_TOKEN_APP_SESSION,  /* the same of an application user */
+    JWT_TOKEN_ONE_TIME,     /* one-time password for CISCO-VTG-TOKEN */
+    JWT_TOKEN_SSO_REQUEST,  /* a login in progress at an identity provider */
+    JWT_TOKEN_CONSOLE_CODE, /* proves such a login to the console */
 };
 
 /* Texts are UTF-8. NULL and "" are not written; after parsing, an absent text is "". */
@@ -40,6 +42,7 @@ struct jwt_claims {
     const char *scope;
     const char *redirect_uri;
     const char *code_challenge;
+    const char *query;          /* of the request that a single sign-on login continues */
     uint64_t issued_s;          /* iat */
     uint64_t expires_s;         /* exp */
     uint64_t login_ms;          /* auth_ms: when the user authenticated */

@@ -6,6 +6,7 @@
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
 static const struct object_kind_table *const kind_tables[] = {
@@ -14,7 +15,8 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_oauth_table,     /* 40 to 59 */
     &kinds_ldap_table,      /* 60 to 79 */
     &kinds_phone_table,     /* 100 to 119 */
-    &kinds_access_table,    /* 140 to 159 */
+    &kinds_access_table,    /* 140 to 149 */
+    &kinds_sso_table,       /* 150 to 169 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page of any kind of configuration object, built from its schema.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Kind } from "../core/api";
 import { formatValue, label, t } from "../core/i18n";
@@ -14,7 +15,7 @@ function Details({ object }: { object: StoredObject }) {
   return <dl>{rows.map(([field, value]) => <><dt>{label(field)}</dt><dd>{formatValue(field, value)}</dd></>)}</dl>;
 }
 
-function Singleton({ kind }: { kind: Kind }) {
+export function Singleton({ kind }: { kind: Kind }) {
   const query = useQuery<StoredObject>(`${kind.service}_Get`, {}, [kind.type]);
   return (
     <Section title={titleOf(kind)} command={`${kind.noun} show`} tools={query.data && <EditObject kind={kind} object={query.data} />}>
@@ -23,7 +24,7 @@ function Singleton({ kind }: { kind: Kind }) {
   );
 }
 
-function Collection({ kind }: { kind: Kind }) {
+export function Collection({ kind, extraActions }: { kind: Kind; extraActions?: (object: StoredObject) => ComponentChildren }) {
   const [prefix, setPrefix] = useState("");
   const [shown, setShown] = useState<StoredObject>();
   const columns = Object.keys(kind.fields).filter((field) => field !== "name" && kind.fields[field]?.["x-column"]);
@@ -41,6 +42,7 @@ function Collection({ kind }: { kind: Kind }) {
         actions={(object) => (
           <>
             <Action id={`${kind.service}_Sync`} name={t("Sync")} subject={object.name} values={{ name: object.name }} />
+            {extraActions?.(object)}
             <EditObject kind={kind} object={object} />
             <Action id={`${kind.service}_Delete`} name={t("Delete")} subject={object.name} values={{ name: object.name }}
                     look="danger" text={t("This cannot be undone.")} />

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/auth/sso/oidc_token.h"
+
+#include <cjose/cjose.h>
+#include <jansson.h>
+#include <openssl/err.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "proto/auth/jwt/jwt_key.h"
+
+enum {
+    OIDC_KEYS_MAX = 64,     /* of a set; further ones are ignored */
+    OIDC_MODULUS_MIN = 342, /* characters of base64url: 2,048 bits */
+    OIDC_MODULUS_MAX = 1368,
+};
+
+static const struct oidc_algorithm {
+    const char *name, *curve;
+    size_t signature_size; /* of ECDSA, in characters of base64url */
+} oidc_algorithms[] = {
+    {.name = "RS256"},      {.name = "RS384"},       {.name = "RS512"},
+    {.name = "PS256"},      {.name = "PS384"},       {.name = "PS512"},
+    {"ES256", "P-256", 86}, {"ES384", "P-384", 128}, {"ES512", "P-521", 176},
+};
+
+static const char *oidc_member(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text ? text : "";
+}
+
+/* ---- The signature ---------------------------------------------------------------------- */
+
+static json_t *oidc_decode_part(struct span part)
+{
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    if (part.size == 0 || !jwt_key_is_base64url(part) ||
+        !cjose_base64url_decode(part.ptr, part.size, &bytes, &size, NULL))
+        return NULL;
+    json_t *json = json_loadb((const char *)bytes, size, JSON_REJECT_DUPLICATES, NULL);
+    cjose_get_dealloc()(bytes);
+    return json;
+}
+
+/* cjose gets only the public numbers, and only in the spelling that it can decode safely. */
+static cjose_jwk_t *oidc_import_key(const json_t *key, const struct oidc_algorithm *algorithm)
+{
+    const char *curve = algorithm->curve, *type = curve ? "EC" : "RSA";
+    const char *const names[] = {curve ? "x" : "n", curve ? "y" : "e"};
+    json_auto_t *plain = json_pack("{s:s,s:s*}", "kty", type, "crv", curve);
+    if (strcmp(oidc_member(key, "kty"), type) != 0 ||
+        strcmp(oidc_member(key, "use"), "enc") == 0 ||
+        (curve && strcmp(oidc_member(key, "crv"), curve) != 0))
+        return NULL;
+    for (size_t i = 0; i < 2; i++) {
+        const char *text = oidc_member(key, names[i]);
+        const size_t size = strcspn(text, "="), min = !curve && i == 0 ? OIDC_MODULUS_MIN : 1;
+        if (size < min || size > OIDC_MODULUS_MAX || !jwt_key_is_base64url(span_of(text, size)))
+            return NULL;
+        (void)json_object_set_new(plain, names[i], json_stringn(text, size));
+    }
+    CLEANUP(mem_release) char *text = json_dumps(plain, JSON_COMPACT);
+    return cjose_jwk_import(text, strlen(text), NULL);
+}
+
+static bool oidc_is_signed_by(struct span token, struct span key_set, const char *key_id,
+                              const struct oidc_algorithm *algorithm)
+{
+    json_auto_t *set = json_loadb(key_set.ptr, key_set.size, 0, NULL);
+    const json_t *keys = json_object_get(set, "keys");
+    bool is_signed = false;
+    for (size_t i = 0; !is_signed && i < json_array_size(keys) && i < OIDC_KEYS_MAX; i++) {
+        const json_t *key = json_array_get(keys, i);
+        if (key_id[0] && strcmp(key_id, oidc_member(key, "kid")) != 0)
+            continue;
+        cjose_jwk_t *jwk = oidc_import_key(key, algorithm);
+        cjose_jws_t *jws = jwk ? cjose_jws_import(token.ptr, token.size, NULL) : NULL;
+        is_signed = jws && cjose_jws_verify(jws, jwk, NULL);
+        cjose_jws_release(jws);
+        cjose_jwk_release(jwk);
+    }
+    ERR_clear_error(); /* TLS on this thread reads the same error queue */
+    return is_signed;
+}
+
+static const struct oidc_algorithm *oidc_find_algorithm(const char *name)
+{
+    for (size_t i = 0; i < sizeof(oidc_algorithms) / sizeof(oidc_algorithms[0]); i++)
+        if (strcmp(oidc_algorithms[i].name, name) == 0)
+            return &oidc_algorithms[i];
+    return NULL;
+}
+
+/* ---- The claims ------------------------------------------------------------------------- */
+
+static bool oidc_has_audience(const json_t *payload, const char *client_id)
+{
+    const json_t *list = json_object_get(payload, "aud");
+    const char *party = oidc_member(payload, "azp");
+    bool is_named = strcmp(oidc_member(payload, "aud"), client_id) == 0;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        is_named |= span_is(span_text(json_string_value(json_array_get(list, i))), client_id);
+    return is_named && (party[0] ? strcmp(party, client_id) == 0 : json_array_size(list) <= 1);
+}
+
+static bool oidc_check_payload(const json_t *payload, const struct oidc_token_terms *terms,
+                               struct sso_claims *claims)
+{
+    const double now = (double)terms->now_s, skew = (double)terms->skew_s;
+    const double expires = json_number_value(json_object_get(payload, "exp"));
+    if (strcmp(oidc_member(payload, "iss"), terms->issuer) != 0)
+        return sso_claims_refuse(claims, "wrong issuer: \"%.200s\" instead of \"%.200s\"",
+                                 oidc_member(payload, "iss"), terms->issuer);
+    if (!oidc_has_audience(payload, terms->client_id))
+        return sso_claims_refuse(claims, "wrong audience: the ID token is not for \"%.200s\"",
+                                 terms->client_id);
+    if (now - skew >= expires)
+        return sso_claims_refuse(claims, "the ID token expired %.0f s ago", now - expires);
+    if (now + skew < json_number_value(json_object_get(payload, "iat")) ||
+        now + skew < json_number_value(json_object_get(payload, "nbf")))
+        return sso_claims_refuse(claims, "the ID token is not valid yet; check the clocks");
+    if (strcmp(oidc_member(payload, "nonce"), terms->nonce) != 0)
+        return sso_claims_refuse(claims, "the ID token has another nonce: it is replayed");
+    return oidc_member(payload, "sub")[0] ||
+           sso_claims_refuse(claims, "the ID token has no subject");
+}
+
+static bool oidc_take_user(json_t *payload, const char *claim, struct sso_claims *claims)
+{
+    const json_t *verified = json_object_get(payload, "email_verified");
+    const char *name = NULL;
+    json_t *value = NULL;
+    claims->attributes[0] = '\0';
+    json_object_foreach(payload, name, value)
+    {
+        if (json_is_string(value) && strcmp(name, "nonce") != 0)
+            sso_claims_note(claims, span_text(name), span_text(json_string_value(value)));
+    }
+    if (!json_object_get(payload, claim))
+        return true;
+    if (strcmp(claim, "email") == 0 &&
+        (json_is_false(verified) || span_is(span_text(json_string_value(verified)), "false") ||
+         !strchr(oidc_member(payload, claim), '@')))
+        return sso_claims_refuse(claims, "the claim email is not a verified mail address");
+    return sso_claims_set_user(claims, claim, span_text(oidc_member(payload, claim)));
+}
+
+int oidc_token_verify(struct span token, struct span key_set,
+                      const struct oidc_token_terms *terms, struct arena *arena,
+                      const char **ret_subject, struct sso_claims *claims)
+{
+    const struct span rest = span_from(token, span_index(token, '.') + 1);
+    const struct span signature = span_from(rest, span_index(rest, '.') + 1);
+    if (token.size > OIDC_TOKEN_SIZE_MAX) {
+        sso_claims_refuse(claims, "the ID token is longer than 65,536 bytes");
+        return ERR_INVALID;
+    }
+    json_auto_t *header = oidc_decode_part(span_first(token, span_index(token, '.')));
+    json_auto_t *payload = oidc_decode_part(span_first(rest, span_index(rest, '.')));
+    const struct oidc_algorithm *algorithm = oidc_find_algorithm(oidc_member(header, "alg"));
+    if (!json_is_object(header) || !json_is_object(payload) ||
+        json_object_get(header, "crit") || !jwt_key_is_base64url(signature)) {
+        sso_claims_refuse(claims, "the ID token is malformed or encrypted");
+        return ERR_INVALID;
+    }
+    if (!algorithm || signature.size == 0) {
+        sso_claims_refuse(claims, "the ID token is not signed with RSA or ECDSA: alg is %.20s",
+                          oidc_member(header, "alg"));
+        return ERR_INVALID;
+    }
+    if ((algorithm->curve && signature.size != algorithm->signature_size) ||
+        !oidc_is_signed_by(arena_copy(arena, token), key_set, oidc_member(header, "kid"),
+                           algorithm)) {
+        sso_claims_refuse(claims, "the ID token's signature does not verify: it is altered, or "
+                                  "its key is not the provider's");
+        return ERR_NOT_FOUND;
+    }
+    *ret_subject = arena_text(arena, span_text(oidc_member(payload, "sub")));
+    return oidc_check_payload(payload, terms, claims) &&
+                   oidc_take_user(payload, terms->claim, claims)
+               ? 0
+               : ERR_INVALID;
+}
+
+bool oidc_token_read_userinfo(struct span document, const char *subject, const char *claim,
+                              struct sso_claims *claims)
+{
+    json_auto_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
+    if (strcmp(oidc_member(json, "sub"), subject) != 0)
+        return sso_claims_refuse(claims, "UserInfo is not JSON about the ID token's subject");
+    return oidc_take_user(json, claim, claims) &&
+           (claims->user[0] ||
+            sso_claims_refuse(claims, "the provider sends no claim %s", claim));
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Kinds of configuration objects: single sign-on and remote access. */
+#pragma once
+
+#include "presenced/admin/v1/sso.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+enum {
+    KINDS_SSO_PROVIDER = 150,
+    KINDS_SSO_SETTINGS = 151,
+    KINDS_SSO_TEST = 152,
+    KINDS_SSO_KEY = 153,
+    KINDS_SSO_EDGE = 160,
+    KINDS_SSO_NETWORKS_MAX = 32, /* in each list of proxies */
+};
+
+extern const struct object_kind kinds_sso_provider;
+extern const struct object_kind kinds_sso_settings;
+extern const struct object_kind kinds_sso_test;
+extern const struct object_kind kinds_sso_key;
+extern const struct object_kind kinds_sso_edge;
+
+extern const struct object_kind_table kinds_sso_table;

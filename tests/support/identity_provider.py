@@ -1,0 +1,236 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Identity providers that can be told to lie, and a browser's part of a login, without a browser.
+tests/interop/identity_providers.py has real ones."""
+
+import base64
+import datetime
+import hashlib
+import http.server
+import json
+import secrets
+import ssl
+import threading
+import time
+import zlib
+from urllib.parse import urlsplit
+
+import requests
+import tokens
+from cases import expect, wait_for
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import padding, rsa
+from jwcrypto import jwk, jwt
+from lxml import etree
+from server import free_address, make_certificate
+
+SAML = "urn:oasis:names:tc:SAML:2.0"
+DSIG = "http://www.w3.org/2000/09/xmldsig#"
+C14N = "http://www.w3.org/2001/10/xml-exc-c14n#"
+ALGORITHMS = {
+    "sha256": (hashes.SHA256(), "http://www.w3.org/2001/04/xmldsig-more#rsa-sha256"),
+    "sha1": (hashes.SHA1(), DSIG + "rsa-sha1"),
+}
+
+
+def text64(data):
+    return base64.b64encode(data).decode()
+
+
+def instant(offset_s):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + offset_s))
+
+
+def canonical(xml):
+    return etree.tostring(
+        etree.fromstring(xml), method="c14n", exclusive=True, with_comments=False
+    )
+
+
+def new_certificate(key, days):
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "idp.test")])
+    now = datetime.datetime.now(datetime.UTC)
+    return x509.CertificateBuilder(
+        name, name, key.public_key(), 1, now.replace(tzinfo=None) - datetime.timedelta(1),
+        now.replace(tzinfo=None) + datetime.timedelta(days),
+    ).sign(key, hashes.SHA256())
+
+
+class SamlProvider:
+    ENTITY = "https://idp.test/metadata"
+
+    def __init__(self):
+        self.key = rsa.generate_private_key(65537, 2048)
+
+    def metadata(self, days=365):
+        der = new_certificate(self.key, days).public_bytes(serialization.Encoding.DER)
+        return f"""<EntityDescriptor xmlns="{SAML}:metadata" entityID="{self.ENTITY}">
+<IDPSSODescriptor protocolSupportEnumeration="{SAML}:protocol"><KeyDescriptor use="signing">
+<KeyInfo xmlns="{DSIG}"><X509Data><X509Certificate>{base64.encodebytes(der).decode()}
+</X509Certificate></X509Data></KeyInfo></KeyDescriptor><SingleSignOnService
+ Binding="{SAML}:bindings:HTTP-Redirect" Location="https://idp.test/login?tenant=1"/>
+</IDPSSODescriptor></EntityDescriptor>"""
+
+    def sign(self, xml, algorithm="sha256"):
+        """Puts an enveloped signature after the first Issuer."""
+        digest, method = ALGORITHMS[algorithm]
+        info = f"""<SignedInfo xmlns="{DSIG}"><CanonicalizationMethod Algorithm="{C14N}"/>
+<SignatureMethod Algorithm="{method}"/><Reference URI="#{etree.fromstring(xml).get("ID")}">
+<Transforms><Transform Algorithm="{DSIG}enveloped-signature"/><Transform Algorithm="{C14N}"/>
+</Transforms><DigestMethod Algorithm="http://www.w3.org/2001/04/xmlenc#sha256"/>
+<DigestValue>{text64(hashlib.sha256(canonical(xml)).digest())}</DigestValue></Reference>
+</SignedInfo>"""
+        value = text64(self.key.sign(canonical(info), padding.PKCS1v15(), digest))
+        signature = f"{info}<SignatureValue>{value}</SignatureValue>"
+        return xml.replace(
+            "</a:Issuer>", f'</a:Issuer><Signature xmlns="{DSIG}">{signature}</Signature>', 1
+        )
+
+    def assertion(self, login, user, attribute="uid", **changes):
+        """Unsigned. start and end are seconds from now."""
+        v = {"issuer": self.ENTITY, "audience": login.audience, "recipient": login.callback,
+             "request": login.id, "start": -5, "end": 300, **changes}
+        return f"""<a:Assertion xmlns:a="{SAML}:assertion" ID="_{secrets.token_hex(16)}"
+ Version="2.0" IssueInstant="{instant(0)}"><a:Issuer>{v["issuer"]}</a:Issuer><a:Subject>
+<a:NameID Format="{SAML}:nameid-format:transient">_transient</a:NameID>
+<a:SubjectConfirmation Method="{SAML}:cm:bearer"><a:SubjectConfirmationData
+ NotOnOrAfter="{instant(v["end"])}" Recipient="{v["recipient"]}" InResponseTo="{v["request"]}"/>
+</a:SubjectConfirmation></a:Subject>
+<a:Conditions NotBefore="{instant(v["start"])}" NotOnOrAfter="{instant(v["end"])}">
+<a:AudienceRestriction><a:Audience>{v["audience"]}</a:Audience></a:AudienceRestriction>
+</a:Conditions><a:AuthnStatement AuthnInstant="{instant(0)}"><a:AuthnContext>
+<a:AuthnContextClassRef>{SAML}:ac:classes:Password</a:AuthnContextClassRef></a:AuthnContext>
+</a:AuthnStatement><a:AttributeStatement><a:Attribute Name="{attribute}">
+<a:AttributeValue>{user}</a:AttributeValue></a:Attribute></a:AttributeStatement></a:Assertion>"""
+
+    def response(self, content, status="Success"):
+        return f"""<p:Response xmlns:p="{SAML}:protocol" xmlns:a="{SAML}:assertion" ID="_response"
+ Version="2.0" IssueInstant="{instant(0)}"><a:Issuer>{self.ENTITY}</a:Issuer><p:Status>
+<p:StatusCode Value="{SAML}:status:{status}"/></p:Status>{content}</p:Response>"""
+
+    def answer(self, login, user, **changes):
+        """A response with a signed assertion."""
+        return self.response(self.sign(self.assertion(login, user, **changes)))
+
+
+class Login:
+    """A browser that a node has sent to the provider; by default for an OAuth client."""
+
+    def __init__(self, node, url=None, session=None):
+        self.node = node
+        self.session = session or tokens.trust(requests.Session(), node)
+        query, self.verifier = tokens.authorization_request(state="a&b")
+        url = url or tokens.url(node, tokens.AUTHORIZE)
+        answer = self.session.get(
+            url, params=None if "?" in url else query, allow_redirects=False, timeout=60
+        )
+        self.request = tokens.redirected(answer)
+        self.cookie = "; ".join(f"{c.name}={c.value}" for c in self.session.cookies)
+        if "SAMLRequest" in self.request:
+            xml = zlib.decompress(base64.b64decode(self.request["SAMLRequest"]), -15)
+            root = etree.fromstring(xml)
+            self.id, self.audience = root.get("ID"), root[0].text
+            self.callback = root.get("AssertionConsumerServiceURL")
+        else:
+            self.id, self.callback = self.request["state"], self.request["redirect_uri"]
+
+    def send(self, method, at=None, cookie=None, **options):
+        """at: another node than the one that began the login."""
+        url = tokens.url(at, urlsplit(self.callback).path) if at else self.callback
+        headers = {"Cookie": self.cookie if cookie is None else cookie}
+        return self.session.request(
+            method, url, headers=headers, allow_redirects=False, timeout=60, **options
+        )
+
+    def post(self, response, **options):
+        form = {"SAMLResponse": base64.encodebytes(response.encode()), "RelayState": self.id}
+        return self.send("POST", data=form, **options)
+
+    def redeem(self, answer, token_url=None):
+        """The access token for the code in the redirect to the OAuth client."""
+        result = tokens.redirected(answer)
+        expect(result["state"] == "a&b", result)
+        form = {"grant_type": "authorization_code", "code": result["code"],
+                "client_id": tokens.CLIENT_ID, "redirect_uri": tokens.REDIRECT_URI,
+                "code_verifier": self.verifier}
+        issued = self.session.post(
+            token_url or tokens.url(self.node, tokens.TOKEN), data=form, timeout=60
+        )
+        expect(issued.status_code == 200, issued.text)
+        return issued.json()["access_token"]
+
+
+def expect_refusal(node, answer, words, status=403):
+    """The node's last refusal in the log has these words. The line precedes the reply."""
+    expect(answer.status_code == status, words, answer.status_code, answer.text, node.tail(5))
+    lines = [line for line in node.log.read_text().splitlines() if "login refused" in line]
+    expect(words in lines[-1], words, "is not in", lines[-1])
+
+
+def wait_for_provider(node, name):
+    """Until the node has applied `sso update --provider NAME`."""
+    wait_for("the provider", lambda: json.loads(
+        node.ctl("sso", "show", "-o", "json").stdout).get("provider", "") == name, 60)
+
+
+class OidcHandler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        provider = self.server.provider
+        provider.requests.append(self.path)
+        body = json.dumps(provider.documents()[self.path]).encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
+
+    def log_message(self, *_):
+        pass
+
+
+class OidcProvider:
+    CLIENT = "presenced"
+
+    def __init__(self, pki):
+        address = free_address()
+        make_certificate(pki, "oidc", "/CN=oidc", f"subjectAltName=IP:{address}")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(pki / "oidc.pem", pki / "oidc.key")
+        self.server = http.server.ThreadingHTTPServer((address, 0), OidcHandler)
+        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
+        self.server.provider = self
+        self.issuer = f"https://{address}:{self.server.server_port}"
+        self.key, self.token, self.userinfo, self.requests = self.new_key(), "", {}, []
+        threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
+
+    @staticmethod
+    def new_key():
+        return jwk.JWK.generate(kty="EC", crv="P-256", kid=secrets.token_hex(4))
+
+    def documents(self):
+        names = ("authorization_endpoint", "token_endpoint", "userinfo_endpoint", "jwks_uri")
+        return {
+            "/.well-known/openid-configuration":
+                {"issuer": self.issuer, **{name: f"{self.issuer}/{name}" for name in names}},
+            "/jwks_uri": {"keys": [json.loads(self.key.export_public())]},
+            "/token_endpoint": {"id_token": self.token, "access_token": "opaque"},
+            "/userinfo_endpoint": self.userinfo,
+        }
+
+    def id_token(self, login, key=None, algorithm="ES256", **changes):
+        claims = {"iss": self.issuer, "aud": self.CLIENT, "sub": "42", "nonce": login.id,
+                  "iat": int(time.time()), "exp": int(time.time()) + 300, **changes}
+        token = jwt.JWT({"alg": algorithm, "kid": self.key["kid"]}, claims)
+        token.make_signed_token(key or self.key)
+        return token.serialize()
+
+    def finish(self, login, token, **options):
+        self.token = token
+        return login.send("GET", params={"code": "code", "state": login.id}, **options)
+
+    def close(self):
+        self.server.shutdown()
+        self.server.server_close()
