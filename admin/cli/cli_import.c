@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl user import: finds the files and their format, and imports tables of users. */
+#include <dirent.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_table_file.h"
+#include "admin/cli/import/cli_import_xml.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "presenced/admin/v1/admin.pb-c.h"
 
 enum {
     ROWS_A_CALL = 500,
@@ -16,52 +19,35 @@ enum {
 };
 
 struct import_state {
-    struct cli_command *command;
-    const char *file;
-    struct arena arena; /* of the rows of one call */
+    struct cli_import_report *report;
+    struct cli_command command; /* with the current file as its argument */
+    struct arena arena;         /* of the rows of one call */
     Presenced__Admin__V1__ImportRow *rows[ROWS_A_CALL];
     size_t row_count, row_bytes;
-    size_t created, refused;
-    json_t *refusals;
-    int exit_code;
 };
 
-static void import_refused(struct import_state *s, size_t line, const char *user,
-                           const char *code, const char *reason)
+static void import_send(struct import_state *s)
 {
-    s->refused++;
-    (void)json_array_append_new(s->refusals,
-                                json_pack("{s:I,s:s,s:s,s:s}", "line", (json_int_t)line, "user",
-                                          user, "code", code, "reason", reason));
-    if (s->command->format == CLI_TABLE || s->command->format == CLI_WIDE)
-        cli_output_error(NULL, "%s:%zu: %s%s%s", s->file, line, user, user[0] ? ": " : "",
-                         reason);
-}
-
-/* Sends what has been gathered; false when the node does not take it. */
-static bool import_send(struct import_state *s)
-{
-    if (s->row_count == 0)
-        return true;
-    Presenced__Admin__V1__ImportUsersRequest request =
-        PRESENCED__ADMIN__V1__IMPORT_USERS_REQUEST__INIT;
-    request.rows = s->rows;
-    request.n_rows = s->row_count;
+    struct cli_import_report *r = s->report;
+    if (s->row_count == 0 || r->exit_code != CLI_EXIT_OK)
+        return;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ImportUsersResponse *answer = cli_command_call(
-        s->command, "/presenced.admin.v1.UserService/Import", &request.base,
-        &presenced__admin__v1__import_users_response__descriptor, &s->exit_code);
+    Presenced__Admin__V1__ImportUsersResponse *answer =
+        cli_import_report_create(r, s->rows, s->row_count);
     if (!answer)
-        return false;
-    s->created += answer->created;
-    for (size_t i = 0; i < answer->n_refused; i++)
-        import_refused(s, answer->refused[i]->line, answer->refused[i]->user,
-                       answer->refused[i]->code, answer->refused[i]->reason);
+        return;
+    r->created += answer->created;
+    for (size_t i = 0; i < answer->n_refused; i++) {
+        const Presenced__Admin__V1__ImportRefusal *row = answer->refused[i];
+        if (r->is_merge && strcmp(row->code, "ALREADY_EXISTS") == 0)
+            r->existing++;
+        else
+            cli_import_report_refuse(r, row->line, row->user, row->code, row->reason);
+    }
     s->row_count = s->row_bytes = 0;
     arena_reset(&s->arena);
     if (isatty(STDERR_FILENO))
-        (void)fprintf(stderr, "\r%zu users", s->created);
-    return true;
+        (void)fprintf(stderr, "\r%zu users", r->created);
 }
 
 /* Refuses a name with a character that the local part of an address cannot hold. */
@@ -75,14 +61,14 @@ static bool import_check_name(struct import_state *s, size_t line, const char *u
     (void)snprintf(reason, sizeof(reason),
                    "an IM address cannot contain %c%c%c; write it as \\%02x (XEP-0106)", quote,
                    *found, quote, (unsigned)*found);
-    import_refused(s, line, user, "INVALID_ARGUMENT", reason);
+    cli_import_report_refuse(s->report, line, user, "INVALID_ARGUMENT", reason);
     return false;
 }
 
 static void import_add(struct import_state *s, const struct table_reader *table)
 {
     char *user =
-        arena_text(&s->arena, cli_table_file_user(s->command, table->line, table->cells[0]));
+        arena_text(&s->arena, cli_table_file_user(&s->command, table->line, table->cells[0]));
     if (!import_check_name(s, table->line, user))
         return;
     s->row_bytes += table->cells[0].size + table->cells[1].size;
@@ -94,56 +80,109 @@ static void import_add(struct import_state *s, const struct table_reader *table)
     s->rows[s->row_count++] = row;
 }
 
-static void import_run(struct import_state *s, struct table_reader *table)
-{
-    int rc;
-    while (s->exit_code == CLI_EXIT_OK && (rc = table_reader_next(table)) != 0) {
-        if (rc < 0)
-            import_refused(s, table->line, "", "INVALID_ARGUMENT", table->error.data);
-        else
-            import_add(s, table);
-        if (s->row_count == ROWS_A_CALL || s->row_bytes >= BYTES_A_CALL)
-            (void)import_send(s);
-    }
-    if (s->exit_code == CLI_EXIT_OK)
-        (void)import_send(s);
-}
-
-const struct cli_flag cli_import_flags[] = {CLI_TABLE_FILE_ENCODING, {0}};
-
-int cli_user_import(struct cli_command *command)
+static void import_table(struct cli_import_report *r, const char *file)
 {
     static const struct table_column columns[] = {
         {"USER ID", CLI_TABLE_FILE_USER, .is_required = true},
         {"PASSWORD", CLI_TABLE_FILE_PASSWORD, .is_required = true, .is_verbatim = true},
     };
     static const struct table_layout layout = {columns, 2, 2};
-    if (command->format_of_file && strcmp(command->format_of_file, "xep0227") == 0)
-        return cli_xep0227_import(command);
+    CLEANUP(mem_release) struct import_state *s = mem_zeroed(1, sizeof(*s));
     CLEANUP(table_reader_done) struct table_reader table;
-    const int failure = cli_table_file_open(command, &layout, &table);
-    if (failure)
-        return failure;
-    struct import_state *s = mem_zeroed(1, sizeof(*s));
-    s->command = command;
-    s->file = command->args[0];
-    s->refusals = json_array();
-    import_run(s, &table);
-
+    s->report = r;
+    s->command = *r->command;
+    s->command.args[0] = r->file = file;
+    r->exit_code = cli_table_file_open(&s->command, &layout, &table);
+    for (int rc; r->exit_code == CLI_EXIT_OK && (rc = table_reader_next(&table)) != 0;) {
+        if (rc < 0)
+            cli_import_report_refuse(r, table.line, "", "INVALID_ARGUMENT", table.error.data);
+        else
+            import_add(s, &table);
+        if (s->row_count == ROWS_A_CALL || s->row_bytes >= BYTES_A_CALL)
+            import_send(s);
+    }
+    import_send(s);
     if (isatty(STDERR_FILENO))
         (void)fputc('\n', stderr);
-    const bool is_data = command->format == CLI_JSON || command->format == CLI_YAML;
-    if (is_data && s->exit_code == CLI_EXIT_OK)
-        cli_output_json(
-            json_pack("{s:I,s:O}", "created", (json_int_t)s->created, "refused", s->refusals),
-            command->format);
-    else if (!is_data) /* else the error is the one document */
-        (void)printf("%zu users created, %zu refused\n", s->created, s->refused);
-    int exit_code = s->exit_code;
-    if (exit_code == CLI_EXIT_OK && s->refused > 0)
-        exit_code = CLI_EXIT_REFUSED;
-    json_decref(s->refusals);
     arena_wipe(&s->arena);
-    free(s);
-    return exit_code;
+}
+
+/* ---- Files and folders ------------------------------------------------------------------ */
+
+struct import_files {
+    struct arena arena;
+    char **paths;
+    size_t count;
+};
+
+static bool import_has_suffix(const char *path, const char *suffix)
+{
+    const char *dot = strrchr(path, '.');
+    return dot && strcasecmp(dot, suffix) == 0;
+}
+
+static void import_add_path(struct import_files *files, const char *path)
+{
+    files->paths = (char **)mem_resized((void *)files->paths, files->count + 1, sizeof(char *));
+    files->paths[files->count++] = arena_text(&files->arena, span_text(path));
+}
+
+/* Adds a file, or a folder's files with this suffix. Returns false if that adds nothing. */
+static bool import_find(struct import_files *files, const char *path, const char *suffix)
+{
+    struct dirent **entries = NULL;
+    const size_t before = files->count;
+    const int count = scandir(path, &entries, NULL, alphasort);
+    if (count < 0)
+        import_add_path(files, path);
+    for (int i = 0; i < count; i++) {
+        CLEANUP(strbuf_done) struct strbuf file = {0};
+        strbuf_printf(&file, "%s/%s", path, entries[i]->d_name);
+        if (entries[i]->d_name[0] != '.' && import_has_suffix(file.data, suffix))
+            import_add_path(files, file.data);
+        free(entries[i]);
+    }
+    free((void *)entries);
+    return files->count > before;
+}
+
+/* Without --format, the name of the first file decides. */
+static bool import_is_xml(const struct cli_command *command)
+{
+    struct import_files first = {0};
+    if (command->format_of_file)
+        return strcmp(command->format_of_file, "xep0227") == 0;
+    const bool is_xml = import_find(&first, command->args[0], ".xml") &&
+                        import_has_suffix(first.paths[0], ".xml");
+    free((void *)first.paths);
+    arena_done(&first.arena);
+    return is_xml;
+}
+
+const struct cli_flag cli_import_flags[] = {
+    {"dry-run", NULL, "Check the files and report the result; change nothing.", NULL},
+    {"merge", NULL, "Accept existing users, and add only the data that they lack.", NULL},
+    CLI_TABLE_FILE_ENCODING,
+    {0}};
+
+int cli_user_import(struct cli_command *command)
+{
+    struct cli_import_report r;
+    struct import_files files = {0};
+    const bool is_xml = import_is_xml(command);
+    (void)cli_import_report_begin(&r, command);
+    for (size_t i = 0; i < command->arg_count && r.exit_code == CLI_EXIT_OK; i++) {
+        r.file = command->args[i];
+        if (!import_find(&files, r.file, is_xml ? ".xml" : ".csv"))
+            cli_import_report_fail(&r, 0,
+                                   is_xml ? "the folder has no .xml files"
+                                          : "the folder has no .csv or .xml files");
+    }
+    if (is_xml)
+        cli_import_xml_run(&r, files.paths, files.count);
+    for (size_t i = 0; !is_xml && i < files.count && r.exit_code == CLI_EXIT_OK; i++)
+        import_table(&r, files.paths[i]);
+    free((void *)files.paths);
+    arena_done(&files.arena);
+    return cli_import_report_end(&r, is_xml);
 }

@@ -53,7 +53,6 @@ int cli_announce_send(struct cli_command *command);
 int cli_announce_list(struct cli_command *command);
 int cli_xep0227_export(struct cli_command *command);
 int cli_xep0227_archive(struct cli_command *command);
-int cli_xep0227_import(struct cli_command *command);
 int cli_trace_print(struct cli_command *command);
 int cli_archive_keep(struct cli_command *command);
 int cli_archive_purge(struct cli_command *command);

@@ -11,6 +11,8 @@
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/saslprep.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 struct import {
@@ -46,6 +48,7 @@ static void import_finish(struct rpc_call *call)
     Presenced__Admin__V1__ImportUsersResponse answer =
         PRESENCED__ADMIN__V1__IMPORT_USERS_RESPONSE__INIT;
     answer.created = (uint32_t)(import->ask->n_rows - import->refused_count);
+    answer.is_dry_run = import->ask->is_dry_run;
     answer.refused = import->refused;
     answer.n_refused = import->refused_count;
     rpc_call_finish(call, &answer.base);
@@ -116,6 +119,26 @@ static void import_gone(struct rpc_call *call)
         admin_password_stop(import->hashing);
 }
 
+/* Refuses a row that hashing or the store would refuse. Returns whether it is acceptable. */
+static bool import_check_row(struct rpc_call *call, const struct statedb_view *view,
+                             const Presenced__Admin__V1__ImportRow *row, const char *user)
+{
+    struct saslprep_text prepared;
+    Store__UserRow *stored = NULL;
+    if (read_user(view, span_text(user), &stored) == 1) {
+        store__user_row__free_unpacked(stored, NULL);
+        import_refuse(call, row->line, user, RPC_STATUS_ALREADY_EXISTS,
+                      "the user already exists");
+        return false;
+    }
+    const int rc = saslprep_apply(span_text(row->password), &prepared);
+    OPENSSL_cleanse(&prepared, sizeof(prepared));
+    if (rc < 0)
+        import_refuse(call, row->line, user, RPC_STATUS_INVALID_ARGUMENT,
+                      admin_users_password_fault(rc));
+    return rc == 0;
+}
+
 /* Which rows are worth hashing. */
 static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 {
@@ -134,6 +157,8 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
                           "the user appears twice in the list");
             continue;
         }
+        if (!import_check_row(call, view, row, user))
+            continue;
         import->users[import->count] = user;
         import->lines[import->count] = row->line;
         import->passwords[import->count].password = span_text(row->password);
@@ -163,6 +188,10 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     import->refused = arena_zeroed(&call->arena, max * sizeof(void *));
     call->user = import;
     import_sift(call, replica_view(api->replica));
+    if (ask->is_dry_run || import->count == 0) {
+        import_finish(call);
+        return;
+    }
 
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, replica_view(api->replica));

@@ -12,6 +12,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/saslprep.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
@@ -178,6 +179,9 @@ struct user_change {
 
 const char *admin_users_password_fault(int rc)
 {
+    if (rc == SASLPREP_MIXED_DIRECTION)
+        return "a password with right-to-left letters must begin and end with one, and have no "
+               "left-to-right letters (SASLprep, RFC 4013)";
     return rc == ERR_TOO_BIG ? "the password is too long"
                              : "the password is empty or contains invalid characters";
 }

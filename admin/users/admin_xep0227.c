@@ -4,9 +4,12 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_domain.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 /* ---- Export --------------------------------------------------------------------------- */
@@ -39,124 +42,183 @@ void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request
 
 /* ---- Restore -------------------------------------------------------------------------- */
 
+enum { RESTORE_WINDOW = 128 }; /* commands in flight; they enter the log in order */
+
 struct portable_restore {
+    struct rpc_call *call;
     struct admin_hooks_restore piece;
-    size_t next; /* command */
+    size_t next, pending; /* commands */
+    bool is_proposing;
+    int rc;
+    bool has_account; /* false until the command that creates it has succeeded */
+    Store__Result__Outcome account_outcome;
     uint32_t taken;
     const char **refused;
     size_t refused_count;
 };
 
-static void portable_go_on(struct rpc_call *call);
+struct portable_step {
+    struct portable_restore *restore;
+    const Store__Command *command;
+};
 
-static void portable_finish(struct rpc_call *call)
+static void portable_finish(const struct portable_restore *restore)
 {
-    const struct portable_restore *restore = call->user;
     Presenced__Admin__V1__RestoreUserResponse answer =
         PRESENCED__ADMIN__V1__RESTORE_USER_RESPONSE__INIT;
+    if (restore->rc < 0) {
+        (void)admin_propose_succeeded(restore->call, restore->rc, NULL);
+        return;
+    }
+    if (restore->account_outcome == STORE__RESULT__OUTCOME__EXISTS) {
+        rpc_call_fail(restore->call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
+                      restore->piece.user);
+        return;
+    }
+    if (!restore->has_account) {
+        rpc_call_fail(restore->call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s",
+                      restore->refused[restore->refused_count - 1]);
+        return;
+    }
     answer.taken = restore->taken;
     answer.refused = (char **)(uintptr_t)restore->refused;
     answer.n_refused = restore->refused_count;
-    rpc_call_finish(call, &answer.base);
+    answer.warnings = (char **)(uintptr_t)restore->piece.warnings;
+    answer.n_warnings = restore->piece.warning_count;
+    answer.skipped = (uint32_t)restore->piece.skipped;
+    answer.is_created = restore->piece.is_new;
+    rpc_call_finish(restore->call, &answer.base);
 }
 
-static const char *portable_what(const Store__Command *command)
+static void portable_describe(struct strbuf *out, const Store__Command *command)
 {
     switch (command->body_case) {
-    case STORE__COMMAND__BODY_USER_PUT:
-        return "credentials";
     case STORE__COMMAND__BODY_ROSTER_PUT:
-        return "a contact";
+        strbuf_printf(out, "the contact %s", command->roster_put->contact);
+        break;
     case STORE__COMMAND__BODY_BLOCK_SET:
-        return "a blocked address";
+        strbuf_printf(out, "the blocked address %s", command->block_set->add[0]);
+        break;
     case STORE__COMMAND__BODY_ITEMS_CHANGE:
-        return "an item";
+        strbuf_printf(out, "an item of %s", command->items_change->steps[0]->node);
+        break;
+    case STORE__COMMAND__BODY_MESSAGE_PUT:
+        strbuf_printf(out, "a message from %s", command->message_put->from);
+        break;
     default:
-        return "a message";
+        strbuf_add_text(out, "the account");
     }
 }
 
-static void portable_applied(struct rpc_call *call, const Store__Result *result)
+static const char *portable_reason(const Store__Command *command, const Store__Result *result)
 {
-    struct portable_restore *restore = call->user;
-    const Store__Command *command = restore->piece.commands[restore->next - 1];
-    if (result->outcome == STORE__RESULT__OUTCOME__DONE) {
+    if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
+        return result->reason[0] ? result->reason : "the store refused it";
+    return command->body_case == STORE__COMMAND__BODY_MESSAGE_PUT
+               ? "importing messages needs the new version on every node"
+               : "a name or value is empty, too long, or has a forbidden character";
+}
+
+static void portable_go_on(struct portable_restore *restore);
+
+static void portable_applied(int rc, const Store__Result *result, void *arg)
+{
+    const struct portable_step *step = arg;
+    struct portable_restore *restore = step->restore;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    restore->pending--;
+    if (rc < 0) {
+        restore->rc = rc;
+    } else if (result->outcome == STORE__RESULT__OUTCOME__DONE) {
         restore->taken++;
-    } else if (command->body_case == STORE__COMMAND__BODY_USER_PUT &&
-               result->outcome == STORE__RESULT__OUTCOME__EXISTS) {
-        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
-                      restore->piece.user);
-        return;
+        restore->has_account = true;
     } else {
-        CLEANUP(strbuf_done) struct strbuf why = {0};
-        strbuf_printf(&why, "%s: %s", portable_what(command),
-                      result->reason[0] ? result->reason : "the store refused it");
+        if (!restore->has_account)
+            restore->account_outcome = result->outcome;
+        portable_describe(&why, step->command);
+        strbuf_printf(&why, ": %s", portable_reason(step->command, result));
         restore->refused[restore->refused_count++] =
-            arena_copy(&call->arena, strbuf_span(&why)).ptr;
+            arena_text(&restore->call->arena, strbuf_span(&why));
     }
-    portable_go_on(call);
+    if (!restore->is_proposing)
+        portable_go_on(restore);
 }
 
-static void portable_go_on(struct rpc_call *call)
+/* Nothing follows the command that creates the account until it has succeeded. */
+static void portable_go_on(struct portable_restore *restore)
 {
-    struct portable_restore *restore = call->user;
-    if (restore->next == restore->piece.command_count)
-        portable_finish(call);
-    else
-        admin_propose(call, restore->piece.commands[restore->next++], portable_applied);
+    restore->is_proposing = true;
+    while (restore->rc == 0 && restore->next < restore->piece.command_count &&
+           restore->pending < RESTORE_WINDOW && (restore->has_account || restore->next == 0)) {
+        struct portable_step *step = arena_zeroed(&restore->call->arena, sizeof(*step));
+        *step = (struct portable_step){restore, restore->piece.commands[restore->next++]};
+        restore->pending++;
+        admin_propose_for(admin_api_of(restore->call), step->command, portable_applied, step);
+    }
+    restore->is_proposing = false;
+    if (restore->pending == 0)
+        portable_finish(restore);
 }
 
-/* A new user begins with its account, whether or not the piece has credentials. */
-static void portable_add_account(struct rpc_call *call, struct admin_hooks_restore *piece)
+/* Sets the piece's user and mode. Returns false after failing the call. */
+static bool portable_find_user(struct rpc_call *call,
+                               const Presenced__Admin__V1__RestoreUserRequest *ask,
+                               struct admin_hooks_restore *piece)
 {
-    Store__Command **commands =
-        arena_zeroed(&call->arena, (piece->command_count + 1) * sizeof(void *));
-    Store__UserPut *put = NULL;
-    size_t count = 1;
-    for (size_t i = 0; i < piece->command_count; i++)
-        if (piece->commands[i]->body_case == STORE__COMMAND__BODY_USER_PUT)
-            put = piece->commands[i]->user_put;
-        else
-            commands[count++] = piece->commands[i];
-    if (!put) {
-        put = arena_zeroed(&call->arena, sizeof(*put));
-        store__user_put__init(put);
-        put->user = (char *)(uintptr_t)piece->user;
+    struct address address;
+    Store__UserRow *row = NULL;
+    if (!admin_api_has_directory(call))
+        return false;
+    if (address_parse_in(span_text(ask->user), &call->arena, &address) == 0 &&
+        !span_is_none(address.local) &&
+        !directory_domain_is_served(piece->view, address.domain)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl domain add DOMAIN",
+                      "the cluster does not serve the domain %.*s", SPAN_ARG(address.domain));
+        return false;
     }
-    put->mode = STORE__USER_PUT__MODE__CREATE;
-    commands[0] = arena_zeroed(&call->arena, sizeof(**commands));
-    store__command__init(commands[0]);
-    commands[0]->body_case = STORE__COMMAND__BODY_USER_PUT;
-    commands[0]->user_put = put;
-    piece->commands = commands;
-    piece->command_count = count;
+    piece->user = ask->is_new || ask->is_dry_run ? admin_api_user(call, ask->user)
+                                                 : admin_api_account(call, ask->user);
+    if (!piece->user)
+        return false;
+    const bool is_stored = read_user(piece->view, span_text(piece->user), &row) == 1;
+    if (is_stored)
+        store__user_row__free_unpacked(row, NULL);
+    if (is_stored && ask->is_new && !ask->is_merge) {
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "user %s already exists",
+                      piece->user);
+        return false;
+    }
+    piece->is_new = ask->is_new && !is_stored;
+    piece->is_merge = ask->is_merge && is_stored;
+    piece->is_dry_run = ask->is_dry_run;
+    return true;
 }
 
 void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RestoreUserRequest *ask = (const void *)request;
-    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
-    const char *user =
-        ask->is_new ? admin_api_user(call, ask->user) : admin_api_account(call, ask->user);
-    if (!user)
-        return;
+    const struct admin_api *api = admin_api_of(call);
     struct portable_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
     struct admin_hooks_restore *piece = &restore->piece;
     piece->arena = &call->arena;
-    piece->user = user;
+    piece->view = replica_view(api->replica);
     piece->xml = span_of(ask->xml.data, ask->xml.len);
-    const int rc = hooks->read_piece ? hooks->read_piece(piece) : ERR_CLOSED;
-    if (rc < 0) {
+    if (!portable_find_user(call, ask, piece))
+        return;
+    if (!api->hooks->read_piece || api->hooks->read_piece(piece) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the data of %s is malformed",
-                      user);
+                      piece->user);
         return;
     }
-    if (ask->is_new)
-        portable_add_account(call, piece);
+    restore->call = call;
+    restore->has_account = !piece->is_new || ask->is_dry_run;
     restore->refused = arena_zeroed(
         &call->arena, (piece->refused_count + piece->command_count + 1) * sizeof(char *));
     for (size_t i = 0; i < piece->refused_count; i++)
         restore->refused[restore->refused_count++] = piece->refused[i];
-    call->user = restore;
-    portable_go_on(call);
+    if (ask->is_dry_run) {
+        restore->next = piece->command_count;
+        restore->taken = (uint32_t)piece->command_count;
+    }
+    portable_go_on(restore);
 }

@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
 #include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/import/import_account.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "proto/auth/address.h"
@@ -19,15 +20,24 @@
 #include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
-#include "proto/xmpp/im/blocking_stanza.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "proto/xmpp/im/roster_stanza.h"
 #include "replication/read/read.h"
+#include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_item.h"
 
 /* The parts in their order; the cursor says "part number node". */
-enum portable_part { PART_ACCOUNT, PART_ITEMS, PART_OFFLINE, PART_ARCHIVE, PART_END };
+enum portable_part {
+    PART_ACCOUNT,
+    PART_ROSTER,
+    PART_REQUESTS,
+    PART_BLOCKS,
+    PART_ITEMS,
+    PART_OFFLINE,
+    PART_ARCHIVE,
+    PART_END
+};
 
 struct portable_writer {
     const struct statedb_view *view;
@@ -75,11 +85,6 @@ static void writer_add_verifier(struct portable_writer *w, const Store__Verifier
     writer_add(w, n);
 }
 
-struct writer_roster {
-    struct portable_writer *w;
-    struct xml_node *query;
-};
-
 /* Who only asks stands beside the roster as the stanza that asked. */
 static void writer_add_asker(struct portable_writer *w, struct span contact,
                              const Store__RosterRow *row)
@@ -93,38 +98,74 @@ static void writer_add_asker(struct portable_writer *w, struct span contact,
     writer_add(w, n);
 }
 
-static bool writer_contact(struct span contact, const Store__RosterRow *row, void *arg)
+/* Whether a list's entry follows the cursor; if so, it becomes the cursor. */
+static bool writer_advance(struct portable_writer *w, struct span address)
 {
-    const struct writer_roster *roster = arg;
-    struct roster_stanza_item item;
-    if (row->is_pending_in)
-        writer_add_asker(roster->w, contact, row);
-    if (!row->is_listed)
-        return true;
-    xmpp_render_item_of_row(contact, row, &item);
-    struct xml_node *borrowed = roster_stanza_query(&roster->w->arena, SPAN_NONE);
-    roster_stanza_add_item(&roster->w->arena, borrowed, &item);
-    xml_node_add(roster->query, xml_node_copy(&roster->w->arena, borrowed->first_child));
+    if (span_compare(address, strbuf_span(&w->node)) <= 0)
+        return false;
+    strbuf_clear(&w->node);
+    strbuf_add(&w->node, address);
     return true;
 }
 
-struct writer_blocks {
-    struct portable_writer *w;
-    struct span items[BLOCKING_STANZA_ITEMS_MAX];
-    size_t count;
-};
+static bool writer_contact(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    struct portable_writer *w = arg;
+    struct roster_stanza_item item;
+    if (!row->is_listed || !writer_advance(w, contact))
+        return true;
+    xmpp_render_item_of_row(contact, row, &item);
+    struct xml_node *query = roster_stanza_query(&w->arena, SPAN_NONE);
+    roster_stanza_add_item(&w->arena, query, &item);
+    xml_writer_children(w->out, query, SPAN(XMPP_NS_ROSTER));
+    return !writer_is_full(w);
+}
+
+static bool writer_request(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    if (row->is_pending_in && writer_advance(arg, contact))
+        writer_add_asker(arg, contact, row);
+    return !writer_is_full(arg);
+}
 
 static bool writer_block(struct span address, const Store__BlockRow *row, void *arg)
 {
-    struct writer_blocks *blocks = arg;
+    struct portable_writer *w = arg;
+    const bool is_first = w->node.size == 0;
     (void)row;
-    blocks->items[blocks->count++] = arena_copy(&blocks->w->arena, address);
-    return blocks->count < BLOCKING_STANZA_ITEMS_MAX;
+    if (!writer_advance(w, address))
+        return true;
+    strbuf_add_text(w->out,
+                    is_first ? "<blocklist xmlns='" XMPP_NS_BLOCKING "'><item" : "<item");
+    xml_writer_attr(w->out, "jid", address);
+    strbuf_add_text(w->out, "/>");
+    return !writer_is_full(w);
+}
+
+/* The roster, the requests or the block list, from the cursor on. Its element may span several
+ * pieces. Returns whether it is complete. */
+static bool writer_list(struct portable_writer *w, enum portable_part part)
+{
+    if (part == PART_ROSTER && w->number == 0)
+        strbuf_add_text(w->out, "<query xmlns='" XMPP_NS_ROSTER "'>");
+    w->number = 1;
+    w->rc = part == PART_BLOCKS
+                ? read_blocks(w->view, w->user, writer_block, w)
+                : read_roster(w->view, w->user,
+                              part == PART_ROSTER ? writer_contact : writer_request, w);
+    if (writer_is_full(w))
+        return false;
+    if (part == PART_ROSTER)
+        strbuf_add_text(w->out, "</query>");
+    else if (part == PART_BLOCKS && w->node.size > 0)
+        strbuf_add_text(w->out, "</blocklist>");
+    return true;
 }
 
 static void writer_account(struct portable_writer *w)
 {
     Store__UserRow *row = NULL;
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     const int found = read_user(w->view, w->user, &row);
     if (found != 1) {
         w->rc = found < 0 ? found : ERR_NOT_FOUND;
@@ -132,18 +173,16 @@ static void writer_account(struct portable_writer *w)
     }
     for (size_t i = 0; i < row->n_verifiers; i++)
         writer_add_verifier(w, row->verifiers[i]);
+    struct xml_node *state = xml_node_new(&w->arena, "account", IMPORT_ACCOUNT_NS);
+    if (row->is_disabled)
+        xml_node_set(&w->arena, state, "disabled", SPAN("true"));
     store__user_row__free_unpacked(row, NULL);
-
-    struct writer_roster roster = {.w = w, .query = roster_stanza_query(&w->arena, SPAN_NONE)};
-    w->rc = read_roster(w->view, w->user, writer_contact, &roster);
-    writer_add(w, roster.query);
-    struct writer_blocks *blocks = arena_zeroed(&w->arena, sizeof(*blocks));
-    blocks->w = w;
-    if (w->rc == 0)
-        w->rc = read_blocks(w->view, w->user, writer_block, blocks);
-    if (blocks->count)
-        writer_add(w, blocking_stanza_new(&w->arena, BLOCKING_STANZA_LIST, blocks->items,
-                                          blocks->count));
+    const int rc = read_account_policy(w->view, w->user, &policy);
+    w->rc = rc < 0 ? rc : 0;
+    if (policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD)
+        xml_node_set(&w->arena, state, "hold", SPAN("true"));
+    if (state->attrs)
+        writer_add(w, state);
 }
 
 /* ---- Items: vCard, private data, and what is published ---------------------------------- */
@@ -327,6 +366,8 @@ int xep0227_export_write(const struct statedb_view *view, struct span user, stru
     while (part < PART_END && is_done && w.rc == 0) {
         if (part == PART_ACCOUNT)
             writer_account(&w);
+        else if (part < PART_ITEMS)
+            is_done = writer_list(&w, part);
         else if (part == PART_ITEMS)
             is_done = writer_items(&w);
         else

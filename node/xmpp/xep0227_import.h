@@ -1,29 +1,40 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* XEP-0227 import: converts the children of a `<user/>` element, from this or another server,
- * into commands that recreate the data.
+ * into commands that recreate the data. A user's data may come in several pieces. Credentials
+ * belong in the first, and a PEP node's configuration comes before its items.
  *
- * Archives are append-only, so imported messages follow all existing ones and keep their
- * original time in a delay stamp (XEP-0203).
- *
- * Pure; allocates from the arena. Threads: any. */
+ * Allocates from the arena. Threads: any, with a view of that thread. */
 #pragma once
 
 #include <stddef.h>
 
+#include "base/util/hashmap.h"
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct arena;
+struct statedb_view;
 
 struct xep0227_import {
     struct arena *arena;
-    const char *user; /* bare JID */
+    const char *user;                /* bare JID */
+    const struct statedb_view *view; /* NULL: the user has no stored data */
+    bool is_new;                     /* the first command creates the user */
+    bool is_merge;                   /* leave out what the user already has */
+    bool is_dry_run;                 /* earlier pieces were not stored */
+
     Store__Command **commands;
     size_t count, capacity;
     const char **refused; /* what cannot be imported, and why */
     size_t refused_count, refused_capacity;
+    const char **warnings;
+    size_t warning_count, warning_capacity;
+    size_t skipped; /* items that a merge left out */
+
+    struct hashmap seen; /* during the call: import_output.h */
+    uint64_t archive_end_us;
 };
 
-/* Parses complete elements. Set arena and user, and zero the rest. Returns 0, or ERR_PROTOCOL
- * for malformed XML. */
+/* Parses complete elements. Set the first group of members, and zero the rest. Returns 0, or
+ * ERR_PROTOCOL for malformed XML. */
 int xep0227_import_read(struct xep0227_import *in, struct span xml);

@@ -32,6 +32,9 @@ int saslprep_apply(struct span text, struct saslprep_text *ret_text)
         made.size = strlen(made.bytes);
         if (failure == STRINGPREP_TOO_SMALL_BUFFER)
             rc = ERR_TOO_BIG;
+        else if (failure == STRINGPREP_BIDI_BOTH_L_AND_RAL ||
+                 failure == STRINGPREP_BIDI_LEADTRAIL_NOT_RAL)
+            rc = SASLPREP_MIXED_DIRECTION;
         else if (failure != STRINGPREP_OK || made.size == 0)
             rc = ERR_INVALID;
     }

@@ -7,6 +7,7 @@
  * forbid an empty one and NUL. */
 #pragma once
 
+#include "base/util/err.h"
 #include "base/util/span.h"
 
 #define SASLPREP_MAX 1023
@@ -17,5 +18,9 @@ struct saslprep_text {
     size_t size;
 };
 
-/* Returns 0; ERR_INVALID: empty, not UTF-8, or a forbidden character; ERR_TOO_BIG. */
+/* The text breaks the rule for right-to-left text (RFC 3454, 6), which SCRAM clients apply too.
+ */
+#define SASLPREP_MIXED_DIRECTION ERR_PROTOCOL
+
+/* Returns 0; ERR_INVALID: empty, not UTF-8, or a forbidden character; ERR_TOO_BIG; or that. */
 int saslprep_apply(struct span text, struct saslprep_text *ret_text);

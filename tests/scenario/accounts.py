@@ -272,8 +272,9 @@ def files_of_other_servers():
         f"<user xmlns='urn:xmpp:pie:0' name='e{mark}' password='clear'>"
         "<query xmlns='jabber:iq:privacy'><default name='b'/><list name='b'><item type='jid' "
         "value='bad@away.example' action='deny' order='1'/></list></query></user>")
-    told = server().ctl("user", "import", str(folder / "hashed.xml"), "--format", "xep0227")
-    expect("what" in told.stderr and "1 users" in told.stdout, told.stdout, told.stderr)
+    told = server().ctl("user", "import", str(folder / "hashed.xml"), "--format", "xep0227",
+                        may_fail=True)
+    expect(told.returncode == 1 and "what" in told.stderr and "1 users" in told.stdout, told.stdout, told.stderr)
     split = folder / "users" / ".." / "split.xml"  # where it lies is the administrator's choice
     server().ctl("user", "import", str(split), "--format", "xep0227")
     (folder / "sly.xml").write_text(

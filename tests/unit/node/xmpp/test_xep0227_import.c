@@ -33,7 +33,7 @@ static const struct portable_case {
     {"contacts",
      ROSTER("<item jid='B@d' subscription='both'/><item jid='c@d/r' ask='subscribe'/>"),
      "contact(b@d,to,from) contact(c@d,asked) "},
-    {"no contact", ROSTER("<item jid='@'/>"), "! <item/>: invalid address "},
+    {"no contact", ROSTER("<item jid='@'/>"), "! <item jid='@'/>: invalid address "},
     {"who waits", "<presence xmlns='jabber:client' type='subscribe' from='e@d'/>",
      "contact(e@d,asks) "},
     {"blocked", "<blocklist xmlns='urn:xmpp:blocking'><item jid='x.y'/></blocklist>",
@@ -49,11 +49,11 @@ static const struct portable_case {
     {"published",
      "<pubsub xmlns='http://jabber.org/protocol/pubsub'><items node='t'><item id='1'>"
      "<t xmlns='u'/></item></items></pubsub>",
-     "item(t) "},
+     "item(t) item(t) "},
     {"waiting", "<offline-messages>" MESSAGE("a@d") "</offline-messages>", "message(a@d) "},
     {"archived", ARCHIVE(DELAY MESSAGE("a@d")), "past(a@d) "},
     {"archived without a time", ARCHIVE(MESSAGE("a@d")),
-     "! <result/>: no message with a timestamp "},
+     "! <result id='1'/>: no message with a timestamp "},
     {"unknown", "<what xmlns='u'/>", "! <what/>: unknown element "},
     {"no XML", "<what", NULL},
 };

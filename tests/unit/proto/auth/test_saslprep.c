@@ -28,7 +28,7 @@ static const struct saslprep_case saslprep_cases[] = {
     {"empty", TEXT(""), ERR_INVALID, TEXT("")},
     {"nothing left", TEXT("\302\255"), ERR_INVALID, TEXT("")},
     {"BEL", TEXT("\007"), ERR_INVALID, TEXT("")},
-    {"mixed direction", TEXT("\330\2471"), ERR_INVALID, TEXT("")},
+    {"mixed direction", TEXT("\330\2471"), SASLPREP_MIXED_DIRECTION, TEXT("")},
     {"NUL", TEXT("a\0b"), ERR_INVALID, TEXT("")},
     {"not UTF-8", TEXT("a\377"), ERR_INVALID, TEXT("")},
 };

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/import/cli_import_user.h"
+
+#include <errno.h>
+
+#include "base/util/cleanup.h"
+#include "proto/rpc/rpc_status.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+enum { IMPORT_USER_BATCH = 256 * 1024 }; /* bytes */
+
+/* Older ejabberd versions write "scram:[HASH,]STORED-KEY,SERVER-KEY,SALT,ITERATIONS" as the
+ * password. Returns whether it is one, and then adds it as credentials. */
+static bool import_user_add_scram(struct cli_import_user *u, struct span text)
+{
+    static const char *const names[] = {"stored-key", "server-key", "salt", "iter-count"};
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const char *mechanism = "SCRAM-SHA-1";
+    if (!span_has_prefix(text, SPAN("scram:")))
+        return false;
+    text = span_from(text, strlen("scram:"));
+    if (span_has_prefix(text, SPAN("sha256,")) || span_has_prefix(text, SPAN("sha512,"))) {
+        mechanism = text.ptr[3] == '2' ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
+        text = span_from(text, strlen("sha256,"));
+    }
+    struct xml_node *n = xml_node_new(&arena, "scram-credentials", XMPP_NS_PORTABLE_SCRAM);
+    xml_node_set(&arena, n, "mechanism", span_text(mechanism));
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (text.size == 0)
+            return false;
+        (void)xml_node_add_leaf(&arena, n, names[i], span_first(text, span_index(text, ',')));
+        text = span_from(text, span_index(text, ',') + 1);
+    }
+    xml_writer_node(&u->head, n, SPAN(XMPP_NS_PORTABLE));
+    return true;
+}
+
+void cli_import_user_begin(struct cli_import_user *u, struct cli_import_report *report,
+                           const struct xml_node *user, struct span host, size_t line)
+{
+    const struct span name = xml_node_attr(user, "name");
+    const struct span password = xml_node_attr(user, "password");
+    *u = (struct cli_import_user){.report = report, .line = line, .is_new = true};
+    strbuf_printf(&u->address, "%.*s@%.*s", SPAN_ARG(name), SPAN_ARG(host));
+    if (password.size > 0 && span_equal(password, name))
+        cli_import_report_warn(report, u->address.data,
+                               "the password is the user name, as Openfire writes for one that "
+                               "it cannot read; change it");
+    if (password.size > 0 && !import_user_add_scram(u, password))
+        strbuf_add(&u->password, password);
+}
+
+static void import_user_spool(struct cli_import_user *u)
+{
+    if (!u->spool)
+        u->spool = tmpfile();
+    if (u->report->exit_code == CLI_EXIT_OK &&
+        (!u->spool || fwrite(&u->batch.size, sizeof(u->batch.size), 1, u->spool) != 1 ||
+         fwrite(u->batch.data, u->batch.size, 1, u->spool) != 1 || fflush(u->spool) != 0)) {
+        cli_output_error("free up space in /tmp", "temporary file: %s", strerror(errno));
+        u->report->exit_code = CLI_EXIT_REFUSED;
+    }
+    strbuf_clear(&u->batch);
+}
+
+void cli_import_user_add(struct cli_import_user *u, struct span xml, bool is_early)
+{
+    if (is_early && u->head.size + xml.size <= CLI_IMPORT_USER_ELEMENT_MAX) {
+        strbuf_add(&u->head, xml);
+        return;
+    }
+    if (u->batch.size > 0 && u->batch.size + xml.size > IMPORT_USER_BATCH)
+        import_user_spool(u);
+    strbuf_add(&u->batch, xml);
+}
+
+static void import_user_count(struct cli_import_user *u,
+                              const Presenced__Admin__V1__RestoreUserResponse *answer)
+{
+    struct cli_import_report *r = u->report;
+    if (u->is_new) { /* older nodes do not set is_created */
+        u->is_merge = r->is_merge && !answer->is_created;
+        r->existing += u->is_merge;
+        r->created += !u->is_merge;
+    }
+    r->items += answer->taken - (u->is_new && !u->is_merge);
+    r->skipped += answer->skipped;
+    u->is_new = false;
+    for (size_t i = 0; i < answer->n_refused; i++)
+        cli_import_report_refuse(r, u->line, u->address.data, "INVALID_ARGUMENT",
+                                 answer->refused[i]);
+    for (size_t i = 0; i < answer->n_warnings; i++)
+        cli_import_report_warn(r, u->address.data, answer->warnings[i]);
+}
+
+static void import_user_restore(struct cli_import_user *u, struct span xml)
+{
+    struct cli_import_report *r = u->report;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    Presenced__Admin__V1__RestoreUserRequest request =
+        PRESENCED__ADMIN__V1__RESTORE_USER_REQUEST__INIT;
+    if (u->is_refused || r->exit_code != CLI_EXIT_OK || (xml.size == 0 && !u->is_new))
+        return;
+    request.user = u->address.data;
+    request.xml = (ProtobufCBinaryData){xml.size, (uint8_t *)(uintptr_t)xml.ptr};
+    request.is_new = u->is_new;
+    request.is_merge = u->is_new ? r->is_merge : u->is_merge;
+    request.is_dry_run = r->is_dry_run;
+    cli_client_call(r->command->client, "/presenced.admin.v1.UserService/Restore",
+                    &request.base, &presenced__admin__v1__restore_user_response__descriptor,
+                    &reply);
+    if (reply.status == RPC_STATUS_OK) {
+        import_user_count(u, (const void *)reply.answer);
+        return;
+    }
+    cli_import_report_refuse(r, u->line, u->address.data, rpc_status_name(reply.status),
+                             strbuf_span(&reply.message).ptr);
+    u->is_refused = u->is_new;
+    if (reply.status == RPC_STATUS_INVALID_ARGUMENT ||
+        reply.status == RPC_STATUS_ALREADY_EXISTS ||
+        reply.status == RPC_STATUS_FAILED_PRECONDITION)
+        return;
+    cli_import_report_fail(r, u->line, "the import has stopped; continue it with --merge");
+    if (reply.status == RPC_STATUS_UNAVAILABLE || reply.status == RPC_STATUS_DEADLINE_EXCEEDED)
+        r->exit_code = CLI_EXIT_UNREACHABLE;
+}
+
+/* Creates an account with a plain password. If that is refused, Restore either creates it
+ * without the password or reports the cause. */
+static void import_user_create(struct cli_import_user *u, struct strbuf *ret_refusal)
+{
+    Presenced__Admin__V1__ImportRow row = PRESENCED__ADMIN__V1__IMPORT_ROW__INIT, *rows = &row;
+    row.user = u->address.data;
+    row.password = u->password.data;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ImportUsersResponse *answer =
+        cli_import_report_create(u->report, &rows, 1);
+    if (answer && answer->n_refused > 0) {
+        strbuf_add_text(ret_refusal, answer->refused[0]->reason);
+    } else if (answer) {
+        u->is_new = false;
+        u->report->created++;
+    }
+}
+
+static void import_user_send_spool(struct cli_import_user *u)
+{
+    CLEANUP(strbuf_wipe) struct strbuf batch = {0};
+    size_t size = 0;
+    bool is_read = fseek(u->spool, 0, SEEK_SET) == 0;
+    while (is_read && fread(&size, sizeof(size), 1, u->spool) == 1) {
+        char *room = strbuf_reserve(&batch, size);
+        is_read = fread(room, size, 1, u->spool) == 1;
+        if (is_read)
+            import_user_restore(u, span_of(room, size));
+    }
+    if (!is_read || ferror(u->spool))
+        cli_import_report_fail(u->report, u->line, "the temporary file cannot be read");
+}
+
+void cli_import_user_send(struct cli_import_user *u)
+{
+    CLEANUP(strbuf_done) struct strbuf refusal = {0};
+    if (u->password.size > 0 && u->report->exit_code == CLI_EXIT_OK)
+        import_user_create(u, &refusal);
+    if (!u->spool && u->head.size + u->batch.size <= IMPORT_USER_BATCH) {
+        strbuf_add(&u->head, strbuf_span(&u->batch));
+        strbuf_clear(&u->batch);
+    }
+    import_user_restore(u, strbuf_span(&u->head));
+    if (refusal.size > 0 && !u->is_new && !u->is_merge)
+        cli_import_report_refuse(u->report, u->line, u->address.data, "INVALID_ARGUMENT",
+                                 refusal.data);
+    if (u->spool)
+        import_user_send_spool(u);
+    import_user_restore(u, strbuf_span(&u->batch));
+}
+
+void cli_import_user_done(struct cli_import_user *u)
+{
+    if (u->spool)
+        (void)fclose(u->spool);
+    strbuf_done(&u->address);
+    strbuf_wipe(&u->password);
+    strbuf_wipe(&u->head);
+    strbuf_wipe(&u->batch);
+    *u = (struct cli_import_user){0};
+}

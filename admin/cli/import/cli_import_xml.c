@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/import/cli_import_xml.h"
+
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "admin/cli/import/cli_import_user.h"
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
+#include "proto/xml/xml_splitter.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+#define PIE_XINCLUDE "http://www.w3.org/2001/XInclude"
+
+enum {
+    PIE_FILES_MAX = 3,  /* nested: server, host, user */
+    PIE_LEVELS_MAX = 2, /* containers inside a user */
+};
+
+/* Lists inside a user that can be long. Each entry is sent in its own copy of the containers.
+ */
+static const struct pie_list {
+    size_t level;
+    const char *name, *ns;
+} pie_lists[] = {
+    {0, "query", XMPP_NS_ROSTER},         {0, "query", XMPP_NS_PRIVATE},
+    {0, "blocklist", XMPP_NS_BLOCKING},   {0, "offline-messages", NULL},
+    {0, "archive", XMPP_NS_PORTABLE_MAM}, {0, "pubsub", XMPP_NS_PUBSUB_OWNER},
+    {0, "pubsub", XMPP_NS_PUBSUB},        {1, "items", XMPP_NS_PUBSUB},
+};
+
+struct pie_run {
+    struct cli_import_report *report;
+    bool is_checking;        /* the first pass */
+    struct hashmap included; /* by device and inode */
+    size_t user_count;
+};
+
+struct pie_file {
+    struct pie_run *run;
+    const char *path;
+    int nesting;
+    struct xml_splitter *splitter;
+    struct strbuf host;
+    bool is_in_user;
+    size_t level; /* open containers inside the user */
+    struct strbuf open[PIE_LEVELS_MAX], close[PIE_LEVELS_MAX]; /* their tags */
+    struct strbuf ns;                                          /* of those containers */
+    struct cli_import_user user;
+};
+
+static void pie_read(struct pie_run *run, const char *path, struct span host, int nesting);
+
+static bool pie_open_list(struct pie_file *f, const struct xml_node *n)
+{
+    for (size_t i = 0; i < sizeof(pie_lists) / sizeof(pie_lists[0]); i++) {
+        const struct pie_list *list = &pie_lists[i];
+        if (list->level != f->level || !xml_node_is(n, list->name, list->ns))
+            continue;
+        strbuf_clear(&f->open[f->level]);
+        strbuf_clear(&f->close[f->level]);
+        strbuf_clear(&f->ns);
+        xml_writer_open(&f->open[f->level], n, SPAN("?")); /* always with xmlns */
+        xml_writer_close(&f->close[f->level++], n);
+        strbuf_add(&f->ns, n->ns);
+        return true;
+    }
+    return false;
+}
+
+static bool pie_opened(struct xml_node *n, size_t depth, void *arg)
+{
+    struct pie_file *f = arg;
+    if (f->is_in_user)
+        return pie_open_list(f, n);
+    if (xml_node_is(n, "user", NULL)) {
+        f->is_in_user = true;
+        f->run->user_count++;
+        if (!f->run->is_checking)
+            cli_import_user_begin(&f->user, f->run->report, n, strbuf_span(&f->host),
+                                  xml_splitter_line(f->splitter));
+    } else if (xml_node_is(n, "host", NULL)) {
+        strbuf_clear(&f->host);
+        strbuf_add(&f->host, xml_node_attr(n, "jid"));
+        if (f->host.size == 0)
+            xml_splitter_fail(f->splitter, "<host/> has no jid");
+    } else if (depth > 0) {
+        return false;
+    } else if (xml_node_is(n, "Openfire", NULL)) {
+        xml_splitter_fail(f->splitter, "this is Openfire's own format, not XEP-0227; export "
+                                       "again with XEP-0227 selected");
+    } else if (!xml_node_is(n, "server-data", NULL)) {
+        xml_splitter_fail(f->splitter, "not an XEP-0227 file: the root element is not "
+                                       "<server-data/>, <host/> or <user/>");
+    }
+    return true;
+}
+
+static void pie_stop_if_failed(struct pie_file *f)
+{
+    if (f->run->report->exit_code != CLI_EXIT_OK)
+        xml_splitter_fail(f->splitter, "stopped");
+}
+
+static void pie_closed(size_t depth, void *arg)
+{
+    struct pie_file *f = arg;
+    (void)depth;
+    if (f->level > 0) {
+        f->level--;
+        return;
+    }
+    if (f->is_in_user && !f->run->is_checking)
+        cli_import_user_send(&f->user);
+    cli_import_user_done(&f->user);
+    f->is_in_user = false;
+    pie_stop_if_failed(f);
+}
+
+/* An included file is in the same folder or below it. An absolute path is that of the exporting
+ * machine, so only its last part counts. */
+static void pie_include(struct pie_file *f, struct span href)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    const char *slash = strrchr(f->path, '/');
+    if (span_has_prefix(href, SPAN("/")))
+        while (span_index(href, '/') < href.size)
+            href = span_from(href, span_index(href, '/') + 1);
+    strbuf_add(&path, span_of(f->path, slash ? (size_t)(slash + 1 - f->path) : 0));
+    const size_t folder_size = path.size;
+    strbuf_add(&path, href);
+    if (href.size == 0 || strstr(path.data + folder_size, "../") ||
+        f->nesting == PIE_FILES_MAX) {
+        xml_splitter_fail(f->splitter, "this include is not allowed: it is empty, leaves the "
+                                       "folder, or is nested too deeply");
+        return;
+    }
+    pie_read(f->run, path.data, strbuf_span(&f->host), f->nesting + 1);
+    f->run->report->file = f->path;
+    pie_stop_if_failed(f);
+}
+
+static void pie_refuse(const struct pie_file *f, const struct xml_node *n, const char *why)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_printf(&text, "<%.*s/>: %s", SPAN_ARG(n->name), why);
+    cli_import_report_refuse(f->run->report, xml_splitter_line(f->splitter),
+                             strbuf_span(&f->user.address).ptr, "INVALID_ARGUMENT", text.data);
+}
+
+static void pie_add(struct pie_file *f, const struct xml_node *n, bool is_cut)
+{
+    CLEANUP(strbuf_wipe) struct strbuf xml = {0};
+    for (size_t i = 0; i < f->level; i++)
+        strbuf_add(&xml, strbuf_span(&f->open[i]));
+    xml_writer_node(&xml, n, f->level > 0 ? strbuf_span(&f->ns) : SPAN(XMPP_NS_PORTABLE));
+    for (size_t i = f->level; i > 0; i--)
+        strbuf_add(&xml, strbuf_span(&f->close[i - 1]));
+    const bool is_early = f->level > 0 ? xml_node_is(n, "configure", XMPP_NS_PUBSUB_OWNER)
+                                       : xml_node_is(n, "scram-credentials", NULL) ||
+                                             xml_node_is(n, "account", NULL);
+    if (is_cut || xml.size > CLI_IMPORT_USER_ELEMENT_MAX)
+        pie_refuse(f, n, "larger than 1 MB, or nested too deeply");
+    else
+        cli_import_user_add(&f->user, strbuf_span(&xml), is_early);
+    pie_stop_if_failed(f);
+}
+
+static void pie_element(struct xml_node *n, size_t depth, bool is_cut, void *arg)
+{
+    struct pie_file *f = arg;
+    (void)depth;
+    if (!f->is_in_user && xml_node_is(n, "include", PIE_XINCLUDE))
+        pie_include(f, xml_node_attr(n, "href"));
+    else if (f->is_in_user && !f->run->is_checking)
+        pie_add(f, n, is_cut);
+    else if (!f->run->is_checking)
+        pie_refuse(f, n, "unknown element");
+}
+
+static void pie_parse(struct pie_file *f, FILE *file)
+{
+    const struct xml_splitter_events events = {pie_opened, pie_closed, pie_element,
+                                               (size_t)2 * CLI_IMPORT_USER_ELEMENT_MAX, f};
+    char bytes[65536];
+    const char *error = NULL;
+    f->splitter = xml_splitter_new(&events);
+    for (size_t got = 1; got > 0 && !error;) {
+        got = fread(bytes, 1, sizeof(bytes), file);
+        error = ferror(file) ? strerror(errno)
+                             : xml_splitter_feed(f->splitter, span_of(bytes, got));
+    }
+    if (error && f->run->report->exit_code == CLI_EXIT_OK)
+        cli_import_report_fail(f->run->report, xml_splitter_line(f->splitter), error);
+    xml_splitter_free(f->splitter);
+    cli_import_user_done(&f->user);
+    strbuf_done(&f->host);
+    strbuf_done(&f->ns);
+    for (size_t i = 0; i < PIE_LEVELS_MAX; i++) {
+        strbuf_done(&f->open[i]);
+        strbuf_done(&f->close[i]);
+    }
+}
+
+static void pie_read(struct pie_run *run, const char *path, struct span host, int nesting)
+{
+    struct stat st;
+    run->report->file = path;
+    FILE *file = fopen(path, "re");
+    if (!file || fstat(fileno(file), &st) != 0) {
+        cli_import_report_fail(run->report, 0, strerror(errno));
+        run->report->exit_code = nesting == 1 ? CLI_EXIT_USAGE : CLI_EXIT_REFUSED;
+    } else {
+        const uint64_t id[] = {st.st_dev, st.st_ino};
+        struct pie_file f = {.run = run, .path = path, .nesting = nesting};
+        if (nesting > 1)
+            (void)hashmap_set(&run->included, span_of(id, sizeof(id)), run);
+        /* A pipe can be read only once, so it is not checked first. */
+        if ((nesting > 1 || !hashmap_find(&run->included, span_of(id, sizeof(id)))) &&
+            (S_ISREG(st.st_mode) || !run->is_checking)) {
+            strbuf_add(&f.host, host);
+            pie_parse(&f, file);
+        }
+    }
+    if (file)
+        (void)fclose(file);
+}
+
+void cli_import_xml_run(struct cli_import_report *report, char *const *files, size_t count)
+{
+    struct pie_run run = {.report = report};
+    for (int pass = 0; pass < 2; pass++) {
+        run.is_checking = pass == 0;
+        run.user_count = 0;
+        for (size_t i = 0; i < count && report->exit_code == CLI_EXIT_OK; i++)
+            pie_read(&run, files[i], SPAN(""), 1);
+    }
+    if (run.user_count == 0 && report->exit_code == CLI_EXIT_OK)
+        cli_import_report_fail(report, 0, "there is no <user/> element");
+    hashmap_done(&run.included);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* XEP-0227 import of the vCard, private XML and PEP nodes.
+ *
+ * Legacy bookmarks become XEP-0402 items, and a vCard4 becomes the vcard-temp unless there is
+ * one. A node without a usable configuration is private, unless it is a well-known public one.
+ */
+#pragma once
+
+#include "node/xmpp/import/import_output.h"
+
+void import_items_vcard(struct xep0227_import *in, const struct xml_node *element);
+void import_items_private(struct xep0227_import *in, const struct xml_node *element);
+void import_items_nodes(struct xep0227_import *in, const struct xml_node *element);
+void import_items_published(struct xep0227_import *in, const struct xml_node *element);

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/import/import_messages.h"
+
+#include "base/util/cleanup.h"
+#include "node/im/core/packet.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_time.h"
+#include "proto/xmpp/im/message_class.h"
+#include "replication/read/read.h"
+#include "replication/read/read_archive.h"
+
+static uint32_t import_message_kind(const struct stanza *stanza)
+{
+    static const enum packet_kind kinds[] = {
+        [STANZA_NORMAL] = PACKET_NORMAL,     [STANZA_CHAT] = PACKET_CHAT,
+        [STANZA_HEADLINE] = PACKET_HEADLINE, [STANZA_GROUPCHAT] = PACKET_GROUPCHAT,
+        [STANZA_ERROR] = PACKET_FAULT,
+    };
+    struct message_class class;
+    message_class_of(stanza, &class);
+    return packet_stored_kind(&(struct packet){.kind = kinds[stanza->type],
+                                               .is_carbon_sent = class.is_carbon_sent,
+                                               .is_carbon_received = class.is_carbon_received});
+}
+
+static ProtobufCBinaryData import_message_body(const struct xep0227_import *in,
+                                               const struct xml_node *n)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    xml_writer_children(&body, n, SPAN(XMPP_NS_CLIENT));
+    return (ProtobufCBinaryData){body.size,
+                                 (uint8_t *)import_output_text(in, strbuf_span(&body))};
+}
+
+/* The old server's archive ids mean nothing here. */
+static void import_remove_ids(const struct xep0227_import *in, struct xml_node *n)
+{
+    for (struct xml_node *next, *id = xml_node_child(n, NULL, NULL); id; id = next) {
+        next = xml_node_next(id, NULL, NULL);
+        if ((xml_node_is(id, "stanza-id", XMPP_NS_SID) ||
+             xml_node_is(id, "archived", "urn:xmpp:mam:tmp")) &&
+            span_is(xml_node_attr(id, "by"), in->user))
+            xml_node_remove(n, id);
+    }
+}
+
+/* NULL after a refusal. */
+static Store__MessagePut *import_message(struct xep0227_import *in, struct xml_node *n)
+{
+    struct stanza stanza;
+    enum stanza_error_condition condition;
+    if (stanza_parse(n, &stanza, &condition) != 0 || stanza.kind != STANZA_MESSAGE) {
+        import_output_refuse(in, n, "not a valid message in the namespace jabber:client");
+        return NULL;
+    }
+    Store__MessagePut *put = arena_zeroed(in->arena, sizeof(*put));
+    store__message_put__init(put);
+    put->from = import_output_address(in, stanza.from);
+    put->to = stanza.to.size ? import_output_address(in, stanza.to) : import_output_user(in);
+    if (!put->from || !put->to) {
+        import_output_refuse(in, n, "invalid sender or recipient");
+        return NULL;
+    }
+    import_remove_ids(in, n);
+    put->kind = import_message_kind(&stanza);
+    put->body = import_message_body(in, n);
+    put->id = import_output_text(in, stanza.id);
+    put->lang = import_output_text(in, stanza.lang);
+    return put;
+}
+
+/* 0 if it has no valid time. */
+static uint64_t import_delay_us(const struct xml_node *parent)
+{
+    const struct xml_node *delay = xml_node_child(parent, "delay", XMPP_NS_DELAY);
+    uint64_t us = 0;
+    return delay && xmpp_time_parse(xml_node_attr(delay, "stamp"), &us) == 0 ? us : 0;
+}
+
+/* ---- Recognizing stored messages in a merge --------------------------------------------- */
+
+/* kind names a set: the inbox, the archive, or one time in the archive. */
+static void **import_message_slot(struct xep0227_import *in, const char *kind, const char *from,
+                                  const char *id, ProtobufCBinaryData body)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    strbuf_printf(&key, "%s %s ", from, id);
+    strbuf_add(&key, span_of(body.data, body.len));
+    const uint64_t hash = hashmap_hash(strbuf_span(&key));
+    return import_output_slot(in, kind, span_of(&hash, sizeof(hash)));
+}
+
+struct import_scan {
+    struct xep0227_import *in;
+    const char *kind;
+};
+
+static bool import_note_archived(const struct read_archive_row *row, void *arg)
+{
+    const struct import_scan *scan = arg;
+    const Store__MessageRow *m = row->message;
+    *import_message_slot(scan->in, scan->kind, m->from, m->id, m->body) = scan->in;
+    return true;
+}
+
+static bool import_note_offline(uint64_t index, const Store__InboxRow *row, void *arg)
+{
+    struct xep0227_import *in = arg;
+    Store__MessageRow *m = NULL;
+    (void)row;
+    if (read_message(in->view, index, &m) == 1) {
+        *import_message_slot(in, "inbox", m->from, m->id, m->body) = in;
+        store__message_row__free_unpacked(m, NULL);
+    }
+    return true;
+}
+
+/* Whether a merge finds the message at this time in the archive; 0: at any time. */
+static bool import_is_archived(struct xep0227_import *in, const Store__MessagePut *put,
+                               uint64_t us)
+{
+    CLEANUP(strbuf_done) struct strbuf kind = {0};
+    if (!in->is_merge || !in->view)
+        return false;
+    strbuf_add_number(&kind, us);
+    void **scanned = import_output_slot(in, "scanned", strbuf_span(&kind));
+    const struct read_archive_query query = {
+        .with = SPAN_NONE, .start_us = us, .end_us = us, .max = UINT32_MAX};
+    bool is_complete = false;
+    if (!*scanned)
+        (void)read_archive(in->view, span_text(in->user), &query, import_note_archived,
+                           &(struct import_scan){in, kind.data}, &is_complete);
+    *scanned = in;
+    const bool is_found = *import_message_slot(in, kind.data, put->from, put->id, put->body);
+    in->skipped += is_found;
+    return is_found;
+}
+
+/* ---- Elements --------------------------------------------------------------------------- */
+
+void import_messages_offline(struct xep0227_import *in, const struct xml_node *element)
+{
+    void **scanned = import_output_slot(in, "scanned", SPAN("inbox"));
+    if (in->is_merge && in->view && !*scanned)
+        (void)read_inbox(in->view, span_text(in->user), 0, import_note_offline, in);
+    *scanned = in;
+    for (struct xml_node *n = xml_node_child(element, NULL, NULL); n;
+         n = xml_node_next(n, NULL, NULL)) {
+        const uint64_t us = import_delay_us(n);
+        if (us) /* delivery adds it again */
+            (void)xml_node_remove_all(n, "delay", XMPP_NS_DELAY);
+        Store__MessagePut *put = import_message(in, n);
+        if (!put)
+            continue;
+        if (*import_message_slot(in, "inbox", put->from, put->id, put->body)) {
+            in->skipped++;
+            continue;
+        }
+        put->to = import_output_user(in);
+        put->class_ = STORE__MESSAGE_CLASS__QUEUE; /* the archive has its own copy */
+        put->original_us = us;
+        import_output_add(in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
+    }
+}
+
+static bool import_is_user(const struct xep0227_import *in, const char *address)
+{
+    const struct span text = span_text(address);
+    return span_is(span_first(text, span_index(text, '/')), in->user);
+}
+
+static void import_archived(struct xep0227_import *in, struct xml_node *n, uint64_t us)
+{
+    Store__MessagePut *put = import_message(in, n);
+    if (!put || import_is_archived(in, put, us))
+        return;
+    if (!import_is_user(in, put->from) && !import_is_user(in, put->to)) {
+        import_output_refuse(in, n, "the user is neither its sender nor its recipient");
+        return;
+    }
+    if (us < in->archive_end_us) {
+        delay_add(in->arena, n, SPAN_NONE, us);
+        put->body = import_message_body(in, n);
+        if (import_is_archived(in, put, 0))
+            return;
+        import_output_warn(in, "some messages are older than others in the archive; date "
+                               "filters find them at the time of those");
+    } else {
+        in->archive_end_us = us;
+    }
+    put->class_ = STORE__MESSAGE_CLASS__KEEP;
+    put->past_of = import_output_user(in);
+    put->original_us = in->archive_end_us;
+    import_output_add(in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
+}
+
+static bool import_note_end(const struct read_archive_row *row, void *arg)
+{
+    struct xep0227_import *in = arg;
+    in->archive_end_us = row->stamp_us;
+    return false;
+}
+
+void import_messages_archive(struct xep0227_import *in, const struct xml_node *element)
+{
+    const struct read_archive_query last = {.with = SPAN_NONE, .max = 1, .is_backwards = true};
+    bool is_complete = false;
+    if (in->view && in->archive_end_us == 0)
+        (void)read_archive(in->view, span_text(in->user), &last, import_note_end, in,
+                           &is_complete);
+    for (const struct xml_node *result = xml_node_child(element, NULL, NULL); result;
+         result = xml_node_next(result, NULL, NULL)) {
+        const struct xml_node *forwarded = xml_node_child(result, "forwarded", NULL);
+        struct xml_node *n = forwarded ? xml_node_child(forwarded, "message", NULL) : NULL;
+        const uint64_t us = n ? import_delay_us(forwarded) : 0;
+        if (us)
+            import_archived(in, n, us);
+        else
+            import_output_refuse(in, result, "no message with a timestamp");
+    }
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* XEP-0227 import of offline messages and the archive, with their original times.
+ *
+ * Times in an archive never decrease. A message that is older than the archive's last one gets
+ * that one's time, and keeps its own in a delay element (XEP-0203). */
+#pragma once
+
+#include "node/xmpp/import/import_output.h"
+
+void import_messages_offline(struct xep0227_import *in, const struct xml_node *element);
+void import_messages_archive(struct xep0227_import *in, const struct xml_node *element);
