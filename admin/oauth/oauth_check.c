@@ -10,7 +10,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "proto/auth/address.h"
+#include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 /* The affected users of one domain. */
@@ -89,14 +91,14 @@ static bool lockout_report(struct admin_check *c, struct lockout_scan *scan, siz
 }
 
 static void oauth_check_mechanisms(struct admin_check *c, const struct statedb_view *view,
-                                   bool has_plain)
+                                   bool has_plain, bool has_scram)
 {
     struct lockout_scan scan = {.view = view, .has_plain = has_plain, .directory = ""};
     scan.names = directory_domain_all(view, &scan.arena);
     scan.domains = arena_zeroed(&scan.arena, scan.names.count * sizeof(*scan.domains));
     for (size_t i = 0; i < scan.names.count; i++)
         scan.domains[i].has_scram =
-            !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
+            has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
     const int rc = has_plain && !ldapauth_is_enabled(view, NULL)
                        ? 0
                        : directory_user_list(view, SPAN(""), lockout_scan_user, &scan);
@@ -112,6 +114,46 @@ static void oauth_check_mechanisms(struct admin_check *c, const struct statedb_v
     arena_done(&scan.arena);
 }
 
+/* Imported accounts may have a verifier for only some mechanisms. */
+struct verifier_scan {
+    struct arena arena;
+    unsigned offered, common; /* SCRAM_VERIFIER_BIT()s */
+    struct lockout users;
+};
+
+static bool verifier_scan_user(struct span user, const Store__UserRow *row, void *arg)
+{
+    struct verifier_scan *scan = arg;
+    const unsigned kinds = verifier_record_kinds(row->verifiers, row->n_verifiers);
+    if (kinds == 0 || row->is_disabled || (scan->offered & ~kinds) == 0)
+        return true;
+    scan->common &= kinds;
+    if (scan->users.count++ == 0)
+        scan->users.example = arena_text(&scan->arena, user);
+    return true;
+}
+
+static void oauth_check_verifiers(struct admin_check *c, const struct statedb_view *view,
+                                  unsigned offered)
+{
+    struct verifier_scan scan = {.offered = offered, .common = offered};
+    CLEANUP(strbuf_done) struct strbuf fix = {0};
+    (void)read_users(view, SPAN(""), SIZE_MAX, verifier_scan_user, &scan);
+    strbuf_add_text(&fix, "presencectl setting set auth.scram_mechanisms ");
+    for (enum scram_verifier_kind kind = 1; kind <= SCRAM_VERIFIER_KINDS; kind++)
+        if (scan.common & SCRAM_VERIFIER_BIT(kind))
+            strbuf_printf(&fix, "%s%s", fix.data[fix.size - 1] == ' ' ? "" : ",",
+                          scram_verifier_kind_name(kind));
+    strbuf_add_text(&fix, scan.common ? "" : "none");
+    if (scan.users.count > 0)
+        admin_check_found(
+            c, "auth.verifiers", ADMIN_CHECK_WARN, fix.data,
+            "an offered SCRAM mechanism fails for users with imported credentials, until "
+            "they log in with PLAIN or change their password: %zu, such as %s",
+            scan.users.count, scan.users.example);
+    arena_done(&scan.arena);
+}
+
 void oauth_check_run(struct admin_check *c)
 {
     const struct admin_api *api = admin_check_api(c);
@@ -121,8 +163,12 @@ void oauth_check_run(struct admin_check *c)
     void *clients = NULL;
     size_t client_count = 0;
     (void)cluster_settings_load(&settings, view);
-    if (api->node->kind == NODE_CONFIG_CENTRAL)
-        oauth_check_mechanisms(c, view, settings.auth_plain);
+    if (api->node->kind == NODE_CONFIG_CENTRAL) {
+        const unsigned offered =
+            verifier_record_named(span_text(settings.auth_scram_mechanisms));
+        oauth_check_mechanisms(c, view, settings.auth_plain, offered != 0);
+        oauth_check_verifiers(c, view, offered);
+    }
     if (settings.oauth_enabled &&
         object_store_all(view, &kinds_oauth_client, &arena, &clients, &client_count) >= 0 &&
         client_count == 0)

@@ -7,6 +7,7 @@
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
+#include "node/auth/verifier_upgrade.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -60,6 +61,8 @@ static void password_job_done(struct message *message, void *owner)
     struct auth_check *check =
         hashmap_find(&job->service->checks, span_of(&job->number, sizeof(job->number)));
     (void)owner;
+    if (check && job->is_right && check->request.method == AUTH_PASSWORD)
+        verifier_upgrade_start(job->service, &check->token.account, check->request.secret);
     if (check)
         password_checked(check, job->is_right);
     password_job_free(message);

@@ -2,6 +2,7 @@
 /* The internals that the files of the authentication service share. Not for other folders. */
 #pragma once
 
+#include "base/event/mailbox.h"
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
 #include "node/auth/auth_token.h"
@@ -24,7 +25,8 @@ struct auth_service {
     struct auth_keyring *keyring;
     struct single_use *single_use;
     struct plain_cache *local_cache, *ldap_cache;
-    struct hashmap checks; /* number -> struct auth_check that is not finished */
+    struct hashmap checks;   /* number -> struct auth_check that is not finished */
+    struct hashmap upgrades; /* unanswered proposals of verifier_upgrade.h */
     uint64_t number;
     unsigned key_wait_count; /* checks that wait for a key sync */
 };

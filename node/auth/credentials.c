@@ -14,6 +14,7 @@
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
 #include "node/auth/single_use.h"
+#include "proto/auth/verifier_record.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -113,12 +114,15 @@ void credentials_desk_free(struct credentials_desk *desk)
     free(desk);
 }
 
-/* Every way to store a password derives all SCRAM kinds, so every local account has them. */
 void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange_offer *offer)
 {
     const struct statedb_view *view = replica_view(desk->shared->replica);
     Store__SettingRow *row = NULL;
     offer->kinds = directory_domain_uses_ldap(view, offer->domain) ? 0 : SCRAM_VERIFIER_ALL;
+    if (read_setting(view, "auth.scram_mechanisms", &row) == 1) {
+        offer->kinds &= verifier_record_named(span_text(row->value));
+        store__setting_row__free_unpacked(row, NULL);
+    }
     offer->has_plain = true;
     offer->has_oauth = oauth_keys_is_enabled(view) || oauth_keys_has_sources(view);
     offer->has_vtg = true;

@@ -76,6 +76,20 @@ int verifier_record_find(Store__Verifier *const *records, size_t count,
     return 0;
 }
 
+unsigned verifier_record_named(struct span list)
+{
+    unsigned kinds = 0;
+    while (list.size > 0) {
+        const struct span word = span_first(list, span_index(list, ' '));
+        const struct span name = span_first(word, span_index(word, ','));
+        for (enum scram_verifier_kind kind = 1; kind <= SCRAM_VERIFIER_KINDS; kind++)
+            if (span_is(name, scram_verifier_kind_name(kind)))
+                kinds |= SCRAM_VERIFIER_BIT(kind);
+        list = span_from(list, name.size + 1);
+    }
+    return kinds;
+}
+
 unsigned verifier_record_kinds(Store__Verifier *const *records, size_t count)
 {
     unsigned kinds = 0;

@@ -39,5 +39,8 @@ int verifier_record_read(const Store__Verifier *record, struct scram_verifier *r
 int verifier_record_find(Store__Verifier *const *records, size_t count,
                          enum scram_verifier_kind kind, struct scram_verifier *ret_verifier);
 
+/* SCRAM_VERIFIER_BIT()s of the mechanism names in a list, separated by spaces or commas. */
+unsigned verifier_record_named(struct span list);
+
 /* SCRAM_VERIFIER_BIT()s of the kinds that the records have. */
 unsigned verifier_record_kinds(Store__Verifier *const *records, size_t count);

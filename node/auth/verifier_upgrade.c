@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/auth/verifier_upgrade.h"
+
+#include "admin/core/cluster_settings.h"
+#include "base/event/pool.h"
+#include "base/sys/entropy.h"
+#include "base/util/mem.h"
+#include "proto/auth/verifier_record.h"
+#include "replication/raft/proposal.h"
+#include "replication/replica.h"
+
+enum { UPGRADE_PROPOSALS_MAX = 1024 }; /* of one service */
+
+struct upgrade_job {
+    struct pool_job job; /* must stay first */
+    struct auth_service *service;
+    struct strbuf user, password;
+    uint64_t credentials_index;
+    unsigned kinds;
+    uint32_t iterations;
+    struct verifier_record_set set;
+    int rc;
+};
+
+static void upgrade_job_free(struct message *message)
+{
+    struct upgrade_job *job = (struct upgrade_job *)message;
+    strbuf_done(&job->user);
+    strbuf_wipe(&job->password);
+    verifier_record_wipe(&job->set);
+    free(job);
+}
+
+static void upgrade_derive(struct pool_job *pool_job)
+{
+    struct upgrade_job *job = (struct upgrade_job *)pool_job;
+    uint8_t salts[VERIFIER_RECORD_SALTS_SIZE];
+    entropy_fill(salts, sizeof(salts));
+    job->rc = verifier_record_derive(strbuf_span(&job->password), job->kinds, job->iterations,
+                                     salts, &job->set);
+}
+
+struct upgrade_proposal {
+    struct proposal proposal; /* must stay first */
+    struct auth_service *service;
+};
+
+static void upgrade_answered(struct proposal *proposal, void *owner)
+{
+    const uintptr_t key = (uintptr_t)proposal;
+    (void)owner;
+    (void)hashmap_remove(&((struct upgrade_proposal *)proposal)->service->upgrades,
+                         span_of(&key, sizeof(key)));
+    proposal_release(proposal);
+    free(proposal);
+}
+
+static void upgrade_propose(struct message *message, void *owner)
+{
+    struct upgrade_job *job = (struct upgrade_job *)message;
+    struct auth_service *s = job->service;
+    Store__UserPut put = STORE__USER_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    put.mode = STORE__USER_PUT__MODE__REPLACE;
+    put.user = job->user.data;
+    put.verifiers = job->set.pointers;
+    put.n_verifiers = job->set.count;
+    put.upgrade_of = job->credentials_index;
+    command.body_case = STORE__COMMAND__BODY_USER_PUT;
+    command.user_put = &put;
+    if (job->rc == 0 && hashmap_count(&s->upgrades) < UPGRADE_PROPOSALS_MAX) {
+        struct upgrade_proposal *p = mem_zeroed(1, sizeof(*p));
+        const uintptr_t key = (uintptr_t)p;
+        *p = (struct upgrade_proposal){{.home = s->loop, .answered = upgrade_answered}, s};
+        proposal_fill(&p->proposal, &command);
+        (void)hashmap_set(&s->upgrades, span_of(&key, sizeof(key)), p);
+        if (replica_propose(s->shared->replica, &p->proposal) < 0)
+            upgrade_answered(&p->proposal, owner);
+    }
+    upgrade_job_free(message);
+}
+
+void verifier_upgrade_start(struct auth_service *s, const struct auth_account *account,
+                            struct span password)
+{
+    struct cluster_settings settings;
+    const unsigned missing = SCRAM_VERIFIER_ALL & ~account->verifier_kinds;
+    if (missing == 0 || account->is_disabled || account->verifier_kinds == 0 ||
+        account->credentials_index == 0)
+        return;
+    (void)cluster_settings_load(&settings, replica_view(s->shared->replica));
+    struct upgrade_job *job = mem_zeroed(1, sizeof(*job));
+    job->job =
+        (struct pool_job){.done = {.deliver = upgrade_propose, .discard = upgrade_job_free},
+                          .work = upgrade_derive,
+                          .home = s->loop};
+    job->service = s;
+    job->credentials_index = account->credentials_index;
+    job->kinds = missing;
+    job->iterations = settings.auth_iterations;
+    strbuf_add_text(&job->user, account->name);
+    strbuf_add(&job->password, password);
+    if (pool_submit(s->shared->pool, &job->job) < 0)
+        upgrade_job_free(&job->job.done);
+}
+
+void verifier_upgrade_free_all(struct auth_service *s)
+{
+    void *proposal = NULL;
+    for (size_t position = 0; hashmap_next(&s->upgrades, &position, NULL, &proposal);) {
+        proposal_release(proposal);
+        free(proposal);
+    }
+    hashmap_done(&s->upgrades);
+}
