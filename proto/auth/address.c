@@ -125,6 +125,17 @@ int address_local(struct span text, struct address_part *storage, struct span *r
     return rc < 0 ? rc : address_keep(scratch, storage, ret_part);
 }
 
+/* Resourceprep without its rule for right-to-left text, which RFC 7622 has dropped. */
+static int address_prepare_resource(struct span text, char *scratch)
+{
+    Stringprep_profile profile[32] = {{0}};
+    size_t count = 0;
+    for (const Stringprep_profile *step = stringprep_xmpp_resourceprep; step->operation; step++)
+        if (step->operation != STRINGPREP_BIDI && count < 31)
+            profile[count++] = *step;
+    return address_prepare(text, profile, scratch);
+}
+
 int address_resource(struct span text, struct address_part *storage, struct span *ret_part)
 {
     if (text.size == 0)
@@ -132,7 +143,7 @@ int address_resource(struct span text, struct address_part *storage, struct span
     if (address_is_ascii(text))
         return ascii_part(text, resource_byte, storage, ret_part);
     char scratch[ADDRESS_TEXT_MAX + 1];
-    const int rc = address_prepare(text, stringprep_xmpp_resourceprep, scratch);
+    const int rc = address_prepare_resource(text, scratch);
     return rc < 0 ? rc : address_keep(scratch, storage, ret_part);
 }
 
