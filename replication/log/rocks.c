@@ -194,8 +194,9 @@ static int rocks_explain(const struct rocks_config *config, char *error, struct 
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const int rc = rocks_error(error, &text);
-    if (strstr(strbuf_span(&text).ptr, "lock")) {
-        strbuf_printf(why, "%s is open in another process", config->path);
+    if (rc != ERR_CORRUPT && strstr(strbuf_span(&text).ptr, "/LOCK: ") &&
+        !strstr(text.data, "While open")) { /* not a LOCK file that cannot be opened */
+        strbuf_printf(why, "%s is open in another process (%s)", config->path, text.data);
         return ERR_STORAGE;
     }
     if (strstr(strbuf_span(&text).ptr, "does not exist (create_if_missing is false)")) {
