@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/ticketkeys.h"
 
+#include <openssl/core_names.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
+#include <openssl/kdf.h>
 #include <string.h>
 
 #include "base/event/loop.h"
@@ -19,7 +19,6 @@
 enum {
     TICKETKEYS_LOOK_MS = 1000,
     TICKETKEYS_SECRET_SIZE = 32,
-    TICKETKEYS_HASH_SIZE = 32,
 };
 
 struct ticketkeys {
@@ -38,25 +37,24 @@ static void ticketkeys_set_timer(struct ticketkeys *t, uint64_t in_ms)
     wheel_set(loop_wheel(t->config.loop), &t->timer, loop_now_ms(t->config.loop) + in_ms);
 }
 
-/* HKDF's second half (RFC 5869, 2.3) with as many rounds as it takes; the secret is random. */
+/* HKDF-Expand (RFC 5869, 2.3); the secret is random, so it needs no extraction. */
 static void ticketkeys_derive(ProtobufCBinaryData secret, struct tlsctx_ticket_key *ret_key)
 {
-    static const char purpose[] = "TLS session tickets";
-    uint8_t text[TICKETKEYS_HASH_SIZE + sizeof(purpose)], hash[TICKETKEYS_HASH_SIZE];
-    size_t kept = 0; /* bytes of the former round before the purpose */
-
-    for (size_t at = 0, round = 1; at < sizeof(ret_key->bytes); at += sizeof(hash), round++) {
-        memcpy(text, hash, kept);
-        memcpy(text + kept, purpose, sizeof(purpose) - 1);
-        text[kept + sizeof(purpose) - 1] = (uint8_t)round;
-        HMAC(EVP_sha256(), secret.data, (int)secret.len, text, kept + sizeof(purpose), hash,
-             NULL);
-        const size_t left = sizeof(ret_key->bytes) - at;
-        memcpy(ret_key->bytes + at, hash, left < sizeof(hash) ? left : sizeof(hash));
-        kept = sizeof(hash);
-    }
-    OPENSSL_cleanse(hash, sizeof(hash));
-    OPENSSL_cleanse(text, sizeof(text));
+    char digest[] = "SHA256", purpose[] = "TLS session tickets";
+    int mode = EVP_KDF_HKDF_MODE_EXPAND_ONLY;
+    const OSSL_PARAM params[] = {
+        OSSL_PARAM_construct_int(OSSL_KDF_PARAM_MODE, &mode),
+        OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
+        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, secret.data, secret.len),
+        OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, purpose, sizeof(purpose) - 1),
+        OSSL_PARAM_construct_end()};
+    EVP_KDF *kdf = EVP_KDF_fetch(NULL, OSSL_KDF_NAME_HKDF, NULL);
+    EVP_KDF_CTX *context = kdf ? EVP_KDF_CTX_new(kdf) : NULL;
+    if (!context ||
+        EVP_KDF_derive(context, ret_key->bytes, sizeof(ret_key->bytes), params) != 1)
+        entropy_fill(ret_key->bytes, sizeof(ret_key->bytes)); /* tickets then work only here */
+    EVP_KDF_CTX_free(context);
+    EVP_KDF_free(kdf);
 }
 
 static void ticketkeys_take(struct ticketkeys *t, const Store__TicketKeyRow *row)

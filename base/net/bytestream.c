@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/net/scratchbio.h"
+#include "base/net/tlsctx.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -36,6 +37,7 @@ struct bytestream {
     size_t wire_sent;   /* of wire, bytes that the kernel has */
     struct strbuf held; /* TLS input read, but not taken because of a pause */
     size_t output_max;
+    uint64_t ticket_ms; /* of the last session ticket; 0: nothing was written yet */
     struct wheel_timer deadline;
     struct message turn_end;
     int fd;
@@ -175,6 +177,16 @@ static void stream_take_output(struct bytestream *b)
     scratchbio_clear(scratch);
 }
 
+static void stream_renew_ticket(struct bytestream *b)
+{
+    const uint64_t now_ms = loop_now_ms(b->loop);
+    if (b->ticket_ms != 0 && now_ms - b->ticket_ms < TLSCTX_TICKET_RENEW_MS)
+        return;
+    if (b->ticket_ms != 0)
+        tlsctx_renew_ticket(b->ssl);
+    b->ticket_ms = now_ms;
+}
+
 static void stream_send_pending(struct bytestream *b)
 {
     struct span left = strbuf_span(&b->pending);
@@ -182,6 +194,8 @@ static void stream_send_pending(struct bytestream *b)
         return;
     if (!b->ssl)
         stream_add_wire(b, left);
+    else
+        stream_renew_ticket(b);
     while (b->ssl && left.size > 0 && !b->broken_rc) {
         const struct span slice = span_first(left, BYTESTREAM_SLICE_SIZE);
         ERR_clear_error();

@@ -21,6 +21,9 @@
 
 enum { TLSCTX_SNI = 3, TLSCTX_FILES = 4, TLSCTX_NAME_SIZE = 16, TLSCTX_KEY_SIZE = 32 };
 
+/* Ticket keys change every 12 hours, and the previous one is still accepted. */
+enum { TLSCTX_TICKET_LIFETIME_S = 24 * 3600 };
+
 /* What every generation of one context shares. Connections keep their SSL_CTX, which keeps
  * this. */
 struct tls_shared {
@@ -182,15 +185,26 @@ static int ticket_made(SSL *ssl, void *arg)
            SSL_SESSION_set1_ticket_appdata(SSL_get_session(ssl), hash, (size_t)size) == 1;
 }
 
-/* What OpenSSL would do without us. */
+/* A TLS 1.3 client uses a ticket only once (RFC 8446, C.4), so it gets a new one. A session
+ * with a client certificate is not extended, so that the certificate is verified again. */
 static SSL_TICKET_RETURN ticket_read(SSL *ssl, SSL_SESSION *session, const unsigned char *name,
                                      size_t name_size, SSL_TICKET_STATUS status, void *arg)
 {
-    (void)ssl, (void)session, (void)name, (void)name_size, (void)arg;
-    if (status == SSL_TICKET_SUCCESS)
+    (void)name, (void)name_size, (void)arg;
+    if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
+        return SSL_TICKET_RETURN_IGNORE_RENEW;
+    if (SSL_SESSION_get0_peer(session))
         return SSL_TICKET_RETURN_USE;
-    return status == SSL_TICKET_SUCCESS_RENEW ? SSL_TICKET_RETURN_USE_RENEW
-                                              : SSL_TICKET_RETURN_IGNORE_RENEW;
+    return status == SSL_TICKET_SUCCESS_RENEW || SSL_version(ssl) == TLS1_3_VERSION
+               ? SSL_TICKET_RETURN_USE_RENEW
+               : SSL_TICKET_RETURN_USE;
+}
+
+void tlsctx_renew_ticket(SSL *ssl)
+{
+    if (SSL_is_server(ssl) && SSL_version(ssl) == TLS1_3_VERSION &&
+        SSL_get_num_tickets(ssl) > 0 && !SSL_get0_peer_certificate(ssl))
+        (void)SSL_new_session_ticket(ssl);
 }
 
 /* RFC 7301: offered is a list of length-prefixed names, which OpenSSL has checked. */
@@ -232,6 +246,7 @@ static void tls_set_rules(const struct tlsctx *t, SSL_CTX *ctx)
     (void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_session_id_context(ctx, (const unsigned char *)t->session_id_context,
                                          (unsigned)strlen(t->session_id_context));
+    (void)SSL_CTX_set_timeout(ctx, TLSCTX_TICKET_LIFETIME_S);
     (void)SSL_CTX_set_num_tickets(ctx, t->shared->is_tls13_only ? 0 : 1);
     if (t->shared->alpn[0] && t->shared->side == TLSCTX_CLIENT)
         alpn_offer(t->shared, ctx);

@@ -27,7 +27,7 @@ struct tlsctx; /* opaque */
 
 /* Texts are borrowed for the call only. Credentials come from files or from memory. */
 struct tlsctx_config {
-    const char *cert_file;             /* PEM, leaf first, then the chain */
+    const char *cert_file;             /* PEM: the leaf and its chain */
     const char *key_file;              /* PEM */
     const char *client_ca_file;        /* NULL: no client certificate is asked for */
     const char *sni_directory;         /* tlssni.h; NULL or empty: none */
@@ -77,6 +77,11 @@ SSL *tlsctx_ssl(struct tlsctx *t);
  * For a resumed session the ticket supplies that of the original handshake, possibly on another
  * node. Returns its size in bytes, or ERR_TLS. out has room for TLSCTX_ENDPOINT_HASH_MAX. */
 int tlsctx_endpoint_hash(const SSL *ssl, uint8_t *out);
+
+/* Sends a new session ticket with the next write, where the connection allows that. A long
+ * connection needs one every TLSCTX_TICKET_RENEW_MS to stay resumable. */
+enum { TLSCTX_TICKET_RENEW_MS = 6 * 3600 * 1000 };
+void tlsctx_renew_ticket(SSL *ssl);
 
 /* The reasons in OpenSSL's error queue of this thread, appended as text; empties it. */
 void tlsctx_errors(struct strbuf *out);

@@ -5,7 +5,8 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <openssl/pkcs12.h>
+#include <openssl/x509v3.h>
 #include <pthread.h>
 #include <unistd.h>
 
@@ -100,11 +101,13 @@ static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
     return is_good > 0;
 }
 
-/* An encrypted key is refused; OpenSSL would ask on the terminal. */
+/* An encrypted key is refused; OpenSSL would ask on the terminal. arg: a flag, or NULL. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
 static int pem_refuse_password(char *buffer, int size, int is_writing, void *arg)
 {
-    (void)buffer, (void)size, (void)is_writing, (void)arg;
+    (void)buffer, (void)size, (void)is_writing;
+    if (arg)
+        *(bool *)arg = true;
     return -1;
 }
 
@@ -113,6 +116,69 @@ static bool pem_use_key(SSL_CTX *ctx, EVP_PKEY *key)
 {
     return key && X509_check_private_key(SSL_CTX_get0_certificate(ctx), key) == 1 &&
            SSL_CTX_use_PrivateKey(ctx, key) == 1;
+}
+
+/* Names the format of a file that has no PEM data of the wanted kind, and how to convert it. */
+static int pem_refuse_format(const char *file, bool is_key, struct strbuf *ret_why)
+{
+    CLEANUP(pem_free_bio) BIO *bio = BIO_new_file(file, "r");
+    PKCS12 *archive = bio ? d2i_PKCS12_bio(bio, NULL) : NULL;
+    CLEANUP(pem_free_certificate)
+    X509 *der = bio && BIO_reset(bio) == 0 ? d2i_X509_bio(bio, NULL) : NULL;
+    CLEANUP(pem_free_key)
+    EVP_PKEY *key = bio && BIO_reset(bio) == 0 ? d2i_PrivateKey_bio(bio, NULL) : NULL;
+    strbuf_printf(ret_why, "%s: ", file);
+    if (archive)
+        strbuf_printf(ret_why,
+                      "this is PKCS #12, not PEM; convert it with `openssl pkcs12 -in %s "
+                      "-noenc -out node.pem`, and use that as certificate and key",
+                      file);
+    else if (is_key ? key != NULL : der != NULL)
+        strbuf_printf(ret_why,
+                      "this is DER, not PEM; convert it with `openssl %s -inform DER -in %s`",
+                      is_key ? "pkey" : "x509", file);
+    else
+        strbuf_printf(ret_why, "there is no %s in PEM format",
+                      is_key ? "private key" : "certificate");
+    PKCS12_free(archive);
+    ERR_clear_error();
+    return ERR_TLS;
+}
+
+static void pem_free_certificates(STACK_OF(X509) * *certificates)
+{
+    sk_X509_pop_free(*certificates, X509_free);
+}
+
+static int pem_read_certificates(const char *file, STACK_OF(X509) * all, struct strbuf *ret_why)
+{
+    CLEANUP(pem_free_bio) BIO *text = BIO_new_file(file, "r");
+    for (X509 *next;
+         text && (next = PEM_read_bio_X509_AUX(text, NULL, pem_refuse_password, NULL));)
+        if (!sk_X509_push(all, next))
+            abort(); /* out of memory */
+    if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE)
+        return pem_refuse(file, ret_why);
+    ERR_clear_error();
+    return sk_X509_num(all) > 0 ? 0 : pem_refuse_format(file, false, ret_why);
+}
+
+/* Sends the other certificates in the order of issue (RFC 5246, 7.4.2), and empties the list.
+ */
+static bool pem_use_chain(SSL_CTX *ctx, X509 *leaf, STACK_OF(X509) * others)
+{
+    for (X509 *last = leaf; sk_X509_num(others) > 0;) {
+        int at = 0;
+        while (at < sk_X509_num(others) &&
+               X509_check_issued(sk_X509_value(others, at), last) != X509_V_OK)
+            at++;
+        last = sk_X509_delete(others, at < sk_X509_num(others) ? at : 0);
+        if (SSL_CTX_add0_chain_cert(ctx, last) != 1) {
+            X509_free(last);
+            return false;
+        }
+    }
+    return true;
 }
 
 int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
@@ -125,22 +191,38 @@ int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
             return ERR_TLS;
         }
     ERR_clear_error();
-    SSL_CTX_set_default_passwd_cb(ctx, pem_refuse_password);
-    if (SSL_CTX_use_certificate_chain_file(ctx, cert_file) != 1)
-        return pem_refuse(cert_file, ret_why);
+    CLEANUP(pem_free_certificates) STACK_OF(X509) *all = sk_X509_new_null();
+    const int rc = pem_read_certificates(cert_file, all, ret_why);
+    if (rc < 0)
+        return rc;
+    bool is_encrypted = false;
     CLEANUP(pem_free_bio) BIO *text = BIO_new_file(key_file, "r");
     CLEANUP(pem_free_key)
     EVP_PKEY *key =
-        text ? PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL) : NULL;
-    if (pem_use_key(ctx, key))
-        return 0;
+        text ? PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, &is_encrypted) : NULL;
+    if (!key && !is_encrypted)
+        return pem_refuse_format(key_file, true, ret_why);
+    int at = 0; /* the leaf is the certificate of the key, wherever it stands */
+    while (key && at < sk_X509_num(all) &&
+           X509_check_private_key(sk_X509_value(all, at), key) != 1)
+        at++;
+    ERR_clear_error();
     if (!key)
-        return pem_refuse(key_file, ret_why);
-    strbuf_printf(ret_why, "%s: the key does not match the certificate in %s (", key_file,
-                  cert_file);
-    tlsctx_errors(ret_why);
-    strbuf_add_byte(ret_why, ')');
-    return ERR_TLS;
+        strbuf_printf(ret_why,
+                      "%s: the key is encrypted; remove its passphrase with `openssl pkey "
+                      "-in %s -out node.key`",
+                      key_file, key_file);
+    else if (at == sk_X509_num(all))
+        strbuf_printf(ret_why, "%s: the key does not match the certificate in %s", key_file,
+                      cert_file);
+    if (!key || at == sk_X509_num(all))
+        return ERR_TLS;
+    CLEANUP(pem_free_certificate) X509 *leaf = sk_X509_delete(all, at);
+    if (SSL_CTX_use_certificate(ctx, leaf) != 1 || !pem_use_key(ctx, key) ||
+        !pem_use_chain(ctx, leaf, all))
+        return pem_refuse(cert_file, ret_why);
+    ERR_clear_error();
+    return 0;
 }
 
 static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *ret_why)
