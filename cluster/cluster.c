@@ -266,9 +266,9 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     if (rc == ERR_FOREIGN)
         replica_forsake(c->replica);
     if (is_up)
-        log_info("cluster: link is up", LOG_STR("node", name));
+        log_info("cluster: link is up", LOG_STR("peer", name));
     else if (is_news)
-        log_warn("cluster: no link", LOG_STR("node", name), LOG_STR("why", why), LOG_RC(rc));
+        log_warn("cluster: no link", LOG_STR("peer", name), LOG_STR("why", why), LOG_RC(rc));
     livemesh_link_changed(livelink_mesh(&c->live), peer, is_up, rc == UV_ECONNREFUSED,
                           loop_now_ms(c->loop));
     if (is_news && !c->is_closing) /* who has no link may need ours */

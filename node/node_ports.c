@@ -16,9 +16,9 @@ int node_ports_probe(const struct node_config *config, struct strbuf *why)
     const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : 6;
     for (size_t i = 0; i < count; i++) {
         const struct node_config_listener *l = listeners[i];
-        const int rc = l->is_enabled ? listener_probe(l->address, (uint16_t)l->port) : 0;
+        const int rc = l->is_enabled ? listener_probe(l->bind, (uint16_t)l->port) : 0;
         if (rc < 0) {
-            strbuf_printf(why, "cannot listen on %s port %u", l->address, (unsigned)l->port);
+            strbuf_printf(why, "cannot listen on %s port %u", l->bind, (unsigned)l->port);
             return rc;
         }
     }

@@ -11,9 +11,11 @@
 #include "admin/core/node_config.h"
 #include "base/sys/faults.h"
 #include "base/sys/log.h"
+#include "base/sys/log_output.h"
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "node/node_preflight.h"
 #include "node/node_recovery.h"
 #include "node/presence_node.h"
 
@@ -59,20 +61,32 @@ static int arm_faults(void)
     return rc;
 }
 
+static int main_check(const struct node_config *config)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const bool has_files = node_preflight_files(config, &text);
+    const bool has_machine = node_preflight_machine(config, &text);
+    (void)fputs(strbuf_span(&text).ptr, stderr);
+    if (!has_files || !has_machine)
+        return PRESENCE_NODE_EXIT_CONFIG;
+    (void)printf("%s: ok\n", config->file);
+    return PRESENCE_NODE_EXIT_STOPPED;
+}
+
 /* confirmed: the domain that --confirm names, or NULL. */
 static int read_and_run(enum main_verb verb, const char *file, const char *confirmed)
 {
     CLEANUP(free_config) struct node_config *config = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
 
-    if (node_config_read(file, &config, &text) < 0) {
+    const int rc = node_config_read(file, &config, &text);
+    if (rc < 0) {
         (void)fputs(strbuf_span(&text).ptr, stderr);
-        return PRESENCE_NODE_EXIT_CONFIG;
+        return rc == ERR_TIMEOUT && verb == MAIN_RUN ? PRESENCE_NODE_EXIT_CANNOT_START
+                                                     : PRESENCE_NODE_EXIT_CONFIG;
     }
-    if (verb == MAIN_CHECK) {
-        (void)printf("%s: ok\n", file);
-        return PRESENCE_NODE_EXIT_STOPPED;
-    }
+    if (verb == MAIN_CHECK)
+        return main_check(config);
     if (verb == MAIN_PRINT) {
         node_config_print(config, &text);
         (void)fputs(strbuf_span(&text).ptr, stdout);
@@ -80,12 +94,19 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
     }
     if (verb == MAIN_RECOVER)
         return node_recovery_run(config, confirmed);
+    if (!node_preflight_files(config, &text)) {
+        (void)fputs(text.data, stderr);
+        return PRESENCE_NODE_EXIT_CONFIG;
+    }
     if (arm_faults() < 0)
         return PRESENCE_NODE_EXIT_CONFIG;
     raise_file_limit();
     (void)allocator_tune();
     (void)signal(SIGPIPE, SIG_IGN); /* a log reader that goes away is no reason to die */
-    return presence_node_run(config, PRESENCED_VERSION);
+    log_output_start();
+    const int status = presence_node_run(config, PRESENCED_VERSION);
+    log_output_stop();
+    return status;
 }
 
 int main(int argc, char **argv)

@@ -221,7 +221,7 @@ static int worker_listen(struct worker *w, struct worker_port *port,
     const unsigned workers = w->config.count;
     const struct listener_limits limits = {
         .connections_max = w->config.node->limits.connections_max / workers + 1};
-    return listener_open(w->config.loop, where->address, (uint16_t)where->port, &limits,
+    return listener_open(w->config.loop, where->bind, (uint16_t)where->port, &limits,
                          worker_accepted, port, &port->listener);
 }
 

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -21,8 +22,8 @@ static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
 /* Where one listens whose address is not set: config_complete(). */
-#define LISTENER_FIRST "the first entry of addresses"
-#define LISTENER_XMPP  "that of the xmpp listener"
+#define LISTENER_FIRST "the first IPv4 and IPv6 entries of addresses"
+#define LISTENER_XMPP  "the first of the xmpp listener"
 #define LISTENER_HERE  "127.0.0.1"
 
 #define LISTENER_KEYS(which, enabled, port_, what, home)                                       \
@@ -38,7 +39,8 @@ static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
 static const struct settings_key node_keys[] = {
     SETTINGS_TEXT(struct node_config, name, "name", "",
-                  "Name of this node, unique in the cluster; required."),
+                  "Name of this node, unique in the cluster; of a host name, the first label "
+                  "counts; required."),
     SETTINGS_CHOICE(struct node_config, kind, "kind", "central", kinds,
                     "Kind of cluster that this node belongs to. A telephony node opens no "
                     "xmpp, xmpps, web or component listener."),
@@ -50,9 +52,9 @@ static const struct settings_key node_keys[] = {
                   "Directory of the store; default /var/lib/presenced/NAME."),
     SETTINGS_TEXT(struct node_config, run_dir, "run_dir", "",
                   "Directory of admin.sock; default /run/presenced/NAME."),
-    SETTINGS_TEXT(
-        struct node_config, tls.cert, "tls.cert", "",
-        "PEM file of the certificate presented to clients, with its chain; required."),
+    SETTINGS_TEXT(struct node_config, tls.cert, "tls.cert", "",
+                  "PEM file of the certificate presented to clients, with its chain; required, "
+                  "on a witness for its admin listener."),
     SETTINGS_TEXT(struct node_config, tls.key, "tls.key", "",
                   "PEM file of the certificate's private key; required."),
     SETTINGS_TEXT(struct node_config, tls.sni_dir, "tls.sni_dir", "",
@@ -67,7 +69,7 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(component, "true", "5275", "external components (no TLS)", LISTENER_HERE),
     LISTENER_KEYS(admin, "true", "9443", "administration, metrics and health", LISTENER_HERE),
-    LISTENER_KEYS(link, "true", "7500", "links between nodes", LISTENER_FIRST),
+    LISTENER_KEYS(link, "true", "7500", "links between nodes", "the first entry of addresses"),
     LISTENER_KEYS(services, "true", "8443", "HTTPS: AXL, UDS, OAuth, EPASSoap", LISTENER_FIRST),
     LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
     LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
@@ -110,8 +112,10 @@ static const struct settings_table node_table = {
 static bool is_node_name(const char *name)
 {
     const size_t size = strlen(name);
-    return size > 0 && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") == size &&
-           name[0] != '-' && name[size - 1] != '-';
+    const size_t label = strcspn(name, ".");
+    return label > 0 && strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == size &&
+           name[0] != '-' && name[label - 1] != '-' &&
+           (label == size || strspn(name, "0123456789.") < size);
 }
 
 static bool is_ip_address(const char *text)
@@ -120,20 +124,91 @@ static bool is_ip_address(const char *text)
     return inet_pton(AF_INET, text, bytes) == 1 || inet_pton(AF_INET6, text, bytes) == 1;
 }
 
-/* One address of the list. Returns NULL, or what is wrong. */
-static const char *config_add_address(void *arg, struct span text)
+static bool is_any_address(const char *address)
 {
-    struct node_config *config = arg;
-    char copy[NODE_CONFIG_ADDRESS_SIZE] = "";
-    if (text.size >= sizeof(copy))
-        return "is not an IP address";
-    memcpy(copy, text.ptr, text.size);
-    if (!is_ip_address(copy))
-        return "is not an IP address";
+    static const uint8_t zeroes[16];
+    uint8_t bytes[16] = {0};
+    return (inet_pton(AF_INET, address, bytes) == 1 ||
+            inet_pton(AF_INET6, address, bytes) == 1) &&
+           memcmp(bytes, zeroes, sizeof(bytes)) == 0;
+}
+
+/* Digits and dots alone are a mistyped IPv4 address. */
+static bool is_host_name(const char *text)
+{
+    const size_t size = strlen(text);
+    return strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.") ==
+               size &&
+           strspn(text, "0123456789.") < size;
+}
+
+struct config_reader {
+    struct node_config config; /* must stay first */
+    node_config_resolve_fn resolve;
+    char wildcard[NODE_CONFIG_ADDRESS_SIZE]; /* a first entry that only says where to listen */
+};
+
+const char *node_config_add_address(struct node_config *config, const char *address)
+{
+    for (size_t i = 0; i < config->address_count; i++)
+        if (strcmp(config->addresses[i], address) == 0)
+            return NULL;
     if (config->address_count == NODE_CONFIG_ADDRESSES_MAX)
         return "exceeds the limit of 16 addresses";
-    memcpy(config->addresses[config->address_count++], copy, sizeof(copy));
+    (void)snprintf(config->addresses[config->address_count++], NODE_CONFIG_ADDRESS_SIZE,
+                   "%.45s", address);
     return NULL;
+}
+
+/* One entry of addresses. Returns NULL, or what is wrong. */
+static const char *config_add_entry(void *arg, struct span text)
+{
+    struct config_reader *reader = arg;
+    struct node_config *config = &reader->config;
+    char copy[NODE_CONFIG_DOMAIN_SIZE] = "";
+    if (text.size < sizeof(copy))
+        memcpy(copy, text.ptr, text.size);
+    if (is_any_address(copy)) {
+        if (config->address_count == 0)
+            (void)snprintf(reader->wildcard, sizeof(reader->wildcard), "%s",
+                           strchr(copy, ':') ? "::" : "0.0.0.0");
+        return NULL;
+    }
+    if (is_ip_address(copy))
+        return node_config_add_address(config, copy);
+    if (!reader->resolve || !is_host_name(copy))
+        return "is not an IP address or a host name";
+    if (text.size > 0 && copy[text.size - 1] == '.')
+        copy[text.size - 1] = '\0';
+    if (config->address_count == 0)
+        memcpy(config->host, copy, sizeof(copy));
+    return reader->resolve(copy, config);
+}
+
+#define CONFIG_TRY_AGAIN "cannot be resolved now: the name server does not answer"
+
+/* IPv4 comes first, so that the node's first address does not depend on the resolver's order.
+ */
+static const char *config_resolve(const char *host, struct node_config *config)
+{
+    static const int families[] = {AF_INET, AF_INET6};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    const char *wrong = NULL;
+    const int rc = getaddrinfo(host, NULL, &hints, &found);
+    if (rc != 0)
+        return rc == EAI_AGAIN ? CONFIG_TRY_AGAIN : "is not in DNS or /etc/hosts";
+    for (size_t i = 0; i < 2; i++)
+        for (const struct addrinfo *a = found; a && !wrong; a = a->ai_next) {
+            char text[NODE_CONFIG_ADDRESS_SIZE];
+            if (a->ai_family == families[i] &&
+                getnameinfo(a->ai_addr, a->ai_addrlen, text, sizeof(text), NULL, 0,
+                            NI_NUMERICHOST) == 0 &&
+                is_ip_address(text) && !is_any_address(text))
+                wrong = node_config_add_address(config, text);
+        }
+    freeaddrinfo(found);
+    return wrong;
 }
 
 /* A value that its type allows. Returns NULL, or what is wrong with it. */
@@ -183,32 +258,48 @@ static void config_default_path(char *path, const char *above, const char *name)
         (void)snprintf(path, NODE_CONFIG_PATH_SIZE, "%s/%s", above, name);
 }
 
-static void config_complete(struct node_config *config)
+/* The node's first address of the other IP family, or NULL. */
+static const char *config_second_address(const struct node_config *config)
+{
+    for (size_t i = 1; i < config->address_count; i++)
+        if (!strchr(config->addresses[i], ':') != !strchr(config->addresses[0], ':'))
+            return config->addresses[i];
+    return NULL;
+}
+
+static void config_default_listener(struct node_config_listener *l, const char *first,
+                                    const char *second)
+{
+    const bool is_dual = l->address[0] == '\0' && second;
+    if (l->address[0] == '\0')
+        (void)snprintf(l->address, sizeof(l->address), "%.45s", first);
+    (void)snprintf(l->bind, sizeof(l->bind), "%.45s%s%.45s", l->address, is_dual ? " " : "",
+                   is_dual ? second : "");
+}
+
+static void config_complete(struct node_config *config, const char *wildcard)
 {
     struct node_config_listener *public[] = {
-        &config->listeners.xmpp,          &config->listeners.xmpps,
-        &config->listeners.web,           &config->listeners.link,
-        &config->listeners.services,      &config->listeners.profiles,
-        &config->listeners.profiles_http, &config->listeners.peering};
+        &config->listeners.xmpp,     &config->listeners.xmpps,
+        &config->listeners.web,      &config->listeners.services,
+        &config->listeners.profiles, &config->listeners.profiles_http,
+        &config->listeners.peering};
+    const char *first = wildcard[0] ? wildcard : config->addresses[0];
+    config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);
     for (size_t i = 0; i < sizeof(public) / sizeof(public[0]); i++)
-        if (public[i] -> address[0] == '\0')
-            memcpy(public[i] -> address, config -> addresses[0], NODE_CONFIG_ADDRESS_SIZE);
-    struct node_config_listener *sip[] = {&config->listeners.sip, &config->listeners.sips};
-    for (size_t i = 0; i < sizeof(sip) / sizeof(sip[0]); i++)
-        if (sip[i]->address[0] == '\0')
-            memcpy(sip[i]->address, config->listeners.xmpp.address, NODE_CONFIG_ADDRESS_SIZE);
+        config_default_listener(public[i], first,
+                                wildcard[0] ? NULL : config_second_address(config));
+    config_default_listener(&config->listeners.link, first, NULL);
+    config_default_listener(&config->listeners.sip, config->listeners.xmpp.address, NULL);
+    config_default_listener(&config->listeners.sips, config->listeners.xmpp.address, NULL);
     /* Administration stays on this machine unless node.yaml says otherwise, and so do
      * components: they speak without TLS. */
-    struct node_config_listener *own[] = {&config->listeners.admin,
-                                          &config->listeners.component};
-    for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-        if (own[i]->address[0] == '\0')
-            (void)snprintf(own[i]->address, NODE_CONFIG_ADDRESS_SIZE, "%s",
-                           strncmp(config->addresses[0], "127.", 4) == 0 ? config->addresses[0]
-                                                                         : "127.0.0.1");
+    const char *own = strncmp(first, "127.", 4) == 0 ? first : "127.0.0.1";
+    config_default_listener(&config->listeners.admin, own, NULL);
+    config_default_listener(&config->listeners.component, own, NULL);
 }
 
 static void config_release(struct node_config **config)
@@ -219,7 +310,15 @@ static void config_release(struct node_config **config)
 int node_config_parse(const char *file, struct span text, struct node_config **ret_config,
                       struct strbuf *ret_faults)
 {
-    CLEANUP(config_release) struct node_config *config = mem_zeroed(1, sizeof(*config));
+    return node_config_parse_with(file, text, NULL, ret_config, ret_faults);
+}
+
+int node_config_parse_with(const char *file, struct span text, node_config_resolve_fn resolve,
+                           struct node_config **ret_config, struct strbuf *ret_faults)
+{
+    struct config_reader *reader = mem_zeroed(1, sizeof(*reader));
+    CLEANUP(config_release) struct node_config *config = &reader->config;
+    reader->resolve = resolve;
     settings_reset(&node_table, config);
     (void)snprintf(config->file, sizeof(config->file), "%s", file);
     /* A file that does not mention these ports must keep working where they are taken. */
@@ -231,15 +330,27 @@ int node_config_parse(const char *file, struct span text, struct node_config **r
         .table = &node_table,
         .values = config,
         .list_key = "addresses",
-        .add_item = config_add_address,
+        .add_item = config_add_entry,
         .judge = config_judge,
         .required = required,
         .faults_max = NODE_CONFIG_FAULTS_MAX,
     };
     const int rc = node_yaml_read(&schema, file, text, ret_faults);
+    if (rc < 0 && config->role == NODE_CONFIG_WITNESS && !config->tls.cert[0])
+        strbuf_printf(ret_faults,
+                      "%s: a witness needs tls.cert and tls.key for its admin listener; "
+                      "a self-signed certificate will do\n",
+                      file);
     if (rc < 0)
         return rc;
-    config_complete(config);
+    if (config->address_count == 0) {
+        strbuf_printf(ret_faults,
+                      "%s: addresses: other nodes and clients cannot reach a wildcard "
+                      "address; list this machine's IP address or host name\n",
+                      file);
+        return ERR_INVALID;
+    }
+    config_complete(config, reader->wildcard);
     *ret_config = STEAL(config);
     return 0;
 }
@@ -280,7 +391,9 @@ int node_config_read(const char *file, struct node_config **ret_config,
             return ERR_TOO_BIG;
         }
     }
-    return node_config_parse(file, strbuf_span(&text), ret_config, ret_faults);
+    const int rc = node_config_parse_with(file, strbuf_span(&text), config_resolve, ret_config,
+                                          ret_faults);
+    return rc < 0 && strstr(strbuf_span(ret_faults).ptr, CONFIG_TRY_AGAIN) ? ERR_TIMEOUT : rc;
 }
 
 void node_config_free(struct node_config *config)
@@ -323,6 +436,18 @@ static const char *print_sections(struct strbuf *out, const char *former, const 
     return name;
 }
 
+/* An explicit address would end the dual stack. */
+static bool print_is_dual_stack(const struct node_config *config,
+                                const struct settings_key *key)
+{
+    const char *dot = strrchr(key->name, '.');
+    if (!dot || strcmp(dot, ".address") != 0)
+        return false;
+    const char *listener =
+        (const char *)config + key->offset - offsetof(struct node_config_listener, address);
+    return strchr(listener + offsetof(struct node_config_listener, bind), ' ') != NULL;
+}
+
 void node_config_print(const struct node_config *config, struct strbuf *out)
 {
     const char *former = "";
@@ -330,7 +455,7 @@ void node_config_print(const struct node_config *config, struct strbuf *out)
         const struct settings_key *key = &node_keys[i];
         CLEANUP(strbuf_done) struct strbuf value = {0};
         settings_get_text(key, config, &value);
-        if (value.size == 0)
+        if (value.size == 0 || print_is_dual_stack(config, key))
             continue;
         int depth;
         const char *word = print_sections(out, former, key->name, &depth);
@@ -343,17 +468,14 @@ void node_config_print(const struct node_config *config, struct strbuf *out)
         strbuf_add_byte(out, '\n');
     }
     strbuf_add_text(out, "addresses: [");
+    if (config->host[0])
+        print_text(out, config->host);
     for (size_t i = 0; i < config->address_count; i++) {
-        if (i > 0)
+        if (i > 0 || config->host[0])
             strbuf_add_text(out, ", ");
         print_text(out, config->addresses[i]);
     }
     strbuf_add_text(out, "]\n");
-}
-
-static bool is_any_address(const char *address)
-{
-    return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
 }
 
 size_t node_config_link_addresses(const struct node_config *config,
@@ -377,7 +499,12 @@ const char *node_config_client_address(const struct node_config *config)
         listener = &config->listeners.services;
     if (config->role == NODE_CONFIG_WITNESS || !listener->is_enabled)
         return "";
-    return is_any_address(listener->address) ? config->addresses[0] : listener->address;
+    if (!is_any_address(listener->address) &&
+        strcmp(listener->address, config->addresses[0]) != 0)
+        return listener->address;
+    /* The store has no room for a longer name. */
+    const bool has_name = config->host[0] && strlen(config->host) < NODE_CONFIG_ADDRESS_SIZE;
+    return has_name ? config->host : config->addresses[0];
 }
 
 const char *node_config_kind_name(const struct node_config *config)
@@ -392,8 +519,10 @@ void node_config_socket(const struct node_config *config, struct strbuf *out)
 
 void node_config_manual(struct strbuf *out)
 {
-    strbuf_add_text(out, "*addresses* (list)\n\tIP addresses of this node; clients connect to "
-                         "the first; required.\n\n");
+    strbuf_add_text(
+        out,
+        "*addresses* (list)\n\tIP addresses or host names of this node; clients connect to "
+        "the first; required.\n\n");
     for (size_t i = 0; i < node_table.key_count; i++) {
         const struct settings_key *key = &node_keys[i];
         strbuf_printf(out, "*%s* (%s)\n\t%s", key->name, settings_type_name(key->type),

@@ -40,6 +40,8 @@ struct node_config_listener {
     bool is_optional; /* the node starts without it if the port is taken */
     uint32_t port;    /* 1..65535, or 0 to let the kernel choose (tests) */
     char address[NODE_CONFIG_ADDRESS_SIZE]; /* never empty once read */
+    /* For listener_open(): address, and on a dual-stack node one of the other IP family. */
+    char bind[2 * NODE_CONFIG_ADDRESS_SIZE];
 };
 
 /* Plain data. Optional strings are empty if unset. */
@@ -50,7 +52,8 @@ struct node_config {
     uint32_t role;                        /* enum node_config_role */
     char domain[NODE_CONFIG_DOMAIN_SIZE]; /* optional: cluster init must match it */
     char addresses[NODE_CONFIG_ADDRESSES_MAX][NODE_CONFIG_ADDRESS_SIZE];
-    size_t address_count;                 /* >= 1 once read */
+    size_t address_count; /* >= 1 once read; IP addresses, with host names resolved */
+    char host[NODE_CONFIG_DOMAIN_SIZE];   /* the first entry of addresses, if it is a name */
     char data_dir[NODE_CONFIG_PATH_SIZE]; /* default /var/lib/presenced/NAME */
     char run_dir[NODE_CONFIG_PATH_SIZE];  /* default /run/presenced/NAME; for admin.sock */
     struct {
@@ -94,13 +97,21 @@ struct node_config {
     } peering;
 };
 
-/* Reads a file. Returns 0 and a configuration to free with node_config_free(); or ERR_INVALID
- * (bad content), ERR_TOO_BIG, or the error from opening it. All error messages are appended to
- * ret_faults as complete lines. */
+/* Reads a file and resolves its host names. Returns 0 and a configuration to free with
+ * node_config_free(); or ERR_INVALID (bad content), ERR_TOO_BIG, ERR_TIMEOUT (no answer from
+ * DNS), or the error from opening it. All error messages are appended to ret_faults as complete
+ * lines. */
 int node_config_read(const char *file, struct node_config **ret_config,
                      struct strbuf *ret_faults);
 
-/* The same from memory. file is the name used in error messages. */
+/* Adds a host's IP addresses with node_config_add_address(). Returns NULL, or what is wrong. */
+typedef const char *(*node_config_resolve_fn)(const char *host, struct node_config *config);
+const char *node_config_add_address(struct node_config *config, const char *address);
+
+/* The same from memory. file is the name used in error messages. With resolve NULL, host names
+ * are errors. */
+int node_config_parse_with(const char *file, struct span text, node_config_resolve_fn resolve,
+                           struct node_config **ret_config, struct strbuf *ret_faults);
 int node_config_parse(const char *file, struct span text, struct node_config **ret_config,
                       struct strbuf *ret_faults);
 
@@ -117,7 +128,7 @@ size_t node_config_link_addresses(const struct node_config *config,
 
 /* The address at which clients reach this node: the listener's, or the node's first if that is
  * a wildcard. "" for a witness or if no client port is open. Clients of a telephony node use
- * the services listener. Borrowed. */
+ * the services listener. The host name stands for the node's first address. Borrowed. */
 const char *node_config_client_address(const struct node_config *config);
 
 /* "central" or "telephony". */

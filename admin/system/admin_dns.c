@@ -15,6 +15,7 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -91,14 +92,34 @@ static void dns_add_sip(struct dns_list *list, const struct redirect *s, const c
     dns_add_service(list, &nodes, "_sips._tcp", domain, true);
 }
 
+/* The node's address for clients, and its first one of the other IP family. */
+static void dns_add_addresses(struct dns_list *list, const struct redirect_node *node,
+                              const struct strbuf *name)
+{
+    Store__NodeRow *row = NULL;
+    struct in_addr literal;
+    bool has_family[2] = {false, false};
+    (void)read_node(replica_view(admin_api_of(list->call)->replica), node->id, &row);
+    for (size_t i = 0; i <= (row ? row->n_addresses : 0); i++) {
+        CLEANUP(strbuf_done) struct strbuf value = {0};
+        strbuf_add_text(&value, i == 0 ? node->address : row->addresses[i - 1]);
+        const bool is_v6 = strchr(value.data, ':') != NULL;
+        if (has_family[is_v6] || (!is_v6 && inet_pton(AF_INET, value.data, &literal) != 1))
+            continue;
+        has_family[is_v6] = true;
+        dns_add(list, is_v6 ? "AAAA" : "A", name, &value);
+    }
+    if (row)
+        store__node_row__free_unpacked(row, NULL);
+}
+
 /* host: NULL: each node has its name; else one that stands for all. */
 static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const char *host)
 {
     for (size_t i = 0; i < s->count; i++) {
-        CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
+        CLEANUP(strbuf_done) struct strbuf name = {0};
         strbuf_printf(&name, "%s.%s.", host ? host : s->nodes[i].name, list->domain);
-        strbuf_add_text(&value, s->nodes[i].address);
-        dns_add(list, strchr(value.data, ':') ? "AAAA" : "A", &name, &value);
+        dns_add_addresses(list, &s->nodes[i], &name);
     }
 }
 

@@ -149,7 +149,7 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
     body.by = caller;
     command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
     command.node_order = &body;
-    log_info("admin: node operation requested", LOG_STR("node", node->name),
+    log_info("admin: node operation requested", LOG_STR("peer", node->name),
              LOG_STR("by", caller), LOG_INT("order", ask->order));
     admin_propose(call, &command, order_taken);
 }

@@ -350,7 +350,7 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
                       "%s is the last full node", name);
         return;
     }
-    log_info("admin: node removed", LOG_STR("node", name));
+    log_info("admin: node removed", LOG_STR("peer", name));
     removal->patience_ms = loop_now_ms(admin_api_of(call)->loop) + ADMIN_WAIT_MS / 2;
     admin_wait_start(call, removal_is_over,
                      "the node is removed but still in the Raft configuration");

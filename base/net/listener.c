@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -15,10 +16,12 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-enum { LISTENER_MS_PER_S = 1000 };
+enum { LISTENER_MS_PER_S = 1000, LISTENER_SOCKETS_MAX = 2 };
 
 struct listener {
-    uv_poll_t poll;
+    uv_poll_t polls[LISTENER_SOCKETS_MAX];
+    int fds[LISTENER_SOCKETS_MAX];
+    size_t socket_count, closed_count;
     struct loop *loop;
     struct listener_limits limits;
     listener_accepted_fn accepted;
@@ -27,7 +30,6 @@ struct listener {
     uint64_t refilled_ms;
     uint64_t tokens; /* accepts left of accepts_per_second, in thousandths */
     uint32_t connection_count;
-    int fd;
     uint16_t port;
     char *path;
     bool is_closing, is_closed;
@@ -44,8 +46,8 @@ static void listener_free_closed(struct listener *l)
 static void listener_handle_closed(uv_handle_t *handle)
 {
     struct listener *l = handle->data;
-    (void)close(l->fd);
-    l->is_closed = true;
+    (void)close(l->fds[(uv_poll_t *)handle - l->polls]);
+    l->is_closed = ++l->closed_count == l->socket_count;
     listener_free_closed(l);
 }
 
@@ -77,7 +79,8 @@ static bool listener_take_token(struct listener *l)
 
 static void listener_rest(struct listener *l)
 {
-    (void)uv_poll_stop(&l->poll);
+    for (size_t i = 0; i < l->socket_count; i++)
+        (void)uv_poll_stop(&l->polls[i]);
     wheel_set(loop_wheel(l->loop), &l->rest, loop_now_ms(l->loop) + LISTENER_REST_MS);
 }
 
@@ -117,8 +120,8 @@ static void listener_polled(uv_poll_t *poll, int status, int events)
         }
         struct sockaddr_storage peer = {0};
         socklen_t size = sizeof(peer);
-        const int fd =
-            accept4(l->fd, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        const int fd = accept4(l->fds[poll - l->polls], (struct sockaddr *)&peer, &size,
+                               SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
             listener_hand_over(l, fd, &peer);
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
@@ -134,22 +137,25 @@ static void listener_rested(struct wheel_timer *t, void *arg)
 {
     struct listener *l = arg;
     (void)t;
-    if (uv_poll_start(&l->poll, UV_READABLE, listener_polled) < 0)
-        listener_rest(l);
+    for (size_t i = 0; i < l->socket_count && !wheel_is_set(&l->rest); i++)
+        if (uv_poll_start(&l->polls[i], UV_READABLE, listener_polled) < 0)
+            listener_rest(l);
 }
 
 static int listener_parse_address(const char *address, uint16_t port,
                                   struct sockaddr_storage *ret_addr, socklen_t *ret_size)
 {
+    char first[INET6_ADDRSTRLEN + 1];
+    (void)snprintf(first, sizeof(first), "%.*s", (int)strcspn(address, " "), address);
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(port)};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
     *ret_addr = (struct sockaddr_storage){0};
-    if (inet_pton(AF_INET, address, &v4.sin_addr) == 1) {
+    if (inet_pton(AF_INET, first, &v4.sin_addr) == 1) {
         memcpy(ret_addr, &v4, sizeof(v4));
         *ret_size = sizeof(v4);
         return 0;
     }
-    if (inet_pton(AF_INET6, address, &v6.sin6_addr) == 1) {
+    if (inet_pton(AF_INET6, first, &v6.sin6_addr) == 1) {
         memcpy(ret_addr, &v6, sizeof(v6));
         *ret_size = sizeof(v6);
         return 0;
@@ -195,13 +201,34 @@ static uint16_t listener_bound_port(int fd)
 }
 
 /* Takes fd over, also on failure. */
+static int listener_add_socket(struct listener *l, int fd)
+{
+    uv_poll_t *poll = &l->polls[l->socket_count];
+    int rc = listen(fd, LISTENER_BACKLOG) == 0 ? 0 : -errno;
+    if (rc == 0)
+        rc = uv_poll_init(loop_uv(l->loop), poll, fd);
+    if (rc < 0) {
+        (void)close(fd);
+        return rc;
+    }
+    l->fds[l->socket_count++] = fd;
+    poll->data = l;
+    (void)uv_poll_start(poll, UV_READABLE, listener_polled);
+    return 0;
+}
+
+static bool listener_is_absent(int rc)
+{
+    return rc == UV_EADDRNOTAVAIL || rc == UV_EAFNOSUPPORT;
+}
+
+/* Takes fd over, also on failure. */
 static int listener_serve(struct loop *loop, int fd, const struct listener_limits *limits,
                           listener_accepted_fn accepted, void *arg,
                           struct listener **ret_listener)
 {
     CLEANUP(mem_release) struct listener *l = mem_zeroed(1, sizeof(*l));
     l->loop = loop;
-    l->fd = fd;
     l->accepted = accepted;
     l->arg = arg;
     if (limits)
@@ -214,25 +241,30 @@ static int listener_serve(struct loop *loop, int fd, const struct listener_limit
     l->tokens = (uint64_t)l->limits.accepts_per_second * LISTENER_MS_PER_S;
     l->port = listener_bound_port(fd);
 
-    int rc = listen(fd, LISTENER_BACKLOG) == 0 ? 0 : -errno;
+    const int rc = listener_add_socket(l, fd);
     if (rc == 0)
-        rc = uv_poll_init(loop_uv(loop), &l->poll, fd);
-    if (rc < 0) {
-        (void)close(fd);
-        return rc;
-    }
-    l->poll.data = l;
-    (void)uv_poll_start(&l->poll, UV_READABLE, listener_polled);
-    *ret_listener = STEAL(l);
-    return 0;
+        *ret_listener = STEAL(l);
+    return rc;
 }
 
 int listener_open(struct loop *loop, const char *address, uint16_t port,
                   const struct listener_limits *limits, listener_accepted_fn accepted,
                   void *arg, struct listener **ret_listener)
 {
-    const int fd = listener_bind(address, port, true);
-    return fd < 0 ? fd : listener_serve(loop, fd, limits, accepted, arg, ret_listener);
+    const char *second = strchr(address, ' ');
+    struct listener *l = NULL;
+    int fd = listener_bind(address, port, true);
+    int rc = fd < 0 ? fd : listener_serve(loop, fd, limits, accepted, arg, &l);
+    if (rc == 0 && second) {
+        fd = listener_bind(second + 1, l->port, true);
+        if (!listener_is_absent(fd))
+            rc = fd < 0 ? fd : listener_add_socket(l, fd);
+    }
+    if (rc < 0)
+        listener_close(l);
+    else
+        *ret_listener = l;
+    return rc;
 }
 
 /* Removes a socket that a dead server left behind. Returns 0, or UV_EADDRINUSE when somebody
@@ -289,7 +321,11 @@ int listener_probe(const char *address, uint16_t port)
     /* SO_REUSEADDR lets two bind; only one can listen. */
     const int rc = listen(fd, 1) == 0 ? 0 : -errno;
     (void)close(fd);
-    return rc;
+    const char *second = strchr(address, ' ');
+    if (rc < 0 || !second)
+        return rc;
+    const int other = listener_probe(second + 1, port);
+    return listener_is_absent(other) ? 0 : other;
 }
 
 uint16_t listener_port(const struct listener *l)
@@ -325,5 +361,6 @@ void listener_close(struct listener *l)
     wheel_cancel(loop_wheel(l->loop), &l->rest);
     if (l->path)
         (void)unlink(l->path);
-    uv_close((uv_handle_t *)&l->poll, listener_handle_closed);
+    for (size_t i = 0; i < l->socket_count; i++)
+        uv_close((uv_handle_t *)&l->polls[i], listener_handle_closed);
 }

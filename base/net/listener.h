@@ -36,6 +36,7 @@ struct listener_limits {
 typedef void (*listener_accepted_fn)(int fd, const struct sockaddr_storage *peer, void *arg);
 
 /* address: an IPv4 or IPv6 literal ("::" takes both families); port 0: the kernel's choice.
+ * A second literal may follow after a space; it is left out if the machine does not have it.
  * Returns 0, ERR_INVALID for the address, or what bind and listen say (UV_EADDRINUSE ...). */
 int listener_open(struct loop *loop, const char *address, uint16_t port,
                   const struct listener_limits *limits, listener_accepted_fn accepted,

@@ -6,8 +6,8 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
+#include "base/sys/log_output.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -152,27 +152,20 @@ void log_write(struct strbuf *out, enum log_format format, uint64_t wall_us, con
     strbuf_add_text(out, is_json ? "}\n" : "\n");
 }
 
-/* A reader of the error stream that is gone or slow must not stop us: what it does not take
- * is lost. */
-static void log_to_stderr(struct span line)
-{
-    while (line.size > 0) {
-        const ssize_t written = write(STDERR_FILENO, line.ptr, line.size);
-        if (written <= 0)
-            return;
-        line = span_from(line, (size_t)written);
-    }
-}
-
 void log_line(enum log_level level, const char *sentence, const struct log_field *fields)
 {
     CLEANUP(strbuf_done) struct strbuf line = {0};
     (void)pthread_mutex_lock(&journal.lock);
+    const uint64_t lost = journal.sink ? 0 : log_output_take_lost();
+    if (lost > 0)
+        log_write(&line, journal.format, wallclock_us(), journal.node, LOG_LEVEL_WARN,
+                  "log: lines were dropped because their reader was too slow",
+                  (const struct log_field[]){LOG_U64("count", lost), LOG_END});
     log_write(&line, journal.format, wallclock_us(), journal.node, level, sentence, fields);
     if (journal.sink)
         journal.sink(strbuf_span(&line), journal.sink_arg);
     else
-        log_to_stderr(strbuf_span(&line));
+        log_output_write(strbuf_span(&line));
     (void)pthread_mutex_unlock(&journal.lock);
 }
 

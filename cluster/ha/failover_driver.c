@@ -76,7 +76,7 @@ static void failover_driver_add(struct failover_driver_news *news, const Store__
     if (!is_change && !is_fulfilled && node->epoch == row->condition_epoch)
         return;
     if (is_change)
-        log_info("cluster: node state changed", LOG_STR("node", row->name),
+        log_info("cluster: node state changed", LOG_STR("peer", row->name),
                  LOG_STR("state", failover_state_text(node->state)),
                  LOG_STR("reason", failover_reason_text(node->reason)));
     Store__NodeState *state = &news->states[news->count];

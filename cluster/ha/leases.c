@@ -75,14 +75,14 @@ static void leases_say(struct replica *replica, const struct liveness_verdict *v
     Store__NodeDown down = STORE__NODE_DOWN__INIT;
     Store__NodeUp up = STORE__NODE_UP__INIT;
     if (verdict->action == LIVENESS_DOWN) {
-        log_warn("cluster: a node is down", LOG_STR("node", row->name));
+        log_warn("cluster: a node is down", LOG_STR("peer", row->name));
         down.node_id = verdict->id;
         down.epoch = verdict->epoch;
         command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
         command.node_down = &down;
     } else { /* word for word what it said when it started */
         log_info("cluster: a node is up again, it was only unreachable",
-                 LOG_STR("node", row->name));
+                 LOG_STR("peer", row->name));
         up.node_id = verdict->id;
         up.node_name = row->name;
         up.epoch = verdict->epoch;

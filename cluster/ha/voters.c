@@ -102,7 +102,7 @@ static void voters_do(struct replica *replica, const struct voterplan_step *step
     };
     if (step->action == VOTERPLAN_NOTHING)
         return;
-    log_info("cluster: changing a node's Raft role", LOG_STR("node", name),
+    log_info("cluster: changing a node's Raft role", LOG_STR("peer", name),
              LOG_STR("now", doings[step->action].says));
     replica_change(replica, doings[step->action].type, step->node, doings[step->action].role);
 }

@@ -100,7 +100,7 @@ static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *
     answer.domain = cluster->domain;
     answer.authority = cert.authority.data;
     answer.certificate = cert.certificate.data;
-    log_info("cluster: node is joining", LOG_STR("node", request->node_name),
+    log_info("cluster: node is joining", LOG_STR("peer", request->node_name),
              LOG_STR("address", request->n_addresses ? request->addresses[0] : ""));
     rpc_call_finish(call, &answer.base);
 }

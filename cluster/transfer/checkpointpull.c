@@ -53,7 +53,7 @@ static bool pull_choose_next(struct checkpointpull *p)
 static void pull_again(struct checkpointpull *p, const char *why, bool is_hopeless)
 {
     p->id = 0;
-    log_debug("cluster: snapshot transfer failed", LOG_U64("node", p->source),
+    log_debug("cluster: snapshot transfer failed", LOG_U64("peer", p->source),
               LOG_STR("why", why));
     if (is_hopeless || ++p->tries >= CHECKPOINTPULL_TRIES) {
         p->tries = 0;

@@ -130,7 +130,7 @@ static void filepull_got(const struct nodecall_answer *answer, void *arg)
     }
     if (answer->status != RPC_STATUS_NOT_FOUND)
         log_debug("files: cannot fetch a file from a node",
-                  LOG_U64("node", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
+                  LOG_U64("peer", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
     p->source_at++;
     (void)uv_queue_work(loop_uv(p->hall->loop), &p->work, filepull_drop, filepull_dropped);
 }

@@ -362,10 +362,10 @@ int peering_server_open(struct peering_context *context, struct peering_server *
     const struct node_config_listener *where = &context->node->listeners.peering;
     const struct listener_limits limits = {.accepts_per_second = PEERING_ACCEPTS_PER_SECOND};
     CLEANUP(mem_release) struct peering_server *s = mem_zeroed(1, sizeof(*s));
-    int rc = listener_probe(where->address, (uint16_t)where->port);
+    int rc = listener_probe(where->bind, (uint16_t)where->port);
 
     if (rc == 0)
-        rc = listener_open(context->loop, where->address, (uint16_t)where->port, &limits,
+        rc = listener_open(context->loop, where->bind, (uint16_t)where->port, &limits,
                            peering_accepted, s, &s->listener);
     if (rc < 0)
         return rc;

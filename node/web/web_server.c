@@ -116,7 +116,7 @@ static int web_listen(struct web_thread *thread, const char *key,
 {
     const struct node_config *node = thread->context.node;
     const struct httpd_config config = {.loop = thread->context.loop,
-                                        .address = listener->address,
+                                        .address = listener->bind,
                                         .port = (uint16_t)listener->port,
                                         .tls = tls,
                                         .mounts = thread->mounts,

@@ -43,7 +43,7 @@ def installed_files_work_in_their_prefix():
         examples = list(prefix.glob("share/presenced/examples/*.yaml"))
         expect(examples, "no example node files")
         for example in examples:
-            run(prefix / "bin/presenced", "--check-config", example)
+            run(prefix / "bin/presenced", "--print-config", example)
 
 
 @case
@@ -53,7 +53,7 @@ def compose_nodes_match_their_node_files():
     expect(len(services) == 3, services)
     for name, service in services.items():
         expect(any(volume.startswith(f"./{name}.yaml:") for volume in service["volumes"]), service)
-        run(BUILD / "presenced", "--check-config", folder / f"{name}.yaml")
+        run(BUILD / "presenced", "--print-config", folder / f"{name}.yaml")
         node = yaml.safe_load((folder / f"{name}.yaml").read_text())
         expect(node["addresses"] == [service["networks"]["cluster"]["ipv4_address"]], name)
 

@@ -29,6 +29,7 @@ PLANTED = [
     ("calls", "base/a.c", SPDX + "int a_x(char *s)\n{\n    return atoi(s);\n}\n"),
     ("calls", "proto/http/frame.c", FRAME.replace("return a", "return a + (int)time(0)")),
     ("threads", "proto/http/frame.c", FRAME.replace("return a", "pthread_mutex_lock(&m);\n    return a")),
+    ("logkeys", "base/a.c", SPDX + 'LOG_STR("node", name)\n'),
     ("todo", "base/mem.h", SPDX + "/* TODO: later */\n"),
     ("comments", "base/mem.h", SPDX + "// scratch\n"),
     ("tested", "proto/http/other.c", SPDX),

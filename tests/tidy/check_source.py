@@ -98,6 +98,15 @@ def check_threads():
                 yield f"{name(path)}:{line}: {found.group(1)} belongs to base/"
 
 
+def check_logkeys():
+    """A log field does not repeat a key that every line has."""
+    for path in files(".c"):
+        if not name(path).startswith("tests/"):
+            pattern = r'\bLOG_[A-Z0-9]+\("(ts|level|node|component|msg)",'
+            for line, found in hits(path, pattern, path.read_text()):
+                yield f"{name(path)}:{line}: the log key {found.group(1)} is reserved"
+
+
 def check_todo():
     """An open end names its issue."""
     for path in files(".c", ".h", ".py", ".sh", ".cmake", ".proto", ".md", "packages", "demo"):

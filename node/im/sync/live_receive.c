@@ -309,7 +309,7 @@ static void live_receive_change_came(struct message *m, void *owner)
     if (peer && change->is_there) {
         w->peer_count += !was_there;
         if (w->index == 0)
-            log_debug("im: live stream to a node is up", LOG_U64("node", change->node));
+            log_debug("im: live stream to a node is up", LOG_U64("peer", change->node));
         if (peer->epoch != change->epoch)
             peer->former_lost_ms = was_there ? im_worker_now_ms(w) : peer->lost_ms;
         peer->epoch = change->epoch;
@@ -321,7 +321,7 @@ static void live_receive_change_came(struct message *m, void *owner)
         w->peer_count--;
         if (w->index == 0)
             log_info("im: a node is unreachable, its sessions can be resumed here",
-                     LOG_U64("node", change->node));
+                     LOG_U64("peer", change->node));
         peer->lost_ms = im_worker_now_ms(w);
         remote_domain_peers_changed(w);
         /* Survivors agree on the newest copy before anybody goes on from it. */
