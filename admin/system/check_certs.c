@@ -6,10 +6,12 @@
 #include <stdio.h>
 
 #include "admin/core/admin_api.h"
+#include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
 #include "base/net/tlssni.h"
 #include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "replication/replica.h"
 
 static void certificate_free(X509 **certificate)
@@ -65,6 +67,34 @@ static void check_expiry(struct admin_check *c, const X509 *certificate)
                           days);
 }
 
+static bool check_certs_covers(const struct admin_api *api, X509 *certificate, const char *host)
+{
+    const char *directory = api->node->tls.sni_dir;
+    return X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
+           (directory[0] && tlssni_covers(directory, host));
+}
+
+/* With the setting upload.url, a proxy with its own certificate may serve the files. */
+static void check_certs_upload(struct admin_check *c, X509 *certificate, const char *domain)
+{
+    const struct admin_api *api = admin_check_api(c);
+    CLEANUP(strbuf_done) struct strbuf host = {0};
+    struct cluster_settings settings;
+
+    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    if (!api->node->listeners.web.is_enabled || settings.upload_url[0] ||
+        settings.upload_max == 0 || settings.upload_day_max == 0)
+        return;
+    strbuf_printf(&host, "upload.%s", domain);
+    if (check_certs_covers(api, certificate, host.data))
+        admin_check_found(c, "certs.upload", ADMIN_CHECK_PASS, NULL, "a certificate covers %s",
+                          host.data);
+    else
+        admin_check_found(c, "certs.upload", ADMIN_CHECK_WARN,
+                          "add the name to the certificate's subjectAltName, or set upload.url",
+                          "no certificate covers %s, so file uploads fail", host.data);
+}
+
 /* The default domain must be covered; a further one may be on its way. */
 static void check_certs_domains(struct admin_check *c, X509 *certificate)
 {
@@ -72,12 +102,10 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
     const struct admin_api *api = admin_check_api(c);
     const struct directory_domain_list domains =
         directory_domain_all(replica_view(api->replica), &arena);
-    const char *directory = api->node->tls.sni_dir;
 
     for (size_t i = 0; i < domains.count; i++) {
         const char *domain = domains.names[i];
-        if (X509_check_host(certificate, domain, 0, 0, NULL) == 1 ||
-            (directory[0] && tlssni_covers(directory, domain)))
+        if (check_certs_covers(api, certificate, domain))
             admin_check_found(c, "certs.domain", ADMIN_CHECK_PASS, NULL,
                               "a certificate covers %s", domain);
         else
@@ -86,6 +114,8 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
                               "for it into tls.sni_dir",
                               "no certificate covers %s", domain);
     }
+    if (domains.count)
+        check_certs_upload(c, certificate, domains.names[0]);
 }
 
 void check_certs_run(struct admin_check *c)

@@ -30,3 +30,5 @@ int read_node_token(const struct statedb_view *view, struct span hash,
 /* The command level (replication/raft/command.h) supported by all current nodes that were ever
  * up; 0 also if there are none. Returns 0 or an error. */
 int read_node_level(const struct statedb_view *view, uint32_t *ret_level);
+/* Whether every node applies commands of this level. False if the table cannot be read. */
+bool read_node_has_level(const struct statedb_view *view, uint32_t level);

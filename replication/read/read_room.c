@@ -23,6 +23,15 @@ int read_room(const struct statedb_view *view, struct span room, Store__RoomRow 
     return read_row(view, KEYSPACE_ROOMS, &key, &store__room_row__descriptor, ret_row);
 }
 
+int read_room_vcard(const struct statedb_view *view, struct span room,
+                    Store__RoomVcard **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_VCARD, room);
+    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_vcard__descriptor, ret_row);
+}
+
 static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
 {
     struct read_room_caller *c = arg;

@@ -18,6 +18,8 @@ struct statedb_view;
 #define READ_ROOM_SERVICE "conference."
 
 int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row);
+int read_room_vcard(const struct statedb_view *view, struct span room,
+                    Store__RoomVcard **ret_row);
 
 /* Rooms after a name (SPAN_NONE: from the first), in byte order, at most max. */
 typedef bool (*read_room_fn)(struct span room, const Store__RoomRow *row, void *arg);

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "proto/xml/xml_reader.h"
+#include "proto/xmpp/muc/channel_search.h"
 #include "proto/xmpp/muc/muc_admin.h"
 #include "proto/xmpp/muc/muc_moderate.h"
 #include "proto/xmpp/muc/muc_owner.h"
@@ -87,6 +88,17 @@ static void check_moderate(struct arena *arena, struct xml_node *n)
     }
 }
 
+static void check_search(struct arena *arena, const struct xml_node *n)
+{
+    struct channel_search search;
+
+    if (channel_search_parse(n, arena, &search) || search.is_form_request)
+        return;
+    const struct channel_search_item item = {.address = n->name, .name = n->ns};
+    if (channel_search_matches(&search, &item))
+        assert(search.wants_rooms && search.users_min == 0);
+}
+
 static void check_words(struct span name)
 {
     enum muc_affiliation affiliation;
@@ -113,6 +125,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                 check_register(&arena, n, is_set);
             }
             check_moderate(&arena, n);
+            check_search(&arena, n);
             check_words(n->name);
         }
     }

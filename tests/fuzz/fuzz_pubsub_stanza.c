@@ -8,6 +8,7 @@
 #include "proto/xmpp/ext/avatar.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "proto/xmpp/ext/caps.h"
+#include "proto/xmpp/ext/pubsub_admin.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -78,6 +79,22 @@ static void check_request(struct arena *arena, const struct xml_node *n, bool is
     check_options(arena, &r.options);
 }
 
+static void check_admin(struct arena *arena, const struct xml_node *n, bool is_set)
+{
+    struct pubsub_admin r = {0};
+    struct pubsub_stanza_refusal refusal = {.condition = STANZA_ERROR_CONDITIONS};
+    enum pubsub_admin_model model;
+    const int rc = pubsub_admin_parse(n, is_set, arena, &r, &refusal);
+    if (rc < 0)
+        (void)pubsub_stanza_error(arena, &refusal);
+    for (size_t i = 0; rc == 1 && i < r.entry_count; i++) {
+        assert(r.entries[i].address.size > 0 && i < PUBSUB_STANZA_ITEMS_MAX);
+        pubsub_admin_add(arena, pubsub_admin_list(arena, &r), &r.entries[i]);
+    }
+    if (pubsub_admin_parse_model(n, arena, &model))
+        assert(model <= PUBSUB_ADMIN_MODEL_UNSET);
+}
+
 static void check_caps(struct arena *arena, const struct xml_node *n)
 {
     struct strbuf wishes = {0};
@@ -115,6 +132,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         for (; n; n = xml_node_next(n, NULL, NULL)) {
             check_request(&arena, n, false);
             check_request(&arena, n, true);
+            check_admin(&arena, n, false);
+            check_admin(&arena, n, true);
             check_caps(&arena, n);
             check_conversions(&arena, n);
         }

@@ -374,7 +374,7 @@ def admins_and_owners():
     done(administrate(owner, room, f"affiliation='admin' jid='{theirs}'"))
     now = told(guest, room, "Guest")
     expect((item(now)["affiliation"], item(now)["role"]) == ("admin", "moderator"), show(now))
-    refused(administrate(guest, room, f"affiliation='none' jid='{mine}'"), "not-allowed")
+    refused(administrate(guest, room, f"affiliation='none' jid='{mine}'"), "forbidden")
     refused(administrate(owner, room, f"affiliation='none' jid='{mine}'"), "conflict")
     done(administrate(owner, room, f"affiliation='owner' jid='{theirs}'"))
     done(administrate(guest, room, f"affiliation='none' jid='{mine}'"))

@@ -491,7 +491,8 @@ def requests_to_accounts():
         expect(condition(alice.ask(request, to=bare(b))) == "iq result", "a contact", request)
         strange, none = (condition(alice.ask(request, to=t))
                          for t in (bare(c), f"nobody@{DOMAIN}"))
-        expect(strange == none == "service-unavailable", strange, none, request)
+        wanted = "iq result" if "#items" in request else "service-unavailable"
+        expect(strange == none == wanted, strange, none, request)
     for to in (DOMAIN, bare(a), bare(b), bare(c), None):
         expect(asked(alice, to) == asked(alice, to, "set") == "service-unavailable", to)
 

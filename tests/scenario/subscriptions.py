@@ -175,7 +175,8 @@ def granted_by_the_domain():
         push_of(alice, bare(b), subscription="from")
         expect(not presences(fence(bob, alice), bare(b), "subscribe"), "she was asked")
         subscribe(bob, c)
-        presence_of(bob, bare(c), "unsubscribed")
+        push_of(bob, bare(c), subscription="none", ask="subscribe")
+        expect(not presences(sync(bob), bare(c)), "the request was answered")
     with_settings({"roster.auto_accept": "true"}, ask)
     subscribe(alice, b)
     presence_of(bob, bare(a), "subscribe")
@@ -275,12 +276,12 @@ def removal_takes_request_back():
 
 @case
 def nobody_by_that_name():
-    """M17: `unsubscribed`, and no open request remains."""
+    """M17: no answer, and the request stays pending (RFC 6121, 8.5.1)."""
     alice = online(*people("alice"))
     subscribe(alice, f"nobody@{DOMAIN}")
-    presence_of(alice, f"nobody@{DOMAIN}", "unsubscribed")
+    expect(not presences(sync(alice)), "the request was answered")
     item = roster(alice)[f"nobody@{DOMAIN}"]
-    expect((item.get("subscription"), item.get("ask")) == ("none", None), show(item))
+    expect((item.get("subscription"), item.get("ask")) == ("none", "subscribe"), show(item))
 
 
 @case
@@ -303,12 +304,12 @@ def to_a_resource():
 
 @case
 def blocked_asker():
-    """M10: denied unseen, as for nobody."""
+    """M10: ignored, as for nobody."""
     a, b = people("alice", "bob")
     alice, bob = online(a), online(b)
     bob.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{bare(a)}'/></block>", "set")
     subscribe(alice, b)
-    presence_of(alice, bare(b), "unsubscribed")
+    expect(not presences(sync(alice), bare(b)), "the request was answered")
     expect(not presences(sync(bob), bare(a)), "the request was shown")
 
 

@@ -5,6 +5,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
+#include "replication/read/read_node.h"
 
 char *im_command_text(struct span text)
 {
@@ -52,6 +53,8 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
     subscribe->body = im_command_bytes(p->body);
     subscribe->items_max = w->settings.roster_max;
     subscribe->is_approved = w->settings.has_auto_accept && im_is_local(w->im, from);
+    subscribe->is_denial_omitted =
+        p->kind == PRESENCE_ASK && read_node_has_level(im_view(w->im), 1);
     Store__Command *command = mem_zeroed(1, sizeof(*command));
     store__command__init(command);
     command->body_case = STORE__COMMAND__BODY_SUBSCRIBE;

@@ -12,6 +12,8 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/presence/item_event.h"
+#include "node/im/presence/pubsub_notify.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
@@ -80,59 +82,10 @@ static bool pep_notify_is_subscriber(const Store__ItemOptions *options, struct s
 
 /* ---- Events ----------------------------------------------------------------------------- */
 
-/* Owner, node and item: an event takes the place of a former one about the same that waits. */
-static void pep_notify_subject(const Store__FeedRow *row, struct strbuf *out)
-{
-    const bool has_item = row->step <= STORE__ITEM_STEP__KIND__RETRACT;
-
-    strbuf_add_text(out, row->user);
-    strbuf_add_byte(out, '\0');
-    strbuf_add_text(out, row->contact);
-    strbuf_add_byte(out, '\0');
-    if (has_item)
-        strbuf_add_text(out, row->item);
-    else
-        strbuf_printf(out, "%c%d", '\1', (int)row->step); /* no id has such a letter */
-}
-
 static struct span pep_notify_node(const struct packet *p)
 {
     const struct span node = span_from(p->origin_id, p->from.size + 1);
     return span_first(node, span_index(node, '\0'));
-}
-
-static struct packet *pep_notify_packet(const Store__FeedRow *row, uint64_t stamp_us)
-{
-    CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
-    const size_t size = store__feed_row__get_packed_size(row);
-
-    pep_notify_subject(row, &subject);
-    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
-    return packet_new(&(struct packet){.kind = PACKET_EVENT,
-                                       .class = PACKET_PASS,
-                                       .from = span_text(row->user),
-                                       .origin_id = strbuf_span(&subject),
-                                       .body = span_of(body.data, size),
-                                       .event_number = row->item_number,
-                                       .stamp_us = stamp_us});
-}
-
-/* The event of a row of the feed; NULL when its item is gone: then a later row says so. */
-static struct packet *pep_notify_packet_of(const struct statedb_view *view,
-                                           const Store__FeedRow *row)
-{
-    Store__FeedRow event = *row;
-    Store__ItemRow *item = NULL;
-
-    if (row->step != STORE__ITEM_STEP__KIND__PUBLISH)
-        return pep_notify_packet(&event, 0);
-    if (read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
-                     &item) != 1)
-        return NULL;
-    event.body = item->payload;
-    struct packet *p = pep_notify_packet(&event, item->stamp_us);
-    store__item_row__free_unpacked(item, NULL);
-    return p;
 }
 
 /* ---- What a client wishes --------------------------------------------------------------- */
@@ -245,7 +198,7 @@ static struct packet *pep_notify_packet_of_item(const char *owner, const char *n
     row.item = item->id;
     row.item_number = number;
     row.body = item->payload;
-    return pep_notify_packet(&row, item->stamp_us);
+    return item_event_new(&row, item->stamp_us);
 }
 
 static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, void *arg)
@@ -352,6 +305,8 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
     const struct span owner = span_text(row->user);
     Store__ItemNodeRow *node = NULL;
 
+    if (pubsub_notify_is_for(row))
+        return;
     e->told_number = row->item_number;
     if (!pep_notify_has(strbuf_span(&e->wishes), span_text(row->contact)) ||
         live_session_has_event(&s->live, row->item_number, e->resumed_h) ||
@@ -363,7 +318,7 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
                          pep_notify_is_subscriber(options, s->live.bare);
     struct packet *p =
         is_told && pep_notify_may_see(view, owner, options, session_info_address(s))
-            ? pep_notify_packet_of(view, row)
+            ? item_event_of_change(view, row)
             : NULL;
     if (p)
         session_output_event(s, p, true);
@@ -383,6 +338,7 @@ void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since
 {
     const uint64_t known = recent_changes_index(&s->worker->recent, since_ms);
 
+    pubsub_notify_take_over(s, known > bind_index ? known : bind_index);
     if (!s->live.is_available)
         return;
     s->eventing.state = PEP_NOTIFY_RESUMED;
@@ -508,12 +464,16 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
     Store__ItemNodeRow *node = NULL;
 
     recent_changes_published(&w->recent, index, row);
+    if (pubsub_notify_is_for(row)) {
+        pubsub_notify_changed(w, row);
+        return;
+    }
     if (im_worker_of(w->im, owner) != w)
         return;
     pep_notify_tell_fronts(w, row);
     if (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1)
         return; /* it was deleted, which a later row says */
-    struct packet *p = pep_notify_packet_of(view, row);
+    struct packet *p = item_event_of_change(view, row);
     if (p)
         pep_notify_tell(w, owner, row->options ? row->options : node->options, p, index);
     packet_unref(p);
@@ -549,7 +509,7 @@ void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event
     row.body = event->payload;
     /* Above every local number, and apart from those of other peers. */
     row.item_number = (event->number ^ im_peer_of(w->im, span_text(event->from))) | 1ULL << 63;
-    struct packet *p = pep_notify_packet(&row, 0);
+    struct packet *p = item_event_new(&row, 0);
     for (struct session *s = u->sessions; s; s = s->next)
         if (span_is_none(resource) || span_equal(resource, s->live.resource))
             pep_notify_offer(s, p, false);

@@ -15,6 +15,7 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/read/read_node.h"
 
 /* Somebody abroad is reached through his gate, at whichever node that is. */
 static void iq_send_abroad(struct im_worker *w, const struct xml_node *answer)
@@ -77,6 +78,15 @@ void xmpp_iq_fail_with(const struct xmpp_iq *iq, struct xml_node *error)
 const struct statedb_view *xmpp_iq_view(const struct xmpp_iq *iq)
 {
     return im_view(im_worker_im(iq->worker));
+}
+
+bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level)
+{
+    if (read_node_has_level(xmpp_iq_view(iq), level))
+        return true;
+    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
+                                            "not available until all nodes are upgraded"));
+    return false;
 }
 
 /* A ticket: the texts of struct xmpp_iq_asked, before each its size, 4 bytes. */

@@ -37,6 +37,9 @@ void xmpp_iq_fail(const struct xmpp_iq *iq, enum stanza_error_condition conditio
 /* The same with a complete `<error/>`. */
 void xmpp_iq_fail_with(const struct xmpp_iq *iq, struct xml_node *error);
 
+/* Fails the request and returns false unless all nodes support this command level. */
+bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level);
+
 /* Writes a stanza to the client before the reply, such as an archive result. */
 void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza);
 

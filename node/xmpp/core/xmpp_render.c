@@ -222,10 +222,10 @@ void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *ou
 {
     const struct xmpp_front *f = arg;
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
-    /* RFC 6121, 3.1.3 and 4.2.2: to the resource where it is availability, else to the user. */
-    xmpp_render_presence_to(
-        p, presence_is_subscription(p) ? span_text(f->user) : session_info_address(f->session),
-        out);
+    /* RFC 6121, 3.1.3 and 8.5.2.1.2: presence that was sent to the bare JID keeps it. */
+    const struct span user = span_text(f->user);
+    const bool is_to_user = presence_is_subscription(p) || span_equal(p->to, user);
+    xmpp_render_presence_to(p, is_to_user ? user : session_info_address(f->session), out);
 }
 
 /* ---- Pushes

@@ -23,6 +23,18 @@ struct xmpp_share {
     bool is_paused;                            /* the connection was told to pause */
 };
 
+struct xmpp_front;
+struct xmpp_order_wakeup;
+
+/* See xmpp_order.h. Stanzas wait while the two numbers differ. */
+struct xmpp_order {
+    uint64_t newest_n;   /* the newest stanza that requested a change */
+    uint64_t released_n; /* changes up to this stanza hold nothing back */
+    struct wheel_timer deadline;
+    struct xmpp_order_wakeup *wakeup;
+    void (*released)(struct xmpp_front *f);
+};
+
 struct admin_server;
 struct im;
 struct im_worker;
@@ -63,9 +75,11 @@ struct xmpp_front {
     unsigned wishes;                          /* enum stream_channel_wish, for that bind */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
-    char *caps;   /* the client's last capabilities, or NULL (xmpp_caps.h) */
-    bool is_shut; /* the stream is closing: no input or output */
+    char *caps;               /* the client's last capabilities, or NULL (xmpp_caps.h) */
+    bool is_shut;             /* the stream is closing: no input or output */
+    bool is_gone, is_orderly; /* the connection has ended, but stanzas are still queued */
     struct xmpp_flow flow;
+    struct xmpp_order order;
     struct xmpp_share share;
     struct wheel_timer bookmarks; /* pending notification: legacy_bookmarks.h */
     struct wheel_timer silence;   /* liveness check of an idle client */

@@ -304,7 +304,8 @@ const struct adhoc_admin *adhoc_admin_find(struct span node)
 void adhoc_admin_each(void (*each)(const char *node, const char *name, void *arg), void *arg)
 {
     for (size_t i = 0; i < ADMIN_COMMANDS; i++)
-        each(admin_commands[i].node, admin_commands[i].name, arg);
+        if (!admin_commands[i].refusal)
+            each(admin_commands[i].node, admin_commands[i].name, arg);
 }
 
 struct xml_node *adhoc_admin_form(const struct adhoc_admin *command, struct arena *arena)

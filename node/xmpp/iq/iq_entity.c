@@ -15,6 +15,7 @@
 #include "node/xmpp/iq/iq_command.h"
 #include "node/xmpp/iq/iq_upload.h"
 #include "node/xmpp/pep/iq_pubsub.h"
+#include "node/xmpp/pubsub/pubsub_service.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/entity_query.h"
@@ -93,6 +94,7 @@ static void entity_items(struct xmpp_iq *iq, struct span node)
     if (span_is_none(node) && span_is_none(iq->to.local)) {
         entity_add_rooms(iq, query);
         iq_upload_list(iq, query);
+        pubsub_service_list(iq, query);
         remote_domain_each(im_worker_im(iq->worker), entity_add_component,
                            &(struct entity_list){iq, query});
     }
@@ -106,6 +108,8 @@ void iq_entity_disco(struct xmpp_iq *iq, const struct xml_node *payload)
 
     if (iq->stanza->type != STANZA_GET || request == DISCO_NONE)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+    else if (request == DISCO_ITEMS && !iq_entity_is_shown(iq)) /* XEP-0030, 8 */
+        xmpp_iq_result(iq, disco_items(iq->arena, node));
     else if (!iq_entity_is_shown(iq))
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (request == DISCO_INFO)

@@ -105,7 +105,11 @@ static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
 
 void iq_roster_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    if (iq->stanza->type == STANZA_GET)
+    const bool is_get = iq->stanza->type == STANZA_GET;
+
+    if (!span_equal(address_full(&iq->to), iq->asker)) /* RFC 6121, 2.1.5 */
+        xmpp_iq_fail(iq, is_get ? STANZA_ERROR_SERVICE_UNAVAILABLE : STANZA_ERROR_FORBIDDEN);
+    else if (is_get)
         roster_get(iq, payload);
     else
         roster_set(iq, payload);

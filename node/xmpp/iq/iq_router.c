@@ -24,7 +24,7 @@ static const struct iq_handler {
     unsigned targets; /* enum iq_target, or-ed */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
 } iq_handlers[] = {
-    {"query", XMPP_NS_ROSTER, IQ_OWN, iq_roster_handle},
+    {"query", XMPP_NS_ROSTER, IQ_OWN | IQ_OTHER, iq_roster_handle},
     {"query", XMPP_NS_DISCO_INFO, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
     {"query", XMPP_NS_DISCO_ITEMS, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_disco},
     {"ping", XMPP_NS_PING, IQ_SERVER | IQ_OWN | IQ_OTHER, iq_entity_small},

@@ -147,6 +147,8 @@ static void disco_room_info(struct xmpp_iq *iq, const Store__RoomRow *row)
     const struct muc_info info = {.config = &config,
                                   .name = config.name.size ? config.name : iq->to.local,
                                   .occupant_count = row->occupant_count,
+                                  .avatar_hashes = row->avatar_hashes,
+                                  .avatar_count = row->n_avatar_hashes,
                                   .history_max = im_worker_settings(iq->worker)->history_max,
                                   .subject = muc_iq_may_read(iq) ? disco_subject(iq->arena, row)
                                                                  : SPAN_NONE};

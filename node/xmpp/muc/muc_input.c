@@ -48,7 +48,12 @@ static void muc_entered(struct session *s, struct span ticket, int rc,
     struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, STANZA_ERROR, asked.to,
                                     session_info_address(s), asked.id);
     xml_node_add_new(&arena, n, "x", XMPP_NS_MUC);
-    xml_node_add(n, stanza_error_node(&arena, muc_iq_condition(rc, result), NULL));
+    const enum stanza_error_condition condition = muc_iq_condition(rc, result);
+    struct xml_node *error = stanza_error_node(&arena, condition, NULL);
+    xml_node_set(&arena, error, "by", im_bare(asked.to));
+    if (condition == STANZA_ERROR_SERVICE_UNAVAILABLE) /* XEP-0045, 7.2.9: the room is full */
+        xml_node_set(&arena, error, "type", SPAN("wait"));
+    xml_node_add(n, error);
     xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
     session_write(s, strbuf_span(&out));
 }
@@ -94,8 +99,8 @@ static void muc_presence(struct xmpp_iq *in)
         rooms_leave(session, in->n, address_bare(&in->to), strbuf_span(&body), SPAN_NONE, NULL);
     } else if (in->stanza->type != STANZA_AVAILABLE) {
         xmpp_iq_fail(in, STANZA_ERROR_NOT_ALLOWED); /* nobody subscribes to a room */
-    } else if (address_is_bare(&in->to)) {
-        xmpp_iq_fail(in, STANZA_ERROR_JID_MALFORMED); /* XEP-0045, 7.2.1 */
+    } else if (!muc_presence_is_nick(in->to.resource)) {
+        xmpp_iq_fail(in, STANZA_ERROR_JID_MALFORMED); /* XEP-0045, 7.2.1 and 17.1 */
     } else {
         muc_enter(in);
     }

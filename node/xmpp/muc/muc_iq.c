@@ -14,6 +14,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_command.h"
 #include "node/im/room/rooms.h"
+#include "node/im/stream/input_order.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_body.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -21,9 +22,13 @@
 #include "node/xmpp/muc/muc_disco.h"
 #include "node/xmpp/muc/muc_iq_admin.h"
 #include "node/xmpp/muc/muc_iq_owner.h"
+#include "node/xmpp/muc/muc_search.h"
+#include "node/xmpp/muc/muc_vcard.h"
 #include "node/xmpp/pep/iq_storage.h"
 #include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/channel_search.h"
 #include "proto/xmpp/muc/muc_moderate.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "proto/xmpp/muc/muc_register.h"
@@ -108,6 +113,25 @@ static void muc_iq_changed(struct session *s, struct span ticket, int rc,
         xmpp_iq_refuse(s, ticket, muc_iq_condition(rc, result));
 }
 
+/* XEP-0045, 10.9: the owner's unavailable presence precedes the result. */
+static void muc_iq_destroyed(struct session *s, struct span ticket, int rc,
+                             const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
+
+    if (!xmpp_iq_is_done(rc, result)) {
+        muc_iq_changed(s, ticket, rc, result);
+        return;
+    }
+    xml_writer_node(&out,
+                    stanza_new(&arena, STANZA_IQ, STANZA_RESULT, asked.to,
+                               session_info_address(s), asked.id),
+                    SPAN(XMPP_NS_CLIENT));
+    input_order_write_after(s, result->index, strbuf_span(&out));
+}
+
 struct muc_iq_remote {
     struct im_worker *worker;
     struct strbuf ticket;
@@ -149,7 +173,8 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
         return;
     }
     xmpp_iq_ticket(iq, &ticket);
-    rooms_change(iq->front->session, iq->n, change, strbuf_span(&ticket), muc_iq_changed);
+    rooms_change(iq->front->session, iq->n, change, strbuf_span(&ticket),
+                 change->is_destroyed ? muc_iq_destroyed : muc_iq_changed);
 }
 
 /* A change of one step. */
@@ -181,6 +206,19 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick)
     rooms_change(in->front->session, in->n, change, SPAN_NONE, NULL);
 }
 
+static bool muc_iq_may_register(const struct xmpp_iq *iq)
+{
+    const Store__RoomAffiliation affiliation = muc_iq_asker(iq).affiliation;
+    Store__RoomRow *row = NULL;
+
+    if (affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_NONE)
+        return affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST;
+    (void)read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
+    const bool is_open = row && row->config && !row->config->is_members_only;
+    store__room_row__free_unpacked(row, NULL);
+    return is_open;
+}
+
 static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
@@ -191,6 +229,11 @@ static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
     if (muc_register_parse(payload, iq->stanza->type == STANZA_SET, iq->arena, &r, &condition) <
         0) {
         xmpp_iq_fail(iq, condition);
+        return;
+    }
+    if ((r.kind == MUC_REGISTER_FORM || r.kind == MUC_REGISTER_NICK) &&
+        !muc_iq_may_register(iq)) {
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* XEP-0045, 7.10 */
         return;
     }
     switch (r.kind) {
@@ -331,9 +374,11 @@ static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payloa
                                bool is_request)
 {
     const struct span nick = rooms_nick(iq->front->session, address_bare(&iq->to));
+    struct span node = SPAN_NONE;
 
-    if (is_request && span_is_none(nick))
-        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
+    if (is_request && span_is_none(nick)) /* XEP-0045, 6.6; XEP-0410, 3.2 */
+        xmpp_iq_fail(iq, disco_parse(payload, &node) == DISCO_NONE ? STANZA_ERROR_NOT_ACCEPTABLE
+                                                                   : STANZA_ERROR_BAD_REQUEST);
     else if (is_request && span_equal(nick, iq->to.resource) &&
              xml_node_is(payload, "ping", XMPP_NS_PING))
         xmpp_iq_result(iq, NULL);
@@ -367,6 +412,8 @@ static const struct muc_iq_handler {
     {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle},
     {"query", XMPP_NS_DISCO_ITEMS, true, muc_disco_handle},
     {"ping", XMPP_NS_PING, true, muc_iq_ping},
+    {"search", CHANNEL_SEARCH_NS, true, muc_search_handle},
+    {"vCard", XMPP_NS_VCARD, false, muc_vcard_handle},
     {"query", XMPP_NS_MUC_ADMIN, false, muc_iq_admin_handle},
     {"query", XMPP_NS_MUC_OWNER, false, muc_iq_owner_handle},
     {"query", XMPP_NS_REGISTER, false, muc_iq_register},

@@ -7,7 +7,10 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/muc/muc_iq.h"
 #include "proto/xmpp/muc/muc_admin.h"
+#include "replication/apply/chat/room_privilege.h"
 #include "replication/read/read_room.h"
+
+#define LISTS_NO_ERROR STANZA_ERROR_CONDITIONS
 
 /* ---- What there is ---------------------------------------------------------------------- */
 
@@ -107,7 +110,54 @@ static bool lists_fill_step(const struct xmpp_iq *iq, const struct muc_admin_ite
     return !span_is_none(address);
 }
 
-static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request)
+/* The error for a change of affiliation, or LISTS_NO_ERROR. */
+static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq *iq,
+                                                           struct muc_iq_asker by,
+                                                           const Store__RoomStep *step)
+{
+    const bool is_ban = step->affiliation == ROOM_PRIVILEGE_OUTCAST;
+    Store__RoomMemberRow *member = NULL;
+
+    if (by.affiliation < ROOM_PRIVILEGE_ADMIN) /* 9 */
+        return STANZA_ERROR_FORBIDDEN;
+    if (is_ban && span_is(iq->asker, step->address)) /* 9.1 */
+        return STANZA_ERROR_CONFLICT;
+    (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->address),
+                           &member);
+    const Store__RoomAffiliation former = member ? member->affiliation : ROOM_PRIVILEGE_NONE;
+    store__room_member_row__free_unpacked(member, NULL);
+    if (room_privilege_may_affiliate((struct room_privilege){by.affiliation, by.role}, former,
+                                     step->affiliation))
+        return LISTS_NO_ERROR;
+    return is_ban ? STANZA_ERROR_NOT_ALLOWED /* 9.1 */
+                  : STANZA_ERROR_FORBIDDEN /* 10.3 to 10.8 */;
+}
+
+/* The same for a change of role. */
+static enum stanza_error_condition
+lists_role_error(const struct xmpp_iq *iq, struct muc_iq_asker by, const Store__RoomStep *step)
+{
+    Store__RoomOccupantRow *row = NULL;
+
+    if (read_room_nick(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->nick), &row) !=
+        1)
+        return LISTS_NO_ERROR;
+    const struct room_privilege of = room_privilege_of(row);
+    store__room_occupant_row__free_unpacked(row, NULL);
+    if (step->role == ROOM_PRIVILEGE_VISITOR && of.role > step->role &&
+        of.affiliation >= by.affiliation) /* 8.4 */
+        return STANZA_ERROR_NOT_ALLOWED;
+    const bool is_for_admins =
+        step->role == ROOM_PRIVILEGE_MODERATOR ||
+        (step->role != ROOM_PRIVILEGE_OUTSIDE && of.role == ROOM_PRIVILEGE_MODERATOR);
+    const bool is_entitled = is_for_admins ? by.affiliation >= ROOM_PRIVILEGE_ADMIN /* 9 */
+                                           : by.role == ROOM_PRIVILEGE_MODERATOR;   /* 8 */
+    return is_entitled ? LISTS_NO_ERROR : STANZA_ERROR_FORBIDDEN;
+}
+
+/* The applier checks the privileges again, but has only one reason for all these errors. */
+static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
+                         struct muc_iq_asker asker)
 {
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
@@ -119,6 +169,13 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request)
             xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
             return;
         }
+        const enum stanza_error_condition error =
+            request->items[i].has_role ? lists_role_error(iq, asker, step)
+                                       : lists_affiliation_error(iq, asker, step);
+        if (error != LISTS_NO_ERROR) {
+            xmpp_iq_fail(iq, error);
+            return;
+        }
         change.steps[change.n_steps++] = step;
     }
     muc_iq_change(iq, &change);
@@ -126,16 +183,19 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request)
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-/* 9.5: members may see who else is one where addresses are no secret. */
+/* 8.5, 9.2, 9.5, 9.8, 10.5 and 10.8. In a non-anonymous room, members may also read the lists
+ * of members, admins and owners. */
 static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item *wanted,
                           struct muc_iq_asker asker)
 {
     Store__RoomRow *row = NULL;
     const bool is_public = wanted->has_affiliation && wanted->affiliation >= MUC_MEMBER &&
                            asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
+    const bool is_for_owners = wanted->has_affiliation && wanted->affiliation >= MUC_ADMIN;
 
-    if (asker.affiliation >= STORE__ROOM_AFFILIATION__AFFILIATION_ADMIN ||
-        (wanted->has_role && asker.role == STORE__ROOM_ROLE__ROLE_MODERATOR))
+    if (asker.affiliation >= (is_for_owners ? ROOM_PRIVILEGE_OWNER : ROOM_PRIVILEGE_ADMIN) ||
+        (wanted->has_role && wanted->role != MUC_MODERATOR &&
+         asker.role == ROOM_PRIVILEGE_MODERATOR))
         return true;
     if (!is_public || read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row) != 1)
         return false;
@@ -162,7 +222,7 @@ void muc_iq_admin_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     if (!may_ask)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
     else if (is_set)
-        lists_change(iq, &request);
+        lists_change(iq, &request, asker);
     else
         lists_show(iq, &request.items[0]);
 }

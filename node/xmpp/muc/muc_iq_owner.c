@@ -77,7 +77,6 @@ static void options_take(struct arena *arena, const struct muc_config *said,
         {MUC_CONFIG_HAS_IS_MODERATED, said->is_moderated, &c->is_moderated},
         {MUC_CONFIG_HAS_IS_MEMBERS_ONLY, said->is_members_only, &c->is_members_only},
         {MUC_CONFIG_HAS_SHOWS_ADDRESSES, said->shows_addresses, &c->is_open},
-        {MUC_CONFIG_HAS_IS_ARCHIVED, !said->is_archived, &c->is_passing},
         {MUC_CONFIG_HAS_CAN_CHANGE_SUBJECT, said->can_change_subject, &c->is_subject_free},
         {MUC_CONFIG_HAS_CAN_INVITE, said->can_invite, &c->is_invite_free},
     };
@@ -85,6 +84,10 @@ static void options_take(struct arena *arena, const struct muc_config *said,
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
         if (said->fields & switches[i].field)
             *switches[i].option = switches[i].value;
+    /* Two fields set one option, and clients submit both: the one that was changed counts. */
+    if (((said->fields & MUC_CONFIG_HAS_IS_ARCHIVED) && said->is_archived == c->is_passing) ||
+        ((said->fields & MUC_CONFIG_HAS_IS_LOGGED) && said->is_logged == c->is_passing))
+        c->is_passing = !c->is_passing;
     options_take_texts(arena, said, c);
     if (said->fields & MUC_CONFIG_HAS_PRIVACY)
         options_take_privacy(said->privacy, c);
@@ -190,6 +193,10 @@ static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
     const struct options_people people = {iq->arena, now, said, &change};
 
     options_take(iq->arena, said, &config);
+    if (said->is_protected && !config.password[0]) { /* 10.1.3 */
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
+        return;
+    }
     options_take_people(&people);
     change.config = &config;
     muc_iq_change(iq, &change);

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/pep/iq_pubsub.h"
 
-#include <string.h>
-
-#include "base/sys/entropy.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
-#include "base/util/cursor.h"
-#include "base/util/hex.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/presence/pep_notify.h"
@@ -15,15 +10,12 @@
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/legacy_bookmarks.h"
 #include "node/xmpp/pep/pep_batch.h"
+#include "node/xmpp/pep/pubsub_change.h"
 #include "node/xmpp/pep/pubsub_page.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
 #include "replication/read/read_item.h"
-
-enum {
-    PUBSUB_ID_SIZE = 16, /* letters of an id that we make up */
-};
 
 /* The fields of options stand in the same order here and there, the first at bit 2. */
 enum { PUBSUB_FIELDS_SHIFT = 2 };
@@ -91,136 +83,6 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
     xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, node, &options));
 }
 
-/* ---- Changes ---------------------------------------------------------------------------- */
-
-static void pubsub_refuse_change(struct session *s, struct span ticket,
-                                 const Store__Result *result)
-{
-    static const struct {
-        const char *reason;
-        struct pubsub_stanza_refusal refusal;
-    } refusals[] = {
-        {"precondition", {STANZA_ERROR_CONFLICT, "precondition-not-met", NULL}},
-        {"too-many-nodes", {STANZA_ERROR_RESOURCE_CONSTRAINT, "max-nodes-exceeded", NULL}},
-        {"over-quota", {STANZA_ERROR_RESOURCE_CONSTRAINT, NULL, NULL}},
-    };
-    CLEANUP(arena_done) struct arena arena = {0};
-    struct pubsub_stanza_refusal refusal = {.condition = STANZA_ERROR_INTERNAL_SERVER_ERROR};
-
-    if (result->outcome == STORE__RESULT__OUTCOME__EXISTS)
-        refusal.condition = STANZA_ERROR_CONFLICT;
-    else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
-        refusal.condition = STANZA_ERROR_ITEM_NOT_FOUND;
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
-        if (strcmp(result->reason, refusals[i].reason) == 0)
-            refusal = refusals[i].refusal;
-    xmpp_iq_refuse_with(s, ticket, pubsub_stanza_error(&arena, &refusal));
-}
-
-/* A ticket: size of the node's name, the name, size of the item's id, the id, then as
- * xmpp_iq_ticket() makes it. Returns that rest. */
-static struct span pubsub_ticket_read(struct span ticket, struct span ret_texts[2])
-{
-    struct cursor c = cursor_of(ticket.ptr, ticket.size);
-
-    for (size_t i = 0; i < 2; i++) {
-        const uint32_t size = cursor_u32be(&c);
-        ret_texts[i] = span_of(cursor_take(&c, size), size);
-    }
-    return span_of(c.pos, cursor_left(&c));
-}
-
-static void pubsub_ticket(const struct xmpp_iq *iq, struct span node, struct span item,
-                          struct strbuf *out)
-{
-    const struct span texts[] = {node, item};
-
-    for (size_t i = 0; i < 2; i++) {
-        strbuf_add_u32be(out, (uint32_t)texts[i].size);
-        if (texts[i].size)
-            strbuf_add(out, texts[i]);
-    }
-    xmpp_iq_ticket(iq, out);
-}
-
-/* Without a node the answer says nothing. */
-static void pubsub_changed(struct session *s, struct span ticket, int rc,
-                           const Store__Result *result)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    struct span texts[2];
-    const struct span rest = pubsub_ticket_read(ticket, texts);
-
-    if (rc < 0 || xmpp_iq_is_done(rc, result))
-        xmpp_iq_answer(s, rest, rc, result,
-                       texts[0].size ? pubsub_stanza_published(&arena, texts[0], texts[1])
-                                     : NULL);
-    else
-        pubsub_refuse_change(s, rest, result);
-}
-
-/* node: to be named in the answer; SPAN_NONE: nothing is. */
-static void pubsub_commit(struct xmpp_iq *iq, const struct pep_batch *steps, struct span node,
-                          struct span item)
-{
-    CLEANUP(strbuf_done) struct strbuf ticket = {0};
-
-    pubsub_ticket(iq, node, item, &ticket);
-    pep_batch_commit(iq, steps, strbuf_span(&ticket), pubsub_changed);
-}
-
-static struct span pubsub_new_id(struct arena *arena)
-{
-    unsigned char random[PUBSUB_ID_SIZE / 2];
-    char id[PUBSUB_ID_SIZE];
-
-    entropy_fill(random, sizeof(random));
-    return arena_copy(arena, hex_write(span_of(random, sizeof(random)), id));
-}
-
-static void pubsub_publish(struct xmpp_iq *iq, const struct pubsub_stanza *request)
-{
-    struct pep_batch steps = {.arena = iq->arena};
-    Store__ItemOptions *options =
-        request->options.fields ? iq_pubsub_options_row(iq->arena, &request->options) : NULL;
-    struct span id = SPAN_NONE;
-
-    for (size_t i = 0; i < request->item_count; i++) {
-        id = request->items[i].id;
-        if (span_is_none(id))
-            id = pubsub_new_id(iq->arena);
-        pep_batch_publish(&steps, request->node, id, request->items[i].payload)->options =
-            options;
-    }
-    pubsub_commit(iq, &steps, request->node, id);
-}
-
-static void pubsub_retract(struct xmpp_iq *iq, const struct pubsub_stanza *request)
-{
-    struct pep_batch steps = {.arena = iq->arena};
-
-    for (size_t i = 0; i < request->item_count; i++)
-        pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node,
-                      request->items[i].id)
-            ->is_told = request->is_told;
-    pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
-}
-
-/* A node as a whole. */
-static void pubsub_change_node(struct xmpp_iq *iq, const struct pubsub_stanza *request)
-{
-    struct pep_batch steps = {.arena = iq->arena};
-    const Store__ItemStep__Kind kind =
-        request->kind == PUBSUB_STANZA_CREATE      ? STORE__ITEM_STEP__KIND__CREATE
-        : request->kind == PUBSUB_STANZA_CONFIGURE ? STORE__ITEM_STEP__KIND__CONFIGURE
-        : request->kind == PUBSUB_STANZA_DELETE    ? STORE__ITEM_STEP__KIND__DELETE
-                                                   : STORE__ITEM_STEP__KIND__PURGE;
-
-    pep_batch_add(&steps, kind, request->node, SPAN_NONE)->options =
-        iq_pubsub_options_row(iq->arena, &request->options);
-    pubsub_commit(iq, &steps, SPAN_NONE, SPAN_NONE);
-}
-
 /* ---- Reading ---------------------------------------------------------------------------- */
 
 /* Whether the asker may read the account's node. */
@@ -258,14 +120,14 @@ static void pubsub_subscribed(struct session *s, struct span ticket, int rc,
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct span texts[2]; /* the node; whether events are wished: "", or not */
-    const struct span rest = pubsub_ticket_read(ticket, texts);
+    const struct span rest = pubsub_change_ticket_read(ticket, texts);
 
     if (rc < 0 || xmpp_iq_is_done(rc, result))
         xmpp_iq_answer(
             s, rest, rc, result,
             pubsub_stanza_subscription(&arena, texts[0], session_user(s), texts[1].size == 0));
     else
-        pubsub_refuse_change(s, rest, result);
+        pubsub_change_refuse(s, rest, result);
 }
 
 /* Who sees the owner's presence is told without asking (XEP-0163, 3): he is answered so. */
@@ -287,7 +149,7 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
                pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
         xmpp_iq_result(iq, pubsub_stanza_subscription(iq->arena, request->node, user, true));
     } else {
-        pubsub_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
+        pubsub_change_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
         session_subscribe_items(iq->front->session, iq->n, owner, request->node, is_cancelled,
                                 strbuf_span(&ticket), pubsub_subscribed);
     }
@@ -305,8 +167,8 @@ static void pubsub_change_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_
     if (!legacy_bookmarks_take(iq, request, &steps))
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
     else
-        pubsub_commit(iq, &steps, is_published ? request->node : SPAN_NONE,
-                      is_published ? request->items[0].id : SPAN_NONE);
+        pubsub_change_commit(iq, &steps, is_published ? request->node : SPAN_NONE,
+                             is_published ? request->items[0].id : SPAN_NONE);
 }
 
 /* legacy_bookmarks.h: a node that is not there, with one item and options that cannot change.
@@ -376,12 +238,8 @@ static void pubsub_handle_own(struct xmpp_iq *iq, const struct pubsub_stanza *re
     }
     if (pep_batch_is_hidden(request->node))
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
-    else if (request->kind == PUBSUB_STANZA_PUBLISH)
-        pubsub_publish(iq, request);
-    else if (request->kind == PUBSUB_STANZA_RETRACT)
-        pubsub_retract(iq, request);
     else
-        pubsub_change_node(iq, request);
+        pubsub_change_request(iq, request, NULL);
 }
 
 void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)

@@ -125,5 +125,6 @@ void pep_batch_commit(struct xmpp_iq *iq, const struct pep_batch *s, struct span
     change.steps = s->steps;
     change.n_steps = s->count;
     change.person = s->person;
+    change.pubsub = s->pubsub;
     session_change_items(iq->front->session, iq->n, &change, ticket, done);
 }

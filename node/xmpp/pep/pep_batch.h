@@ -25,7 +25,8 @@ struct pep_batch {
     struct arena *arena;
     Store__ItemStep **steps;
     size_t count, capacity;
-    Store__Person *person; /* the user's new search fields, or NULL */
+    Store__Person *person;       /* the user's new search fields, or NULL */
+    Store__PubsubChange *pubsub; /* set for a node of the publish-subscribe service */
 };
 
 /* Appends a step, which the caller may extend. item: SPAN_NONE if not applicable. */

@@ -9,7 +9,10 @@
 #include "node/im/core/im.h"
 #include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/session/xmpp_order.h"
+#include "node/xmpp/session/xmpp_sm.h"
 #include "proto/xml/xml_node.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 
 /* So much of a second's share may be taken at once: others wait that long at most. */
 enum { SHARE_BURST_PART = 5 };
@@ -29,7 +32,7 @@ static void share_tell(struct xmpp_front *f)
 {
     struct xmpp_share *share = &f->share;
     const bool is_paused = share->is_window_closed || share_is_ahead(share) || share->first;
-    if (is_paused == share->is_paused || f->is_shut)
+    if (is_paused == share->is_paused || f->is_shut || f->is_gone)
         return;
     share->is_paused = is_paused;
     stream_channel_pause(f->line, is_paused);
@@ -43,6 +46,7 @@ static void share_take(struct xmpp_front *f, struct arena *arena, struct xml_nod
     const uint32_t rate = im_worker_settings(f->worker)->work_ms * 1000;
     const uint64_t began_us = monoclock_us();
     xmpp_session_take(f, arena, node);
+    xmpp_order_taken(f);
     const uint64_t now_us = monoclock_us(), now_ms = loop_now_ms(im_worker_loop(f->worker));
     const uint64_t wait_ms = token_bucket_charge(
         &share->allowance, rate, rate / SHARE_BURST_PART, now_us - began_us, now_ms);
@@ -67,11 +71,10 @@ static void share_item_free(struct xmpp_cpu_limit_item *item)
     free(item);
 }
 
-static void share_over(struct wheel_timer *timer, void *arg)
+void xmpp_cpu_limit_resume(struct xmpp_front *f)
 {
-    struct xmpp_front *f = arg;
-    (void)timer;
-    while (f->share.first && !share_is_ahead(&f->share)) {
+    while (f->share.first && !share_is_ahead(&f->share) &&
+           !xmpp_order_holds(f, f->share.first->node)) {
         struct xmpp_cpu_limit_item *item = share_next(&f->share);
         share_take(f, &item->arena, item->node);
         share_item_free(item);
@@ -79,10 +82,18 @@ static void share_over(struct wheel_timer *timer, void *arg)
     share_tell(f);
 }
 
+static void share_over(struct wheel_timer *timer, void *arg)
+{
+    struct xmpp_front *f = arg;
+    (void)timer;
+    if (!f->is_gone)
+        xmpp_cpu_limit_resume(f);
+}
+
 void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
 {
     struct xmpp_share *share = &f->share;
-    if (!share->first && !share_is_ahead(share)) {
+    if (!share->first && !share_is_ahead(share) && !xmpp_order_holds(f, node)) {
         share_take(f, arena, node);
         if (share_is_ahead(share))
             share_tell(f);
@@ -95,6 +106,9 @@ void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xm
         share->rest = &share->first;
     *share->rest = item;
     share->rest = &item->next;
+    if (xml_node_is(node, "r", XMPP_NS_SM) && !share_is_ahead(share))
+        xmpp_sm_request_queued(f);
+    share_tell(f);
 }
 
 void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open)
@@ -109,13 +123,21 @@ static bool share_is_question(const struct xml_node *node)
     return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");
 }
 
-void xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly)
+bool xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly)
 {
-    for (struct xmpp_cpu_limit_item *item = NULL; (item = share_next(&f->share));) {
-        if ((is_orderly || !f->flow.is_on) && !share_is_question(item->node))
+    while (f->share.first) {
+        struct xmpp_cpu_limit_item *item = f->share.first;
+        const bool is_taken = (is_orderly || !f->flow.is_on) && !share_is_question(item->node);
+        if (is_taken && xmpp_order_holds(f, item->node))
+            return false;
+        (void)share_next(&f->share);
+        if (is_taken) {
             xmpp_session_take(f, &item->arena, item->node);
+            xmpp_order_taken(f);
+        }
         share_item_free(item);
     }
+    return true;
 }
 
 void xmpp_cpu_limit_done(struct xmpp_front *f)

@@ -2,6 +2,7 @@
 /* Per-client CPU limit. A small request can be expensive (a search, the room list, a megabyte
  * of items), so the worker time spent on each client's elements is measured. Above the setting
  * xmpp.work, reading pauses and the elements already read are queued here in order.
+ * Elements that wait for an earlier change (xmpp_order.h) are in the same queue.
  *
  * The queue is bounded by one read of the connection. Threads: the user's worker. */
 #pragma once
@@ -19,12 +20,16 @@ struct xmpp_front;
  * of *arena, which holds it. */
 void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
 
+/* Processes the queued elements that no longer have to wait. */
+void xmpp_cpu_limit_resume(struct xmpp_front *f);
+
 /* The session's window opens or closes. */
 void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open);
 
 /* The connection is gone: processes the queue at once, except for queries. A client with stream
- * management that was cut off resends instead, since none of it was counted. */
-void xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly);
+ * management that was cut off resends instead, since none of it was counted. Returns false if
+ * the rest waits for a change; call it again when that wait ends. */
+bool xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly);
 
 /* Call before the front end is freed. */
 void xmpp_cpu_limit_done(struct xmpp_front *f);

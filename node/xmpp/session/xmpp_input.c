@@ -19,6 +19,7 @@
 #include "node/xmpp/muc/muc_input.h"
 #include "node/xmpp/pep/user_avatar.h"
 #include "node/xmpp/pep/xmpp_caps.h"
+#include "node/xmpp/pubsub/pubsub_service.h"
 #include "node/xmpp/session/xmpp_sm.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
@@ -199,8 +200,10 @@ static void intake_iq(struct intake *in)
     const bool is_local = im_is_local(in->front->im, address_bare(&in->to));
     const bool is_upload =
         is_request && !is_local && iq_upload_is_for(in->front, in->to.domain);
+    const bool is_pubsub =
+        is_request && pubsub_service_is(in->front->im, address_full(&in->to));
 
-    if (!is_upload && (!address_is_bare(&in->to) || !is_local)) {
+    if (!is_upload && !is_pubsub && (!address_is_bare(&in->to) || !is_local)) {
         intake_pass_iq(in);
         return;
     }
@@ -212,6 +215,8 @@ static void intake_iq(struct intake *in)
     struct xmpp_iq iq = intake_request(in);
     if (is_upload)
         iq_upload_handle(&iq);
+    else if (is_pubsub)
+        pubsub_service_handle(&iq);
     else
         iq_router_handle(&iq);
 }

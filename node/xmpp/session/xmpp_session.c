@@ -24,6 +24,7 @@
 #include "node/xmpp/pep/xmpp_caps.h"
 #include "node/xmpp/session/xmpp_cpu_limit.h"
 #include "node/xmpp/session/xmpp_input.h"
+#include "node/xmpp/session/xmpp_order.h"
 #include "node/xmpp/session/xmpp_sm.h"
 #include "proto/auth/address.h"
 #include "proto/xmpp/core/stanza_error.h"
@@ -39,6 +40,7 @@ static void front_free(struct xmpp_front *f)
 {
     xmpp_sm_stop(f);
     xmpp_cpu_limit_done(f);
+    xmpp_order_done(f);
     legacy_bookmarks_stop(f);
     free(f->user);
     free(f->lang);
@@ -65,6 +67,8 @@ static void front_has_session(struct xmpp_front *f, struct session *s)
 static struct session *front_lose_session(struct xmpp_front *f)
 {
     metric_add(f->metrics->sessions, -1);
+    if (f->share.first)
+        xmpp_order_change_finished(f, 0);
     return STEAL(f->session);
 }
 
@@ -133,8 +137,11 @@ static void front_gone(void *arg, bool is_orderly)
     struct xmpp_front *f = arg;
 
     if (f->request)
-        session_request_cancel(f->request);
-    xmpp_cpu_limit_flush(f, is_orderly);
+        session_request_cancel(STEAL(f->request));
+    f->is_gone = true;
+    f->is_orderly = is_orderly;
+    if (!xmpp_cpu_limit_flush(f, is_orderly))
+        return; /* front_released() continues */
     front_cancel(f, true);
     if (f->session && is_orderly)
         session_close(front_lose_session(f));
@@ -142,6 +149,14 @@ static void front_gone(void *arg, bool is_orderly)
         session_detach(front_lose_session(f));
     stream_channel_release(f->line);
     front_free(f);
+}
+
+static void front_released(struct xmpp_front *f)
+{
+    if (f->is_gone)
+        front_gone(f, f->is_orderly);
+    else
+        xmpp_cpu_limit_resume(f);
 }
 
 /* ---- What the session writes
@@ -189,6 +204,7 @@ static const struct frontend front_table = {
     .write = front_write,
     .safe_moved = front_safe_moved,
     .window = front_window,
+    .change_finished = xmpp_order_change_finished,
     .published = front_published,
     .ended = front_ended,
 };
@@ -431,6 +447,7 @@ static void front_arrived(struct message *message, void *owner)
     f->worker = im_worker_of(f->im, span_text(f->user));
     stream_channel_join(f->line, &front_line, f);
     xmpp_sm_open(f);
+    xmpp_order_open(f, front_released);
     legacy_bookmarks_open(f);
     free(arrival);
 }

@@ -56,7 +56,12 @@ void xmpp_sm_requested(struct xmpp_front *f)
         return;
     }
     f->flow.is_ack_owed = true;
-    if (!wheel_is_set(&f->flow.answer))
+    xmpp_sm_request_queued(f);
+}
+
+void xmpp_sm_request_queued(struct xmpp_front *f)
+{
+    if (f->flow.is_on && !wheel_is_set(&f->flow.answer))
         flow_set(f, &f->flow.answer, XMPP_SM_ANSWER_MS);
 }
 

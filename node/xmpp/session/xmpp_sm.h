@@ -31,9 +31,11 @@ void xmpp_sm_stop(struct xmpp_front *f);
 /* Enables acknowledgements, with h client stanzas already counted. */
 void xmpp_sm_start(struct xmpp_front *f, bool is_resumable, uint64_t h);
 
-void xmpp_sm_heard(struct xmpp_front *f);             /* any element was received */
-void xmpp_sm_counted(struct xmpp_front *f);           /* a stanza was received */
-void xmpp_sm_wrote(struct xmpp_front *f);             /* a stanza was sent */
-void xmpp_sm_safe_moved(struct xmpp_front *f);        /* the safe count advanced */
-void xmpp_sm_requested(struct xmpp_front *f);         /* <r/> */
+void xmpp_sm_heard(struct xmpp_front *f);      /* any element was received */
+void xmpp_sm_counted(struct xmpp_front *f);    /* a stanza was received */
+void xmpp_sm_wrote(struct xmpp_front *f);      /* a stanza was sent */
+void xmpp_sm_safe_moved(struct xmpp_front *f); /* the safe count advanced */
+void xmpp_sm_requested(struct xmpp_front *f);  /* <r/> */
+/* An `<r/>` waits behind other stanzas. It is answered in time even if they take longer. */
+void xmpp_sm_request_queued(struct xmpp_front *f);
 void xmpp_sm_acked(struct xmpp_front *f, uint32_t h); /* <a h='…'/> */

@@ -85,7 +85,12 @@ struct xml_node *dataform_add_choice(struct arena *arena, struct xml_node *form,
     struct xml_node *field =
         dataform_add_field(arena, form, var, "list-single", span_text(words[chosen]));
     for (unsigned i = 0; i < count; i++)
-        xml_node_add_leaf(arena, xml_node_add_new(arena, field, "option", XMPP_NS_DATA),
-                          "value", span_text(words[i]));
+        dataform_add_option(arena, field, span_text(words[i]));
     return field;
+}
+
+void dataform_add_option(struct arena *arena, struct xml_node *field, struct span value)
+{
+    xml_node_add_leaf(arena, xml_node_add_new(arena, field, "option", XMPP_NS_DATA), "value",
+                      value);
 }

@@ -33,3 +33,5 @@ struct xml_node *dataform_add_bool(struct arena *arena, struct xml_node *form, c
 struct xml_node *dataform_add_choice(struct arena *arena, struct xml_node *form,
                                      const char *var, const char *const *words, unsigned count,
                                      unsigned chosen);
+/* Appends an option to a list field, after its values. */
+void dataform_add_option(struct arena *arena, struct xml_node *field, struct span value);

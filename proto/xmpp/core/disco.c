@@ -10,7 +10,7 @@ static const char *const server_features[] = {
     XMPP_NS_TIME,       XMPP_NS_CARBONS,     XMPP_NS_CARBONS_RULES, XMPP_NS_BLOCKING,
     XMPP_NS_PRIVACY,    XMPP_NS_ROSTER,      XMPP_NS_REGISTER,      XMPP_NS_MAM,
     XMPP_NS_PRIVATE,    XMPP_NS_VCARD,       XMPP_NS_LAST,          XMPP_NS_EXTDISCO,
-    XMPP_NS_COMMANDS,   XMPP_NS_SEARCH,      "msgoffline",
+    XMPP_NS_COMMANDS,   XMPP_NS_SEARCH,      "msgoffline",          XMPP_NS_CAPS,
 };
 const struct disco_entity disco_server = {
     server_identities,

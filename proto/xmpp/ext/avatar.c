@@ -74,8 +74,13 @@ static struct span avatar_hash(struct span image, struct arena *arena)
 
 bool avatar_photo(const struct xml_node *vcard, struct arena *arena, struct avatar *ret_avatar)
 {
+    return avatar_parse_photo(xml_node_child(vcard, "PHOTO", XMPP_NS_VCARD), arena, ret_avatar);
+}
+
+bool avatar_parse_photo(const struct xml_node *photo, struct arena *arena,
+                        struct avatar *ret_avatar)
+{
     CLEANUP(strbuf_done) struct strbuf image = {0};
-    const struct xml_node *photo = xml_node_child(vcard, "PHOTO", XMPP_NS_VCARD);
     const struct xml_node *value =
         photo ? xml_node_child(photo, "BINVAL", XMPP_NS_VCARD) : NULL;
     const struct xml_node *type = photo ? xml_node_child(photo, "TYPE", XMPP_NS_VCARD) : NULL;

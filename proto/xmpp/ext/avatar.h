@@ -27,6 +27,9 @@ struct xml_node *avatar_data(struct arena *arena, const struct avatar *avatar);
 
 /* Extracts a vCard's photo and computes its hash. False: none, or not a supported image. */
 bool avatar_photo(const struct xml_node *vcard, struct arena *arena, struct avatar *ret_avatar);
+/* The same for one `<PHOTO/>`, which may be NULL. */
+bool avatar_parse_photo(const struct xml_node *photo, struct arena *arena,
+                        struct avatar *ret_avatar);
 /* Remove the photo, and add one from type and data. */
 void avatar_remove_photo(struct xml_node *vcard);
 void avatar_add_photo(struct arena *arena, struct xml_node *vcard, const struct avatar *avatar);

@@ -170,9 +170,11 @@ struct xml_node *pubsub_stanza_configuration(struct arena *arena, struct span no
     dataform_add_choice(arena, form, "pubsub#access_model", pubsub_access_names,
                         PUBSUB_ACCESS_COUNT, o->access);
     struct xml_node *groups = dataform_add_field(arena, form, "pubsub#roster_groups_allowed",
-                                                 "text-multi", SPAN_NONE);
+                                                 "list-multi", SPAN_NONE);
     for (size_t i = 0; i < o->group_count; i++)
         xml_node_add_leaf(arena, groups, "value", o->groups[i]);
+    for (size_t i = 0; i < o->group_count; i++)
+        dataform_add_option(arena, groups, o->groups[i]);
     dataform_add_choice(arena, form, "pubsub#send_last_published_item", pubsub_last_names,
                         PUBSUB_LAST_COUNT, o->last);
     dataform_add_field(arena, form, "pubsub#max_items", "text-single",
@@ -415,6 +417,14 @@ struct xml_node *pubsub_stanza_published(struct arena *arena, struct span node, 
     struct xml_node *publish = xml_node_add_new(arena, pubsub, "publish", XMPP_NS_PUBSUB);
     xml_node_set(arena, publish, "node", node);
     pubsub_add_item(arena, publish, "item", id, SPAN_NONE);
+    return pubsub;
+}
+
+struct xml_node *pubsub_stanza_created(struct arena *arena, struct span node)
+{
+    struct xml_node *pubsub = xml_node_new(arena, "pubsub", XMPP_NS_PUBSUB);
+    xml_node_set(arena, xml_node_add_new(arena, pubsub, "create", XMPP_NS_PUBSUB), "node",
+                 node);
     return pubsub;
 }
 

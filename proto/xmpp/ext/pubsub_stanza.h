@@ -113,6 +113,9 @@ void pubsub_stanza_add_item(struct arena *arena, struct xml_node *pubsub, struct
 /* `<pubsub><publish node=''><item id=''/></publish></pubsub>`: it was published. */
 struct xml_node *pubsub_stanza_published(struct arena *arena, struct span node, struct span id);
 
+/* `<pubsub><create node=''/></pubsub>`: the node was created. */
+struct xml_node *pubsub_stanza_created(struct arena *arena, struct span node);
+
 /* `<pubsub><subscription/></pubsub>`: the state of a subscription. */
 struct xml_node *pubsub_stanza_subscription(struct arena *arena, struct span node,
                                             struct span subscriber, bool is_subscribed);

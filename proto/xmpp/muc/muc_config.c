@@ -57,10 +57,22 @@ static bool muc_config_read_count(const struct muc_config_value *v)
     return v->text.size == 0 || span_is(v->text, "none") || decimal_u32(v->text, v->at) == 0;
 }
 
+/* The options are suggestions and include the current value. Any number may be submitted. */
 static struct xml_node *muc_config_show_count(const struct muc_config_value *v)
 {
-    return dataform_add_field(v->arena, v->form, v->var, "text-single",
-                              decimal_text(v->arena, *(const uint32_t *)v->at));
+    static const uint32_t counts[] = {0, 10, 20, 30, 50, 100, 200, 500, 1000};
+    const uint32_t current = *(const uint32_t *)v->at;
+    struct xml_node *field = dataform_add_field(v->arena, v->form, v->var, "list-single",
+                                                decimal_text(v->arena, current));
+    bool is_offered = false;
+
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+        dataform_add_option(v->arena, field, decimal_text(v->arena, counts[i]));
+        is_offered = is_offered || counts[i] == current;
+    }
+    if (!is_offered)
+        dataform_add_option(v->arena, field, decimal_text(v->arena, current));
+    return field;
 }
 
 static const char *const muc_config_whois[] = {"moderators", "anyone"};
@@ -191,9 +203,12 @@ static const struct {
      MUC_CONFIG_AT(occupants_max)},
     {"muc#roomconfig_roomadmins", "Administrators", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(admins)},
     {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(owners)},
+    {"muc#roomconfig_enablelogging", "Log messages (the same as archiving)", MUC_CONFIG_BOOL,
+     MUC_CONFIG_AT(is_logged)},
 };
 enum { MUC_CONFIG_FIELDS = sizeof(muc_config_fields) / sizeof(muc_config_fields[0]) };
-_Static_assert(MUC_CONFIG_HAS_OWNERS == 1 << (MUC_CONFIG_FIELDS - 1), "every field has a row");
+_Static_assert(MUC_CONFIG_HAS_IS_LOGGED == 1 << (MUC_CONFIG_FIELDS - 1),
+               "every field has a row");
 
 int muc_config_parse(const struct xml_node *form, struct arena *arena,
                      struct muc_config *ret_config)
@@ -230,6 +245,7 @@ struct xml_node *muc_config_form(struct arena *arena, const struct muc_config *c
     struct xml_node *form = dataform_new(arena, "form", MUC_CONFIG_FORM);
     struct muc_config copy = *config;
 
+    copy.is_logged = copy.is_archived;
     for (unsigned i = 0; i < MUC_CONFIG_FIELDS; i++) {
         const struct muc_config_value value = {
             .arena = arena,

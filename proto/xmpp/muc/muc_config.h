@@ -37,6 +37,7 @@ enum muc_config_field {
     MUC_CONFIG_HAS_OCCUPANTS_MAX = 1 << 14,
     MUC_CONFIG_HAS_ADMINS = 1 << 15,
     MUC_CONFIG_HAS_OWNERS = 1 << 16,
+    MUC_CONFIG_HAS_IS_LOGGED = 1 << 17,
 };
 
 struct muc_config_people {
@@ -55,6 +56,7 @@ struct muc_config {
     bool is_members_only;
     bool shows_addresses; /* to everybody, not to moderators alone */
     bool is_archived;
+    bool is_logged;          /* in a submitted form: XEP-0045's name for is_archived */
     bool can_change_subject; /* participants, not moderators alone */
     bool can_invite;         /* members into a members-only room, not admins alone */
     enum muc_config_privacy privacy;

@@ -4,10 +4,12 @@
 #include "base/util/decimal.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/channel_search.h"
 
 static const struct disco_identity muc_info_identities[] = {{"conference", "text", "Rooms"}};
 static const char *const muc_info_service_features[] = {
-    XMPP_NS_MUC, XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_RSM, XMPP_NS_OCCUPANT_ID,
+    XMPP_NS_MUC,         XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_RSM,
+    XMPP_NS_OCCUPANT_ID, XMPP_NS_VCARD,      CHANNEL_SEARCH_NS,
 };
 const struct disco_entity muc_info_service = {muc_info_identities, 1, muc_info_service_features,
                                               sizeof(muc_info_service_features) /
@@ -26,6 +28,7 @@ static const char *const muc_info_room_features[] = {
     XMPP_NS_OCCUPANT_ID,
     XMPP_NS_MODERATE,
     XMPP_NS_SID,
+    XMPP_NS_VCARD,
 };
 
 static void muc_info_feature(struct arena *arena, struct xml_node *query, const char *feature)
@@ -56,17 +59,22 @@ static struct xml_node *muc_info_form(struct arena *arena, const struct muc_info
     const struct muc_config *c = info->config;
     struct xml_node *form = dataform_new(arena, "result", XMPP_NS_MUC "#roominfo");
 
-    dataform_add_field(arena, form, "muc#roomconfig_roomname", NULL, c->name);
-    dataform_add_field(arena, form, "muc#roominfo_description", NULL, c->description);
-    dataform_add_field(arena, form, "muc#roominfo_lang", NULL, c->lang);
-    dataform_add_field(arena, form, "muc#roominfo_occupants", NULL,
+    dataform_add_field(arena, form, "muc#roomconfig_roomname", "text-single", c->name);
+    dataform_add_field(arena, form, "muc#roominfo_description", "text-single", c->description);
+    dataform_add_field(arena, form, "muc#roominfo_lang", "text-single", c->lang);
+    dataform_add_field(arena, form, "muc#roominfo_occupants", "text-single",
                        decimal_text(arena, info->occupant_count));
-    dataform_add_field(arena, form, "muc#maxhistoryfetch", NULL,
+    dataform_add_field(arena, form, "muc#maxhistoryfetch", "text-single",
                        decimal_text(arena, info->history_max));
     if (!span_is_none(info->subject))
-        dataform_add_field(arena, form, "muc#roominfo_subject", NULL, info->subject);
-    dataform_add_field(arena, form, "muc#roominfo_subjectmod", NULL,
-                       c->can_change_subject ? SPAN("1") : SPAN("0"));
+        dataform_add_field(arena, form, "muc#roominfo_subject", "text-single", info->subject);
+    dataform_add_bool(arena, form, "muc#roominfo_subjectmod", c->can_change_subject);
+    if (info->avatar_count == 0)
+        return form;
+    struct xml_node *hashes =
+        dataform_add_field(arena, form, "muc#roominfo_avatarhash", "text-multi", SPAN_NONE);
+    for (size_t i = 0; i < info->avatar_count; i++)
+        xml_node_add_leaf(arena, hashes, "value", span_text(info->avatar_hashes[i]));
     return form;
 }
 

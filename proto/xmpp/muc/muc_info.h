@@ -16,8 +16,10 @@ struct muc_info {
     const struct muc_config *config;
     struct span name; /* never empty, or profanity 0.13 crashes: if need be, the address's */
     uint64_t occupant_count;
-    uint32_t history_max; /* history messages for a new occupant */
-    struct span subject;  /* SPAN_NONE: hidden from the requester */
+    uint32_t history_max;       /* history messages for a new occupant */
+    struct span subject;        /* SPAN_NONE: hidden from the requester */
+    char *const *avatar_hashes; /* XEP-0486 */
+    size_t avatar_count;
 };
 
 /* `<query/>` of disco#info of a room, with the form muc#roominfo. */

@@ -161,11 +161,11 @@ void muc_message_add_voice(struct arena *arena, struct xml_node *message, struct
                            struct span address)
 {
     struct xml_node *form = dataform_new(arena, "form", MUC_MESSAGE_REQUEST);
+    const char *const role = muc_role_name(MUC_PARTICIPANT);
 
     xml_node_add(message, form);
     xml_node_add_leaf(arena, form, "title", SPAN("Voice request"));
-    dataform_add_field(arena, form, "muc#role", "list-single",
-                       span_text(muc_role_name(MUC_PARTICIPANT)));
+    dataform_add_choice(arena, form, "muc#role", &role, 1, 0);
     if (!span_is_none(address))
         dataform_add_field(arena, form, "muc#jid", "jid-single", address);
     dataform_add_field(arena, form, "muc#roomnick", "text-single", nick);

@@ -56,6 +56,14 @@ int muc_presence_parse(const struct stanza *presence, struct arena *arena, uint6
     return 0;
 }
 
+bool muc_presence_is_nick(struct span nick)
+{
+    for (size_t i = 0; i < nick.size; i++)
+        if (nick.ptr[i] != ' ')
+            return true;
+    return false;
+}
+
 size_t muc_presence_strip(struct xml_node *stanza)
 {
     return xml_node_remove_all(stanza, "x", XMPP_NS_MUC) +

@@ -54,3 +54,6 @@ void muc_presence_add_id(struct arena *arena, struct xml_node *stanza, struct sp
 /* Computes a bare JID's occupant id from the room's secret, in the arena. */
 struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
                                      struct span address);
+
+/* Whether a prepared resource may be a nickname: neither empty nor only spaces (17.1). */
+bool muc_presence_is_nick(struct span nick);

@@ -4,6 +4,7 @@
 #include "proto/auth/address.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/muc/muc_presence.h"
 
 #define MUC_REGISTER_TYPE XMPP_NS_MUC "#register"
 #define MUC_REGISTER_VAR  "muc#register_roomnick"
@@ -39,7 +40,7 @@ int muc_register_parse(const struct xml_node *payload, bool is_set, struct arena
         r.kind = MUC_REGISTER_NICK;
         if (span_is_none(nick)) /* 7.10: "does not include a valid nickname" */
             return stanza_error_refuse(STANZA_ERROR_BAD_REQUEST, ret_condition);
-        if (address_resource(nick, &part, &r.nick) < 0)
+        if (address_resource(nick, &part, &r.nick) < 0 || !muc_presence_is_nick(r.nick))
             return stanza_error_refuse(STANZA_ERROR_JID_MALFORMED, ret_condition);
         r.nick = arena_copy(arena, r.nick);
     }

@@ -316,6 +316,10 @@ static enum xmpp_stream_action sign_in_element(struct xmpp_stream *s, const stru
     }
     if (s->has_registration && xml_node_is(n, "iq", XMPP_NS_CLIENT))
         return register_element(s, n, out);
+    if (xml_node_is(n, "enable", XMPP_NS_SM) || xml_node_is(n, "resume", XMPP_NS_SM)) {
+        sm_stanza_failed(out, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0); /* XEP-0198, 3 */
+        return XMPP_STREAM_CONTINUE;
+    }
     /* RFC 6120, 4.9.3.12: nothing else before sign-in. */
     return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "authenticate first", out);
 }

@@ -172,7 +172,8 @@ static const char *room_check(struct apply *a, struct room_change *ch)
     const Store__RoomChange *c = ch->command;
     const uint32_t members = ch->member_count, owners = ch->owner_count;
 
-    if ((c->config || c->is_destroyed) && ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
+    if ((c->config || c->vcard || c->is_destroyed) &&
+        ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return "not-allowed";
     if (room_is_reserved_twice(c))
         return "nick-conflict";
@@ -328,6 +329,18 @@ static void room_configure(struct apply *a, struct room_change *ch)
         room_configure_occupants(a, ch);
 }
 
+/* XEP-0486: occupants are notified as of a configuration change. */
+static void room_set_vcard(struct apply *a, struct room_change *ch)
+{
+    Store__RoomEvent event =
+        room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
+
+    apply_roomrow_set_vcard(a, &ch->room, ch->command->vcard);
+    ch->room.row->config_index = a->index;
+    event.config = ch->room.row->config;
+    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
+}
+
 /* Who is inside is told by the one row about the room; those of the occupants are for who comes
  * back later, and is in no room any more (node/im/room/room_catchup.h). */
 static void room_destroy(struct apply *a, struct room_change *ch)
@@ -413,6 +426,8 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         room_step(a, &ch, c->steps[i]);
     if (c->config)
         room_configure(a, &ch);
+    if (c->vcard)
+        room_set_vcard(a, &ch);
     if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {
         apply_roomrow_put(a, &ch.room);
         apply_homes_room_changed(a, ch.room.name, ch.room.row);

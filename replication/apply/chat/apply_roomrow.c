@@ -107,8 +107,24 @@ static void roomrow_delete_members(struct apply *a, struct span name)
     apply_delete_prefix(a, KEYSPACE_ROOMS);
 }
 
+void apply_roomrow_set_vcard(struct apply *a, const struct apply_roomrow *room,
+                             const Store__RoomVcard *vcard)
+{
+    const bool had_vcard = room->row->has_vcard;
+
+    room->row->has_vcard = vcard && vcard->payload.len > 0;
+    room->row->avatar_hashes = room->row->has_vcard ? vcard->avatar_hashes : NULL;
+    room->row->n_avatar_hashes = room->row->has_vcard ? vcard->n_avatar_hashes : 0;
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_VCARD, room->name);
+    if (room->row->has_vcard)
+        apply_put(a, KEYSPACE_ROOMS, &vcard->base);
+    else if (had_vcard)
+        apply_delete(a, KEYSPACE_ROOMS);
+}
+
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
 {
+    apply_roomrow_set_vcard(a, room, NULL);
     roomrow_forget_maker(a, room);
     if (room->row->member_count > 0)
         roomrow_delete_members(a, room->name);

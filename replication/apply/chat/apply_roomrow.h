@@ -30,6 +30,9 @@ bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData
 void apply_roomrow_set_maker(struct apply *a, const struct apply_roomrow *room,
                              struct span user);
 void apply_roomrow_put(struct apply *a, const struct apply_roomrow *room);
+/* Replaces the room's vCard. NULL or an empty payload removes it. */
+void apply_roomrow_set_vcard(struct apply *a, const struct apply_roomrow *room,
+                             const Store__RoomVcard *vcard);
 /* Deletes a room without occupants, and its messages. */
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
 

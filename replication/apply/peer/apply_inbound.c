@@ -58,6 +58,7 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
     subscribe.body = subscription->body;
     subscribe.items_max = limits->roster_max;
     subscribe.is_approved = limits->is_approved;
+    subscribe.is_denial_omitted = true;
     if (inbound_is_home_to(a, subscribe.from))
         apply_roster_subscribe(a, &subscribe);
 }

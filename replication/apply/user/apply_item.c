@@ -5,19 +5,18 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
-
-enum { ITEM_NUMBER_SHIFT = 16 }; /* an item's number: index of the entry, then of the step */
+#include "replication/apply/user/apply_pubsub.h"
 
 /* ---- Rows ------------------------------------------------------------------------------- */
 
-static Store__ItemNodeRow *item_node(struct apply *a, struct span user, const char *node)
+Store__ItemNodeRow *apply_item_node(struct apply *a, struct span user, const char *node)
 {
     keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, span_text(node));
     return apply_get(a, KEYSPACE_ITEMS, &store__item_node_row__descriptor);
 }
 
-static void item_node_put(struct apply *a, struct span user, const char *node,
-                          const Store__ItemNodeRow *row)
+void apply_item_node_put(struct apply *a, struct span user, const char *node,
+                         const Store__ItemNodeRow *row)
 {
     keyspace_item_node(&a->key, a->group, user, KEYSPACE_ITEM_NODE, span_text(node));
     apply_put(a, KEYSPACE_ITEMS, &row->base);
@@ -35,6 +34,13 @@ static const Store__ItemRow *item_row(struct apply *a, struct span user, const c
 {
     keyspace_item_number(&a->key, a->group, user, span_text(node), number);
     return apply_get(a, KEYSPACE_ITEMS, &store__item_row__descriptor);
+}
+
+const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const char *node,
+                                      const char *id)
+{
+    const uint64_t number = item_number(a, user, node, id);
+    return number ? item_row(a, user, node, number) : NULL;
 }
 
 /* How many items a node keeps. */
@@ -143,8 +149,7 @@ static uint64_t item_freed(struct apply *a, const Store__ItemsChange *c,
 
     if (item_room(c, node->options) == 1)
         return node->size;
-    const uint64_t number = item_number(a, user, step->node, step->item);
-    const Store__ItemRow *row = number ? item_row(a, user, step->node, number) : NULL;
+    const Store__ItemRow *row = apply_item_find(a, user, step->node, step->item);
     return row ? row->payload.len : 0;
 }
 
@@ -152,7 +157,7 @@ static bool item_check_publish(struct apply *a, const Store__ItemsChange *c,
                                const Store__ItemStep *step, struct item_sum *sum)
 {
     const bool is_another = !sum->node || strcmp(sum->node, step->node) != 0;
-    const Store__ItemNodeRow *node = item_node(a, span_text(c->user), step->node);
+    const Store__ItemNodeRow *node = apply_item_node(a, span_text(c->user), step->node);
 
     sum->size += step->payload.len;
     sum->nodes += !node && is_another;
@@ -178,7 +183,7 @@ static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
         return item_check_publish(a, c, step, sum);
     case STORE__ITEM_STEP__KIND__CREATE:
         sum->nodes++;
-        if (item_node(a, user, step->node)) {
+        if (apply_item_node(a, user, step->node)) {
             apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
             return false;
         }
@@ -190,7 +195,7 @@ static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
     case STORE__ITEM_STEP__KIND__CONFIGURE:
     case STORE__ITEM_STEP__KIND__DELETE:
     case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
-        is_there = item_node(a, user, step->node) != NULL;
+        is_there = apply_item_node(a, user, step->node) != NULL;
         break;
     }
     if (!is_there)
@@ -198,7 +203,7 @@ static bool item_check_step(struct apply *a, const Store__ItemsChange *c,
     return is_there;
 }
 
-static bool item_check(struct apply *a, const Store__ItemsChange *c)
+static bool item_check(struct apply *a, const Store__ItemsChange *c, struct span payer)
 {
     struct item_sum sum = {0};
 
@@ -207,7 +212,7 @@ static bool item_check(struct apply *a, const Store__ItemsChange *c)
             return false;
         sum.node = c->steps[i]->node;
     }
-    const Store__CountersRow *counters = apply_counters(a, span_text(c->user));
+    const Store__CountersRow *counters = apply_counters(a, payer);
     if (sum.nodes && c->nodes_max && counters->item_node_count + sum.nodes > c->nodes_max) {
         apply_refuse(a, "too-many-nodes");
         return false;
@@ -224,21 +229,26 @@ static bool item_check(struct apply *a, const Store__ItemsChange *c)
 
 /* A step on its way. */
 struct item_change {
-    struct span user;
+    struct span user, payer;
     const Store__ItemsChange *command;
     const Store__ItemStep *step;
     uint64_t number; /* of the step, and of the item it publishes */
     Store__ItemNodeRow *node;
 };
 
-static void item_count(struct apply *a, const struct item_change *change, int nodes,
-                       int64_t size)
+void apply_item_charge(struct apply *a, struct span payer, int nodes, int64_t size)
 {
-    Store__CountersRow *counters = apply_counters(a, change->user);
+    Store__CountersRow *counters = apply_counters(a, payer);
 
     counters->item_node_count += (uint32_t)nodes;
     counters->item_size += (uint64_t)size;
-    apply_counters_put(a, change->user, counters);
+    apply_counters_put(a, payer, counters);
+}
+
+static void item_count(struct apply *a, const struct item_change *change, int nodes,
+                       int64_t size)
+{
+    apply_item_charge(a, change->payer, nodes, size);
 }
 
 /* Tells the nodes, unless the step or the node is silent. */
@@ -369,7 +379,7 @@ static void item_step(struct apply *a, struct item_change *change)
 {
     const Store__ItemStep *s = change->step;
 
-    change->node = item_node(a, change->user, s->node);
+    change->node = apply_item_node(a, change->user, s->node);
     if (!change->node)
         item_make_node(a, change);
     switch (s->kind) {
@@ -400,7 +410,26 @@ static void item_step(struct apply *a, struct item_change *change)
     case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
         break;
     }
-    item_node_put(a, change->user, s->node, change->node);
+    apply_item_node_put(a, change->user, s->node, change->node);
+}
+
+bool apply_item_steps(struct apply *a, const Store__ItemsChange *c, struct span payer)
+{
+    if (!item_is_good(c)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return false;
+    }
+    if (!item_check(a, c, payer))
+        return false;
+    for (size_t i = 0; i < c->n_steps; i++) {
+        struct item_change change = {.user = span_text(c->user),
+                                     .payer = payer,
+                                     .command = c,
+                                     .step = c->steps[i],
+                                     .number = a->index << APPLY_ITEM_NUMBER_SHIFT | i};
+        item_step(a, &change);
+    }
+    return true;
 }
 
 void apply_item_change(struct apply *a, const Store__ItemsChange *c)
@@ -409,24 +438,15 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
 
     if (!apply_is_asker(a, user))
         return;
-    if (!item_is_good(c)) {
-        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+    if (c->pubsub) {
+        apply_pubsub_change(a, c);
         return;
     }
-    if (!item_has_owner(a, user)) {
+    if (item_is_good(c) && !item_has_owner(a, user)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    if (!item_check(a, c))
-        return;
-    for (size_t i = 0; i < c->n_steps; i++) {
-        struct item_change change = {.user = user,
-                                     .command = c,
-                                     .step = c->steps[i],
-                                     .number = a->index << ITEM_NUMBER_SHIFT | i};
-        item_step(a, &change);
-    }
-    if (!c->person)
+    if (!apply_item_steps(a, c, user) || !c->person)
         return;
     apply_account_person(a, user, c->person);
     apply_homes_user_changed(a, user);
@@ -465,7 +485,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    Store__ItemNodeRow *node = item_node(a, owner, c->node);
+    Store__ItemNodeRow *node = apply_item_node(a, owner, c->node);
     /* NOLINTNEXTLINE(readability-suspicious-call-argument): the owner's list */
     const bool is_blocked = apply_is_blocked(a, owner, user);
     if (!node || node->options->access != STORE__ITEM_ACCESS__ACCESS_OPEN || is_blocked) {
@@ -479,7 +499,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
     }
     if (!c->is_cancelled)
         item_add_subscriber(a, node->options, c->user);
-    item_node_put(a, owner, c->node, node);
+    apply_item_node_put(a, owner, c->node, node);
 }
 
 void apply_item_forget(struct apply *a, struct span user)

@@ -12,6 +12,7 @@ enum {
     APPLY_ITEM_NAME_MAX = 1023,        /* bytes of the name of a node, and of an item's id */
     APPLY_ITEM_STEPS_MAX = 4096,       /* of a command */
     APPLY_ITEM_SUBSCRIBERS_MAX = 1000, /* per node, besides presence subscribers */
+    APPLY_ITEM_NUMBER_SHIFT = 16, /* an item's number: index of the entry, then of the step */
 };
 
 /* ItemOptions.fields: which of the options are meant. */
@@ -31,6 +32,19 @@ enum apply_item_field {
 void apply_item_change(struct apply *a, const Store__ItemsChange *c);
 
 void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c);
+
+/* Checks and applies the steps for c->user, without checking who asks. They count against the
+ * quota of payer. Returns false, with the outcome set, if nothing was changed. */
+bool apply_item_steps(struct apply *a, const Store__ItemsChange *c, struct span payer);
+/* Adds nodes and payload bytes to the usage of a quota. */
+void apply_item_charge(struct apply *a, struct span payer, int nodes, int64_t size);
+
+/* The rows of a node and of an item; NULL if there is none. */
+Store__ItemNodeRow *apply_item_node(struct apply *a, struct span user, const char *node);
+const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const char *node,
+                                      const char *id);
+void apply_item_node_put(struct apply *a, struct span user, const char *node,
+                         const Store__ItemNodeRow *row);
 
 /* Removes all that a user has published. */
 void apply_item_forget(struct apply *a, struct span user);

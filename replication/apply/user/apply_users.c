@@ -13,6 +13,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
@@ -256,6 +257,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
         apply_delete(a, KEYSPACE_PREFS);
     }
     apply_item_forget(a, user);
+    apply_pubsub_forget(a, user);
     if (is_everywhere)
         apply_roomrow_forget(a, user);
     apply_object_user_removed(a, user);

@@ -319,7 +319,8 @@ static void a_subscription_is_asked_and_granted(void **state)
     imclient_await(&t->a, "P " BOB "/y unavailable");
     assert_int_equal(imclient_times(&t->a, "W gone 0"), 1);
     imclient_show(&t->a, PRESENCE_ASK, 0, "nobody@" IMWORLD_DOMAIN);
-    imclient_await(&t->a, "P nobody@" IMWORLD_DOMAIN " deny");
+    imclient_await(&t->a, "R nobody@" IMWORLD_DOMAIN " none asked");
+    assert_int_equal(imclient_times(&t->a, "P nobody@" IMWORLD_DOMAIN " deny"), 0);
 }
 
 static void who_is_let_in_again_sees_no_gap(void **state)

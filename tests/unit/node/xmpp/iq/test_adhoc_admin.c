@@ -84,7 +84,7 @@ static void all_commands_are_listed(void **state)
     (void)state;
     unsigned count = 0;
     adhoc_admin_each(each_command_asks_or_refuses, &count);
-    assert_int_equal(count, 28);
+    assert_int_equal(count, 25);
     assert_null(adhoc_admin_find(SPAN(ADMIN "dance")));
     assert_non_null(adhoc_admin_refusal(adhoc_admin_find(SPAN(ADMIN "get-user-password"))));
 }

@@ -68,7 +68,7 @@ static void comes_back_as_shown(void **state)
         .owners = {people, 1},
     };
     assert_int_equal(muc_config_parse(muc_config_form(&a, &c), &a, &again), 0);
-    assert_int_equal(again.fields, (MUC_CONFIG_HAS_OWNERS << 1) - 1);
+    assert_int_equal(again.fields, (MUC_CONFIG_HAS_IS_LOGGED << 1) - 1);
     assert_true(span_is(again.name, "Heath") && span_is(again.description, "dark") &&
                 span_is(again.lang, "en") && span_is(again.password, "pw"));
     assert_true(again.is_protected && again.is_persistent && again.is_members_only &&

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/presence/item_event.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "node/im/core/packet.h"
+#include "replication/read/read_item.h"
+
+/* Owner, node and item: an event takes the place of a former one about the same that waits. */
+static void item_event_subject(const Store__FeedRow *row, struct strbuf *out)
+{
+    const bool has_item = row->step <= STORE__ITEM_STEP__KIND__RETRACT;
+
+    strbuf_add_text(out, row->user);
+    strbuf_add_byte(out, '\0');
+    strbuf_add_text(out, row->contact);
+    strbuf_add_byte(out, '\0');
+    if (has_item)
+        strbuf_add_text(out, row->item);
+    else
+        strbuf_printf(out, "%c%d", '\1', (int)row->step); /* no id has such a letter */
+}
+
+struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us)
+{
+    CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
+    const size_t size = store__feed_row__get_packed_size(row);
+
+    item_event_subject(row, &subject);
+    store__feed_row__pack(row, (uint8_t *)strbuf_reserve(&body, size));
+    return packet_new(&(struct packet){.kind = PACKET_EVENT,
+                                       .class = PACKET_PASS,
+                                       .from = span_text(row->user),
+                                       .origin_id = strbuf_span(&subject),
+                                       .body = span_of(body.data, size),
+                                       .event_number = row->item_number,
+                                       .stamp_us = stamp_us});
+}
+
+struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row)
+{
+    Store__FeedRow event = *row;
+    Store__ItemRow *item = NULL;
+
+    if (row->step != STORE__ITEM_STEP__KIND__PUBLISH)
+        return item_event_new(&event, 0);
+    if (read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
+                     &item) != 1)
+        return NULL;
+    event.body = item->payload;
+    struct packet *p = item_event_new(&event, item->stamp_us);
+    store__item_row__free_unpacked(item, NULL);
+    return p;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Event packets (PACKET_EVENT) for changes of PEP and publish-subscribe nodes. The caller owns
+ * the reference. Threads: any. */
+#pragma once
+
+#include <stdint.h>
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct packet;
+struct statedb_view;
+
+/* From an ITEM row whose body is the payload. stamp_us: when the item was published, or 0. */
+struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us);
+
+/* From an ITEM row of the change feed. NULL if the item is gone; a later row reports that. */
+struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row);

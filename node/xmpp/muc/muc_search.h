@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Channel search (XEP-0433) over the public rooms of the MUC service, including those that peer
+ * clusters host. Each page scans all rooms, so the server keeps no state between pages.
+ *
+ * IQ handler (xmpp_iq.h). Threads: the user's worker. */
+#pragma once
+
+struct xml_node;
+struct xmpp_iq;
+
+enum { MUC_SEARCH_PAGE_MAX = 100 };
+
+void muc_search_handle(struct xmpp_iq *iq, const struct xml_node *payload);

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/pep/pubsub_change.h"
+
+#include <string.h>
+
+#include "base/sys/entropy.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/hex.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/pep/iq_pubsub.h"
+#include "node/xmpp/pep/pep_batch.h"
+
+enum { PUBSUB_ID_SIZE = 16 }; /* characters of a generated id */
+
+struct xml_node *pubsub_change_error(struct arena *arena, const char *reason)
+{
+    static const struct {
+        const char *reason;
+        struct pubsub_stanza_refusal refusal;
+    } refusals[] = {
+        {"precondition", {STANZA_ERROR_CONFLICT, "precondition-not-met", NULL}},
+        {"too-many-nodes", {STANZA_ERROR_RESOURCE_CONSTRAINT, "max-nodes-exceeded", NULL}},
+        {"over-quota", {STANZA_ERROR_RESOURCE_CONSTRAINT, NULL, NULL}},
+        {"forbidden", {STANZA_ERROR_FORBIDDEN, NULL, NULL}},
+        {"closed-node", {STANZA_ERROR_NOT_ALLOWED, "closed-node", NULL}},
+        {"not-subscribed", {STANZA_ERROR_UNEXPECTED_REQUEST, "not-subscribed", NULL}},
+        {"too-many-subscriptions",
+         {STANZA_ERROR_POLICY_VIOLATION, "too-many-subscriptions", NULL}},
+        {"too-many-affiliations", {STANZA_ERROR_POLICY_VIOLATION, NULL, NULL}},
+        {"last-owner", {STANZA_ERROR_NOT_ACCEPTABLE, NULL, NULL}},
+    };
+
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(reason, refusals[i].reason) == 0)
+            return pubsub_stanza_error(arena, &refusals[i].refusal);
+    return stanza_error_node(arena, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL);
+}
+
+void pubsub_change_refuse(struct session *s, struct span ticket, const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+
+    if (result->outcome == STORE__RESULT__OUTCOME__EXISTS)
+        xmpp_iq_refuse(s, ticket, STANZA_ERROR_CONFLICT);
+    else if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        xmpp_iq_refuse(s, ticket, STANZA_ERROR_ITEM_NOT_FOUND);
+    else
+        xmpp_iq_refuse_with(s, ticket, pubsub_change_error(&arena, result->reason));
+}
+
+/* A ticket: size of the node's name, the name, size of the item's id, the id, then as
+ * xmpp_iq_ticket() makes it. Returns that rest. */
+struct span pubsub_change_ticket_read(struct span ticket, struct span ret_texts[2])
+{
+    struct cursor c = cursor_of(ticket.ptr, ticket.size);
+
+    for (size_t i = 0; i < 2; i++) {
+        const uint32_t size = cursor_u32be(&c);
+        ret_texts[i] = span_of(cursor_take(&c, size), size);
+    }
+    return span_of(c.pos, cursor_left(&c));
+}
+
+void pubsub_change_ticket(const struct xmpp_iq *iq, struct span node, struct span item,
+                          struct strbuf *out)
+{
+    const struct span texts[] = {node, item};
+
+    for (size_t i = 0; i < 2; i++) {
+        strbuf_add_u32be(out, (uint32_t)texts[i].size);
+        if (texts[i].size)
+            strbuf_add(out, texts[i]);
+    }
+    xmpp_iq_ticket(iq, out);
+}
+
+static struct xml_node *pubsub_change_result(struct arena *arena, struct span node,
+                                             struct span item)
+{
+    if (node.size == 0)
+        return NULL;
+    return item.size ? pubsub_stanza_published(arena, node, item)
+                     : pubsub_stanza_created(arena, node);
+}
+
+static void pubsub_changed(struct session *s, struct span ticket, int rc,
+                           const Store__Result *result)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct span texts[2];
+    const struct span rest = pubsub_change_ticket_read(ticket, texts);
+
+    if (rc < 0 || xmpp_iq_is_done(rc, result))
+        xmpp_iq_answer(s, rest, rc, result, pubsub_change_result(&arena, texts[0], texts[1]));
+    else
+        pubsub_change_refuse(s, rest, result);
+}
+
+void pubsub_change_commit(struct xmpp_iq *iq, const struct pep_batch *steps, struct span node,
+                          struct span item)
+{
+    CLEANUP(strbuf_done) struct strbuf ticket = {0};
+
+    pubsub_change_ticket(iq, node, item, &ticket);
+    pep_batch_commit(iq, steps, strbuf_span(&ticket), pubsub_changed);
+}
+
+struct span pubsub_change_new_id(struct arena *arena)
+{
+    unsigned char random[PUBSUB_ID_SIZE / 2];
+    char id[PUBSUB_ID_SIZE];
+
+    entropy_fill(random, sizeof(random));
+    return arena_copy(arena, hex_write(span_of(random, sizeof(random)), id));
+}
+
+void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *request,
+                           Store__PubsubChange *service)
+{
+    static const Store__ItemStep__Kind node_steps[] = {
+        [PUBSUB_STANZA_CREATE] = STORE__ITEM_STEP__KIND__CREATE,
+        [PUBSUB_STANZA_CONFIGURE] = STORE__ITEM_STEP__KIND__CONFIGURE,
+        [PUBSUB_STANZA_DELETE] = STORE__ITEM_STEP__KIND__DELETE,
+        [PUBSUB_STANZA_PURGE] = STORE__ITEM_STEP__KIND__PURGE,
+    };
+    struct pep_batch steps = {.arena = iq->arena, .pubsub = service};
+    Store__ItemOptions *options = iq_pubsub_options_row(iq->arena, &request->options);
+    const bool is_publish = request->kind == PUBSUB_STANZA_PUBLISH;
+    struct span id = SPAN_NONE;
+
+    for (size_t i = 0; i < request->item_count; i++) {
+        id = request->items[i].id.size ? request->items[i].id : pubsub_change_new_id(iq->arena);
+        if (is_publish)
+            pep_batch_publish(&steps, request->node, id, request->items[i].payload)->options =
+                request->options.fields ? options : NULL;
+        else
+            pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, request->node, id)->is_told =
+                request->is_told;
+    }
+    if (request->item_count == 0)
+        pep_batch_add(&steps, node_steps[request->kind], request->node, SPAN_NONE)->options =
+            options;
+    const bool names_node = is_publish || (service && request->kind == PUBSUB_STANZA_CREATE);
+    pubsub_change_commit(iq, &steps, names_node ? request->node : SPAN_NONE, id);
+}
