@@ -84,10 +84,11 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *user add* _USER_ [--password-stdin]
 	Add a user. The password is prompted for or read from standard input.
 
-*user import* _FILE_ [--format csv|xep0227] [--encoding _NAME_]
-	Add users from a table with user and password columns, and report each refused line. An
-	XEP-0227 file also brings rosters, vCards, private XML, PEP items, block lists, offline
-	messages and archives. Existing users are not changed.
+*user import* _FILE_|_FOLDER_... [--format csv|xep0227] [--encoding _NAME_] [--dry-run] [--merge]
+	Add users from tables with user and password columns, or from XEP-0227 files (.xml). Those
+	also bring rosters, vCards, private XML, PEP items, block lists, offline messages and
+	archives. Any refusal is reported and makes the exit status 1. Existing users are refused;
+	with --merge they get the data that they lack. --dry-run changes nothing.
 
 *user export* _FILE_ [_USER_...]
 	Export the given users, or all, to a new XEP-0227 file. It contains password verifiers and

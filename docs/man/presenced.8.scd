@@ -27,7 +27,8 @@ Everything that is not in the node file is a cluster setting; see *presencectl*(
 	Run with this node file; see *presenced.yaml*(5).
 
 *--check-config* _FILE_
-	Validate the node file, report each error with its line and column, and exit.
+	Validate the node file, load its certificates and keys, try its directories, addresses and
+	ports, report each error, and exit. Run it on the node, as the user of the service.
 
 *--print-config* _FILE_
 	Print the effective configuration, including defaults, and exit.
@@ -63,7 +64,7 @@ HUP
 1
 	Cannot start, for example because a port is taken or a permission is missing.
 2
-	The configuration is invalid.
+	The node file, a certificate or a key is invalid.
 3
 	The store is damaged or belongs to another node. Restarting does not help.
 4

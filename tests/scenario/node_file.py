@@ -15,7 +15,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
-from server import DOMAIN, Server, make_certificate, openssl
+from server import DOMAIN, Server, free_address, make_certificate, openssl
 from wire import signed_in
 
 
@@ -23,7 +23,7 @@ def check(node, text, verb="--check-config"):
     file = node.folder / "other.yaml"
     file.write_text(text)
     done = subprocess.run([node.build / "presenced", verb, file], capture_output=True, text=True,
-                          check=False, timeout=60)
+                          check=False, timeout=20)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -164,6 +164,26 @@ def a_stalled_log_reader_does_not_stop_the_node():
             thread.join()
         messages = [json.loads(line)["msg"] for line in lines if line.strip()]
         expect("started" in messages, messages)
+
+
+@case
+def a_damaged_table_file_is_not_a_lock_conflict():
+    with contextlib.closing(Server()) as node:
+        node.start()
+        status, said = check(node, node.config.read_text().replace(node.address, free_address()),
+                             "--config")
+        expect(status == 1 and "open in another process" in said, status, said)
+        node.stop()
+        node.start().stop()  # a start turns the write-ahead log into table files
+        tables = list(node.folder.glob("data/**/*.sst"))
+        expect(tables, "no table files")
+        for table in tables:
+            content = bytearray(table.read_bytes())
+            for at in (-70, -400):
+                content[at] ^= 1
+            table.write_bytes(content)
+        status, said = check(node, node.config.read_text(), "--config")
+        expect(status == 3 and "Corruption" in said and "another process" not in said, status, said)
 
 
 if __name__ == "__main__":

@@ -66,6 +66,30 @@ static bool visit(struct tlsctx *t, int version, SSL_SESSION **session, bool *re
     return is_fine;
 }
 
+static void a_long_connection_gets_a_new_ticket(void **state)
+{
+    struct testcert cert;
+    char byte = 0;
+    (void)state;
+    testcert_make(&cert, "a.test", 3600);
+    struct tlsctx *t = make_ctx(&cert, "c2s");
+    SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+    SSL *client = SSL_new(ctx), *server = tlsctx_ssl(t);
+    assert_true(shake_hands(client, server));
+    SSL_SESSION *first = SSL_get1_session(client);
+    tlsctx_renew_ticket(server);
+    assert_int_equal(SSL_write(server, "x", 1), 1);
+    assert_int_equal(SSL_read(client, &byte, 1), 1);
+    assert_ptr_not_equal(SSL_get_session(client), first);
+    assert_true(SSL_SESSION_has_ticket(SSL_get_session(client)));
+    SSL_SESSION_free(first);
+    SSL_free(client);
+    SSL_free(server);
+    SSL_CTX_free(ctx);
+    tlsctx_free(t);
+    testcert_remove(&cert);
+}
+
 struct ticket_case {
     const char *name;
     const char *second_context;
@@ -321,6 +345,7 @@ int main(void)
         {"1.2, end point", resumed_session_keeps_its_end_point, NULL, NULL, &v12},
         {"1.3, end point", resumed_session_keeps_its_end_point, NULL, NULL, &v13},
         cmocka_unit_test(reload_takes_the_good_and_keeps_the_old),
+        cmocka_unit_test(a_long_connection_gets_a_new_ticket),
         cmocka_unit_test(a_thousand_reloads_leak_nothing),
     };
     tlsctx_free(NULL);

@@ -49,6 +49,8 @@ static const struct address_case address_cases[] = {
     {"upper A-label", TEXT("a@XN--BCHER-KVA.de"), OK("a", "b\303\274cher.de", NULL)},
     {"ideographic full stop", TEXT("a@demo\343\200\202de"), OK("a", "demo.de", NULL)},
     {"Unicode root dot", TEXT("a@b\303\274.de."), OK("a", "b\303\274.de", NULL)},
+    {"right-to-left resource with a digit and Latin letters", TEXT("a@b/\327\220 2 (IT)"),
+     OK("a", "b", "\327\220 2 (IT)")},
     {"right to left", TEXT("\327\220\327\221@b"), OK("\327\220\327\221", "b", NULL)},
 
     {"empty", TEXT(""), BAD},
