@@ -1,45 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/check_certs.h"
 
-#include <openssl/pem.h>
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
-#include <stdio.h>
 
 #include "admin/core/admin_api.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
+#include "base/net/tlspem.h"
 #include "base/net/tlssni.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "replication/replica.h"
 
-static void certificate_free(X509 **certificate)
+static void certs_free_context(SSL_CTX **context)
 {
-    X509_free(*certificate);
+    SSL_CTX_free(*context);
 }
 
-static void key_free(EVP_PKEY **key)
+/* With only the leaf, a client needs its issuer as a trust anchor. That is plausible if this
+ * machine has it as one. */
+static void check_certs_chain(struct admin_check *c, SSL_CTX *context, X509 *leaf)
 {
-    EVP_PKEY_free(*key);
-}
-
-static X509 *certificate_read(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    X509 *certificate = file ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
-    if (file)
-        (void)fclose(file);
-    return certificate;
-}
-
-static EVP_PKEY *key_read(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    EVP_PKEY *key = file ? PEM_read_PrivateKey(file, NULL, NULL, NULL) : NULL;
-    if (file)
-        (void)fclose(file);
-    return key;
+    const struct node_config *node = admin_check_api(c)->node;
+    STACK_OF(X509) *chain = NULL;
+    if ((SSL_CTX_get0_chain_certs(context, &chain) == 1 && sk_X509_num(chain) > 0) ||
+        X509_self_signed(leaf, 0) == 1)
+        return;
+    (void)SSL_CTX_set_default_verify_paths(context);
+    if (node->tls.admin_ca[0])
+        (void)SSL_CTX_load_verify_file(context, node->tls.admin_ca);
+    if (node->tls.client_ca[0])
+        (void)SSL_CTX_load_verify_file(context, node->tls.client_ca);
+    X509_STORE_CTX *store = X509_STORE_CTX_new();
+    X509 *issuer = NULL;
+    if (store && X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(context), leaf, NULL) == 1)
+        (void)X509_STORE_CTX_get1_issuer(&issuer, store, leaf);
+    if (!issuer || X509_self_signed(issuer, 0) != 1)
+        admin_check_found(
+            c, "certs.chain", ADMIN_CHECK_WARN, "append the issuer's certificate to tls.cert",
+            "tls.cert has only the node's own certificate; an intermediate may be missing");
+    X509_free(issuer);
+    X509_STORE_CTX_free(store);
+    ERR_clear_error();
 }
 
 static void check_expiry(struct admin_check *c, const X509 *certificate)
@@ -121,21 +125,20 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
 void check_certs_run(struct admin_check *c)
 {
     const struct node_config *node = admin_check_api(c)->node;
-    CLEANUP(certificate_free) X509 *certificate = certificate_read(node->tls.cert);
-    CLEANUP(key_free) EVP_PKEY *key = key_read(node->tls.key);
-    if (!certificate || !key) {
-        admin_check_found(c, "certs.files", ADMIN_CHECK_FAIL,
-                          "see tls.cert and tls.key in node.yaml", "%s cannot be read as PEM",
-                          certificate ? node->tls.key : node->tls.cert);
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    CLEANUP(certs_free_context) SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    if (!context)
+        abort(); /* out of memory */
+    if (tlspem_load_files(node->tls.cert, node->tls.key, context, &why) < 0) {
+        admin_check_found(c, strstr(why.data, "does not match") ? "certs.key" : "certs.files",
+                          ADMIN_CHECK_FAIL, "see tls.cert and tls.key in node.yaml", "%s",
+                          why.data);
         return;
     }
-    if (X509_check_private_key(certificate, key) == 1)
-        admin_check_found(c, "certs.key", ADMIN_CHECK_PASS, NULL,
-                          "the key belongs to the certificate");
-    else
-        admin_check_found(c, "certs.key", ADMIN_CHECK_FAIL,
-                          "see tls.cert and tls.key in node.yaml",
-                          "the key is another certificate's");
+    X509 *certificate = SSL_CTX_get0_certificate(context);
+    admin_check_found(c, "certs.key", ADMIN_CHECK_PASS, NULL,
+                      "the key belongs to the certificate");
+    check_certs_chain(c, context, certificate);
     check_expiry(c, certificate);
     if (node->kind == NODE_CONFIG_CENTRAL)
         check_certs_domains(c, certificate);
