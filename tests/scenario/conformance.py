@@ -6,10 +6,12 @@ features that clients discover: avatars, logging and channel search."""
 import base64
 import hashlib
 import pathlib
+import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import clusterwork
 from cases import case, expect
 from occupant import (
     DATA,
@@ -41,7 +43,7 @@ from people import (
     server,
     sync,
 )
-from server import DOMAIN
+from server import DOMAIN, Server, make_certificate
 from wire import CLIENT, SM, SM_NS, Wire, show
 
 INFO = "http://jabber.org/protocol/disco#info"
@@ -123,6 +125,57 @@ def reads_follow_the_change_before_them():
     )
     expect(alice.until(lambda e: e.get("id") == "g").findtext(".//{vcard-temp}FN") == "A", "vCard")
     alice.until(lambda e: e.tag == SM + "a" and e.get("h") == "24")
+
+
+@case
+def order_across_nodes_and_without_a_quorum():
+    first, second, third = clusterwork.cluster().nodes
+    alice, bob = clusterwork.online(first, "alice", "o"), clusterwork.online(second, "bob", "o")
+    alice.send("<presence><status>public</status></presence>")
+    bob.until(lambda e: e.findtext(CLIENT + "status") == "public")
+    witness = clusterwork.online(second, "alice", "w")
+    alice.send(block(bare("bob")) + SECRET)
+    witness.until(lambda e: e.findtext(CLIENT + "status") == "secret")
+    expect("secret" not in statuses(fence(bob, bob)), "presence overtook the block")
+    for node in (second, third):
+        node.process.send_signal(signal.SIGSTOP)
+    try:
+        alice.send(block("x@y") + "<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>")
+        answers(alice.until(lambda e: e.get("id") == "p", 30), DONE)
+    finally:
+        for node in (second, third):
+            node.process.send_signal(signal.SIGCONT)
+
+
+@case
+def check_finds_a_missing_upload_host():
+    """XEP-0363: clients verify the host name of a slot."""
+    passed = server().ctl("check", "certs", "-o", "json", may_fail=True).stdout
+    expect(f"a certificate covers upload.{DOMAIN}" in passed, passed)
+    node = Server()
+    try:
+        make_certificate(node.pki, node.name, "/CN=n1", f"subjectAltName=DNS:{DOMAIN}")
+        node.start()
+        finding = f"no certificate covers upload.{DOMAIN}"
+        expect(finding in node.ctl("check", "certs", may_fail=True).stdout, "no warning")
+        node.ctl("setting", "set", "upload.url", "https://files.example")
+        expect(finding not in node.ctl("check", "certs", may_fail=True).stdout, "with upload.url")
+    finally:
+        node.close()
+
+
+@case
+def pep_form_offers_roster_groups():
+    """XEP-0060, 16.4.4: the field is a list-multi."""
+    alice = online(people("alice")[0])
+    item = "<item jid='x@y'><group>Work</group></item>"
+    answers(alice.ask(f"<query xmlns='jabber:iq:roster'>{item}</query>", "set"), DONE)
+    answer = alice.ask(
+        "<pubsub xmlns='http://jabber.org/protocol/pubsub#owner'><default/></pubsub>"
+    )
+    field = fields(answer)["pubsub#roster_groups_allowed"]
+    expect(field.get("type") == "list-multi", show(field))
+    expect(field.findtext(f"{DATA}option/{DATA}value") == "Work", show(field))
 
 
 @case
@@ -413,5 +466,10 @@ def channel_search():
         )
 
 
+def close_all():
+    close()
+    clusterwork.close()
+
+
 if __name__ == "__main__":
-    sys.exit(cases.main(close))
+    sys.exit(cases.main(close_all))

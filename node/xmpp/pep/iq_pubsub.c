@@ -3,6 +3,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/presence/pep_notify.h"
@@ -12,10 +13,14 @@
 #include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/pubsub_change.h"
 #include "node/xmpp/pep/pubsub_page.h"
+#include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/bookmarks.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
+#include "replication/read/read.h"
 #include "replication/read/read_item.h"
+
+enum { PUBSUB_OFFERS_MAX = 256 }; /* roster groups in a configuration form */
 
 /* The fields of options stand in the same order here and there, the first at bit 2. */
 enum { PUBSUB_FIELDS_SHIFT = 2 };
@@ -69,6 +74,41 @@ struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
     return o;
 }
 
+struct pubsub_groups {
+    struct arena *arena;
+    struct xml_node *field;
+    struct hashmap offered;
+};
+
+static bool pubsub_offer_groups(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    struct pubsub_groups *groups = arg;
+    (void)contact;
+
+    for (size_t i = 0; i < row->n_groups && hashmap_count(&groups->offered) < PUBSUB_OFFERS_MAX;
+         i++)
+        if (!hashmap_set(&groups->offered, span_text(row->groups[i]), groups))
+            dataform_add_option(groups->arena, groups->field,
+                                arena_copy(groups->arena, span_text(row->groups[i])));
+    return true;
+}
+
+/* Replies with the configuration form, which offers the requester's roster groups. */
+static void pubsub_show_form(struct xmpp_iq *iq, struct span node,
+                             const struct pubsub_stanza_options *options)
+{
+    struct xml_node *pubsub = pubsub_stanza_configuration(iq->arena, node, options);
+    struct pubsub_groups groups = {.arena = iq->arena,
+                                   .field = dataform_field(dataform_find(pubsub->first_child),
+                                                           "pubsub#roster_groups_allowed")};
+
+    for (size_t i = 0; i < options->group_count; i++)
+        (void)hashmap_set(&groups.offered, options->groups[i], &groups);
+    (void)read_roster(xmpp_iq_view(iq), iq->asker, pubsub_offer_groups, &groups);
+    hashmap_done(&groups.offered);
+    xmpp_iq_result(iq, pubsub);
+}
+
 static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
 {
     Store__ItemNodeRow *row = NULL;
@@ -80,7 +120,7 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
     }
     const struct pubsub_stanza_options options = iq_pubsub_options_of(iq->arena, row->options);
     store__item_node_row__free_unpacked(row, NULL);
-    xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, node, &options));
+    pubsub_show_form(iq, node, &options);
 }
 
 /* ---- Reading ---------------------------------------------------------------------------- */
@@ -216,7 +256,7 @@ static void pubsub_handle_own(struct xmpp_iq *iq, const struct pubsub_stanza *re
         pubsub_read(iq, request);
         return;
     case PUBSUB_STANZA_DEFAULTS:
-        xmpp_iq_result(iq, pubsub_stanza_configuration(iq->arena, SPAN_NONE, &defaults));
+        pubsub_show_form(iq, SPAN_NONE, &defaults);
         return;
     case PUBSUB_STANZA_OPTIONS:
         pubsub_show_options(iq, request->node);
