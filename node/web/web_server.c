@@ -16,6 +16,7 @@
 #include "node/soap/axl/axl_routes.h"
 #include "node/soap/epas/epas_routes.h"
 #include "node/soap/oauth/oauth_routes.h"
+#include "node/soap/sso/sso_service.h"
 #include "node/soap/uds/profile_file.h"
 #include "node/soap/uds/uds_routes.h"
 #include "replication/read/read.h"
@@ -32,7 +33,8 @@ enum {
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service, &epas_routes_service, &axl_routes_service, &uds_routes_service, NULL,
+    &oauth_routes_service, &epas_routes_service, &axl_routes_service,
+    &uds_routes_service,   &sso_service_routes,  NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,
