@@ -13,6 +13,7 @@
 #include "cluster/ha/member_cache.h"
 #include "cluster/ha/nodereport.h"
 #include "cluster/ha/nodeview.h"
+#include "cluster/ha/observed_state.h"
 #include "cluster/ha/voters.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/join/join_client.h"
@@ -200,6 +201,10 @@ static void cluster_publish(struct cluster *c)
     struct cluster_nodes *nodes = nodeview_picture(&c->view, &c->group, loop_now_ms(c->loop));
     nodes->is_joined = cert_renewal_is_known(&c->identity);
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
+    if (c->group.leader == 0) {
+        CLEANUP(cluster_nodes_release) struct cluster_nodes *previous = cluster_nodes(c);
+        observed_state_apply(nodes, previous, monoclock_wall_us());
+    }
     failover_driver_show(&c->standings, nodes);
     shared_ref_set(&c->nodes, &nodes->value);
 }
@@ -592,7 +597,15 @@ uint16_t cluster_port(const struct cluster *c)
     return c->port;
 }
 
+void cluster_nodes_release(struct cluster_nodes **nodes)
+{
+    if (*nodes)
+        shared_ref_unref(&(*nodes)->value);
+}
+
 struct cluster_nodes *cluster_nodes(struct cluster *c)
 {
+    if (!c)
+        return NULL;
     return (struct cluster_nodes *)shared_ref_get(&c->nodes);
 }

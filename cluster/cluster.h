@@ -45,9 +45,10 @@ struct fileservice *cluster_files(struct cluster *c); /* uploaded files */
 
 /* ---- Node status ----------------------------------------------------------------------- */
 
-/* At most a second old; release it with shared_ref_unref(&nodes->value). NULL before the first
- * check. */
+/* At most a second old; release it with cluster_nodes_release(). NULL before the first
+ * check, or if c is NULL. */
 struct cluster_nodes *cluster_nodes(struct cluster *c);
+void cluster_nodes_release(struct cluster_nodes **nodes); /* for CLEANUP() */
 
 /* Live messages: opaque, transient messages (such as presence) between the upper layers of the
  * nodes. Each node has one stream to every other node, ordered and without loss or duplicates

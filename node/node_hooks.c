@@ -9,6 +9,7 @@
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
 #include "node/worker_set.h"
+#include "replication/replica.h"
 
 static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
 {
@@ -22,7 +23,11 @@ static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
 
 static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
 {
-    const enum node_phase phase = node_phase_of(arg);
+    const struct presence_node *node = arg;
+    const enum node_phase phase = node_phase_of(node);
+    struct replica_status status = {.last_index = 0};
+    if (phase == NODE_WAITING && node->replica)
+        replica_status(node->replica, &status);
     if (max == 0 || phase == NODE_VOTING)
         return 0;
     rows[0] = (struct admin_hooks_check){.name = "workers", .is_ok = phase == NODE_SERVING};
@@ -30,6 +35,7 @@ static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
                    phase == NODE_SERVING    ? "serving"
                    : phase == NODE_STOPPING ? "stopping"
                    : phase == NODE_OPENING  ? "starting"
+                   : status.last_index > 0  ? "waiting for the other nodes"
                                             : "waiting for presencectl cluster init");
     return 1;
 }
@@ -70,10 +76,12 @@ static void node_login_checked(const struct auth_result *result, void *arg)
 static void node_login(struct admin_hooks_login *login, void *arg)
 {
     struct presence_node *node = arg;
-    const struct auth_request request = {.method = AUTH_PASSWORD,
+    const struct auth_request request = {.method =
+                                             login->is_sso ? AUTH_ONE_TIME : AUTH_PASSWORD,
                                          .name = span_text(login->user),
                                          .secret = span_text(login->password),
-                                         .peer = &login->peer};
+                                         .peer = &login->peer,
+                                         .is_console_code = login->is_sso};
     if (node_phase_of(node) != NODE_SERVING) {
         login->checked(login, 503, "the node is starting or stopping");
         return;

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_recovery.h"
 
+#include <errno.h>
+#include <grp.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -76,6 +79,19 @@ static bool recovery_is_confirmed(const char *domain, const char *given)
     return false;
 }
 
+/* Files that root wrote could be unreadable for the service's user. */
+static int recovery_become_owner(const char *data_dir, struct strbuf *why)
+{
+    struct stat owner;
+    if (geteuid() != 0 || stat(data_dir, &owner) < 0 || owner.st_uid == 0)
+        return 0;
+    if (setgroups(0, NULL) == 0 && setgid(owner.st_gid) == 0 && setuid(owner.st_uid) == 0)
+        return 0;
+    const int rc = -errno;
+    strbuf_printf(why, "cannot act as the owner of %s: %s", data_dir, err_name(rc));
+    return rc;
+}
+
 int node_recovery_run(const struct node_config *config, const char *domain)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -88,7 +104,9 @@ int node_recovery_run(const struct node_config *config, const char *domain)
         strbuf_printf(&why, "there is no %s", log_path.data);
         return recovery_failed(config, ERR_NOT_FOUND, &why);
     }
-    int rc = node_identity_load(config->data_dir, &replica.node_id, &why);
+    int rc = recovery_become_owner(config->data_dir, &why);
+    if (rc == 0)
+        rc = node_identity_load(config->data_dir, &replica.node_id, &why);
     if (rc == 0)
         rc = recovery_open(&replica, &recovery, &why);
     if (rc < 0)

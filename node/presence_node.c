@@ -42,7 +42,7 @@ enum {
     NODE_STOP_MS = 20000,        /* for an orderly stop; then the process just ends */
     NODE_LEADERLESS_MS = 3000, /* of it, for a leader that takes the farewells; two elections */
     NODE_QUORUM_WAIT_MS = 4000, /* at the start, before serving from local state */
-    NODE_DEBUG_MS = 600000,    /* of debug level after USR1 */
+    NODE_DEBUG_MS = 600000,     /* of debug level after USR1 */
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
@@ -128,7 +128,8 @@ static void node_try_serving(void *arg)
     for (unsigned i = 0; i < worker_set_worker_count(node->crew); i++)
         node_monitor_add_loop(node->watch, worker_set_loop(node->crew, i));
     if (rc < 0) {
-        log_error("node: cannot start its workers", LOG_STR("why", strbuf_span(&why).ptr), LOG_RC(rc));
+        log_error("node: cannot start its workers", LOG_STR("why", strbuf_span(&why).ptr),
+                  LOG_RC(rc));
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
     }
 }
@@ -138,7 +139,8 @@ static void node_quorum_overdue(struct wheel_timer *timer, void *arg)
     struct presence_node *node = arg;
     node_try_serving(node);
     if (node_phase_of(node) == NODE_WAITING)
-        wheel_set(loop_wheel(node->main), timer, loop_now_ms(node->main) + NODE_QUORUM_WAIT_MS / 8);
+        wheel_set(loop_wheel(node->main), timer,
+                  loop_now_ms(node->main) + NODE_QUORUM_WAIT_MS / 8);
 }
 
 /* ---- What others tell the node ----------------------------------------------------------- */

@@ -11,9 +11,12 @@
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
 #include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/ha/observed_state.h"
 #include "cluster/ha/redirect.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
@@ -187,6 +190,10 @@ static void worker_look_around(struct worker *w)
     const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->signpost);
     if (rc < 0)
         log_warn("worker: the node table cannot be read", LOG_RC(rc));
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(w->config.cluster);
+    if (status.leader_id == 0)
+        observed_state_place(nodes, &w->signpost.placement);
 }
 
 static void worker_refreshed(void *arg)

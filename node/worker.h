@@ -13,6 +13,7 @@
 
 struct admin_server;
 struct bosh_hall;
+struct cluster;
 struct credentials;
 struct redirect_guard;
 struct register_limit;
@@ -42,6 +43,7 @@ struct worker_config {     /* everything borrowed for the worker's life */
     struct register_limit *newcomers;    /* shared by the node's workers */
     const struct upload_config *uploads; /* NULL disables uploads */
     struct replica *replica;
+    struct cluster *cluster; /* may be NULL */
     /* Called once on the worker's loop: rc 0 if it is serving, otherwise why describes the
      * port's error. */
     void (*opened)(struct worker *worker, int rc, const char *why, void *arg);

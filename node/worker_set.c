@@ -15,6 +15,8 @@
 #include "node/im/im_lifecycle.h"
 #include "node/im/message/trace.h"
 #include "node/im/session/session_query.h"
+#include "node/im/spool/spool.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/sync/im_peer.h"
 #include "node/loop_call.h"
 #include "node/worker.h"
@@ -22,10 +24,8 @@
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
-#include "replication/replica.h"
-#include "node/im/spool/spool.h"
-#include "node/im/spool/spool_backlog.h"
 #include "replication/read/read.h"
+#include "replication/replica.h"
 
 enum { WORKER_SET_MAILBOX_MAX = 65536 }; /* messages of a worker: a storm of presence fits */
 
@@ -188,6 +188,7 @@ static int worker_set_start_worker(struct worker_set *crew, unsigned index)
                                          .uploads =
                                              crew->uploads.web_port ? &crew->uploads : NULL,
                                          .replica = crew->config.replica,
+                                         .cluster = crew->config.cluster,
                                          .opened = worker_set_worker_opened,
                                          .closed = worker_set_worker_closed,
                                          .arg = crew};
@@ -255,18 +256,19 @@ int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *
     struct replica_status status;
     replica_status(crew->config.replica, &status);
     crew->domain = mem_text(domain, strlen(domain));
-    const struct im_config im = {.replica = crew->config.replica,
-                                 .spool = crew->spool,
-                                 .domain = crew->domain,
-                                 .node_id = status.node_id,
-                                 .node_epoch = status.epoch ? status.epoch : worker_set_next_epoch(crew, status.node_id),
-                                 .is_epoch_assumed = status.epoch == 0,
-                                 .loops = crew->loops,
-                                 .worker_count = crew->count,
-                                 .load_settings = worker_set_load_settings,
-                                 .nodes_changed = worker_set_nodes_changed,
-                                 .post = crew->config.cluster ? worker_set_post : NULL,
-                                 .arg = crew};
+    const struct im_config im = {
+        .replica = crew->config.replica,
+        .spool = crew->spool,
+        .domain = crew->domain,
+        .node_id = status.node_id,
+        .node_epoch = status.epoch ? status.epoch : worker_set_next_epoch(crew, status.node_id),
+        .is_epoch_assumed = status.epoch == 0,
+        .loops = crew->loops,
+        .worker_count = crew->count,
+        .load_settings = worker_set_load_settings,
+        .nodes_changed = worker_set_nodes_changed,
+        .post = crew->config.cluster ? worker_set_post : NULL,
+        .arg = crew};
     const struct node_config_listener *web = &crew->config.node->listeners.web;
     crew->uploads = (struct upload_config){
         .data_dir = crew->config.node->data_dir,

@@ -120,6 +120,9 @@ static int group_send(struct cli_command *command, const char *path)
     (void)printf(
         "group %s: %s%s%s\n", answer->name, answer->n_nodes ? answer->nodes[0]->name : "",
         answer->n_nodes > 1 ? " and " : "", answer->n_nodes > 1 ? answer->nodes[1]->name : "");
+    if (answer->warning[0])
+        (void)printf("note: %s\n      add a third node, or a witness: presencectl node token\n",
+                     answer->warning);
     return CLI_EXIT_OK;
 }
 

@@ -2,9 +2,11 @@
 #include "admin/core/admin_propose.h"
 
 #include "admin/core/admin_api.h"
+#include "admin/system/clusterhealth.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/cluster.h"
 #include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_node.h"
@@ -21,6 +23,19 @@ struct errand_of_call {
     struct rpc_call *call;
     void (*done)(struct rpc_call *call, const Store__Result *result);
 };
+
+bool admin_propose_has_quorum(struct rpc_call *call)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(admin_api_of(call)->cluster);
+
+    if (!nodes || !nodes->has_no_quorum)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
+                  "restart the nodes that are down; " CLUSTERHEALTH_RECOVERY_HINT,
+                  "no quorum: the cluster has no leader and refuses changes");
+    return false;
+}
 
 static void errand_fail(struct rpc_call *call, int rc)
 {
@@ -43,8 +58,9 @@ static void errand_fail(struct rpc_call *call, int rc)
                       "this node is a witness: it serves no users");
         return;
     case ERR_NOT_LEADER:
-        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",
-                      "the cluster has no leader at the moment");
+        if (admin_propose_has_quorum(call))
+            rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",
+                          "the cluster has no leader at the moment");
         return;
     default:
         rpc_call_fail(call, rpc_status_of_err(rc), "presencectl cluster status",

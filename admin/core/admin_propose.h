@@ -21,3 +21,7 @@ void admin_propose_for(struct admin_api *api, const Store__Command *command,
 
 /* Whether such a command was applied. If not, fails the call with the reason. */
 bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result);
+
+/* Fails the call, with the commands that work then, if this node observes that there is no
+ * quorum. For a handler whose own checks would give a misleading answer in that state. */
+bool admin_propose_has_quorum(struct rpc_call *call);

@@ -22,6 +22,7 @@
 #include "admin/system/check_dns.h"
 #include "admin/system/clusterhealth.h"
 #include "base/event/pool.h"
+#include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -315,13 +316,23 @@ static void check_quorum(struct admin_check *c)
         up < needed                  ? FAIL
         : up == needed && voters > 2 ? WARN
                                      : PASS,
-        up < needed ? "restart the nodes that are down: presencectl cluster status"
+        up < needed ? c->health.worst.hint
                     : "one more failure loses the quorum: restart the nodes that are down",
         "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
-    if (c->all.count == 2)
+    if (c->all.count == 2 && up >= needed)
         admin_check_found(c, "raft.failover", WARN,
                           "add a third node, or a witness: presencectl node token",
-                          "two nodes: failover is not automatic");
+                          CLUSTERHEALTH_PAIR_TEXT);
+}
+
+static void check_spool(struct admin_check *c)
+{
+    const double count = metric_sum("presenced_spool_messages");
+    if (count > 0)
+        admin_check_found(c, "raft.spool", WARN,
+                          "keep this node's data_dir until the quorum has returned",
+                          "%.0f messages (%.1f MiB) are only in this node's spool", count,
+                          metric_sum("presenced_spool_bytes") / (1 << 20));
 }
 
 static void check_raft(struct admin_check *c)
@@ -332,14 +343,15 @@ static void check_raft(struct admin_check *c)
         admin_check_found(c, "raft.store", FAIL,
                           "check the log, repair the disk, restart the node",
                           "the store has failed");
-    admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL,
-                      "wait a moment, then check the log", "%s",
+    admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL, c->health.worst.hint,
+                      "%s",
                       status.is_ready ? "there is a leader" : "no leader: changes are refused");
     admin_check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
                       "presencectl cluster init --domain DOMAIN", "%s%s",
                       c->domain ? "the cluster serves " : "the cluster is not initialised",
                       c->domain ? c->domain : "");
     check_quorum(c);
+    check_spool(c);
 }
 
 static void check_others(struct admin_check *c)
@@ -373,6 +385,9 @@ static void check_others(struct admin_check *c)
 static void check_node(struct admin_check *c)
 {
     check_others(c);
+    if (c->health.ungrouped.text[0])
+        admin_check_found(c, "node.groups", WARN, c->health.ungrouped.hint, "%s",
+                          c->health.ungrouped.text);
     static const char *const fix = "check the log; restart the node if this persists";
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
     const struct admin_hooks *hooks = c->api->hooks;

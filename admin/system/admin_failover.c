@@ -7,6 +7,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/system/admin_status.h"
 #include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
@@ -132,6 +133,8 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
                       "the cluster has no node %.64s", ask->name);
         return;
     }
+    if (all.leader_id == 0 && !admin_propose_has_quorum(call))
+        return;
     struct order_group group = {.node_id = node->id};
     (void)read_group_table(replica_view(admin_api_of(call)->replica), order_take_group, &group);
     const struct order_fault fault = order_check(&all, node, &group, ask->order);
@@ -185,6 +188,26 @@ static bool event_list_add(const Store__NodeEventRow *row, void *arg)
     return list->count < APPLY_GROUP_EVENTS_MAX;
 }
 
+/* Without a quorum no event is logged, so what this node observes comes first. */
+static void event_list_observed(struct event_listing *list)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(admin_api_of(list->call)->cluster);
+
+    for (size_t i = 0; nodes && nodes->has_no_quorum && i < nodes->count; i++) {
+        struct cluster_node *node = &nodes->nodes[i];
+        Store__NodeEventRow row = STORE__NODE_EVENT_ROW__INIT;
+        row.stamp_us = node->state_us;
+        row.node_name = node->name;
+        row.from = (Store__NodeCondition)node->logged_state;
+        row.to = (Store__NodeCondition)node->state;
+        row.reason = (Store__NodeReason)node->state_reason;
+        row.by = event_copy(list, "observed without a quorum");
+        if (node->state != node->logged_state)
+            (void)event_list_add(&row, list);
+    }
+}
+
 void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListNodeEventsRequest *ask = (const void *)request;
@@ -194,6 +217,7 @@ void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *r
         .call = call,
         .name = ask->name,
         .events = arena_zeroed(&call->arena, APPLY_GROUP_EVENTS_MAX * sizeof(void *))};
+    event_list_observed(&list);
     const int rc =
         read_group_events(replica_view(admin_api_of(call)->replica), event_list_add, &list);
     if (rc < 0) {

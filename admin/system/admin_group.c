@@ -3,10 +3,13 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/system/clusterhealth.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/cluster.h"
 #include "cluster/ha/failover.h"
+#include "cluster/ha/observed_state.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
 #include "replication/read/read.h"
@@ -40,9 +43,17 @@ static char *group_copy(struct rpc_call *call, const char *text)
 
 /* ---- Telling ---------------------------------------------------------------------------- */
 
+static bool group_count_node(const Store__NodeRow *row, void *arg)
+{
+    *(size_t *)arg += !row->is_removed;
+    return true;
+}
+
 static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
                                                    const Store__GroupRow *row)
 {
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *all = cluster_nodes(admin_api_of(call)->cluster);
     Presenced__Admin__V1__Group *group = arena_zeroed(&call->arena, sizeof(*group));
     presenced__admin__v1__group__init(group);
     group->name = group_copy(call, row->name);
@@ -57,12 +68,19 @@ static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
         Presenced__Admin__V1__GroupNode *told = arena_zeroed(&call->arena, sizeof(*told));
         presenced__admin__v1__group_node__init(told);
         told->name = group_copy(call, node->name);
-        told->state =
-            group_copy(call, failover_state_text((enum failover_state)node->condition));
-        told->state_reason =
-            group_copy(call, failover_reason_text((enum failover_reason)node->reason));
+        const struct cluster_node *observed = observed_state_find(all, node->node_id);
+        told->state = group_copy(
+            call, failover_state_text(observed ? observed->state
+                                               : (enum failover_state)node->condition));
+        told->state_reason = group_copy(
+            call, failover_reason_text(observed ? observed->state_reason
+                                                : (enum failover_reason)node->reason));
         group->nodes[group->n_nodes++] = told;
     }
+    size_t node_count = 0;
+    (void)read_node_table(group_view(call), group_count_node, &node_count);
+    if (node_count == 2 && group->n_nodes == 2 && row->is_ha)
+        group->warning = group_copy(call, CLUSTERHEALTH_PAIR_TEXT);
     return group;
 }
 

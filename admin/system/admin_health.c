@@ -6,9 +6,13 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
+#include "admin/core/node_config.h"
 #include "base/event/loop.h"
 #include "base/event/wheel.h"
+#include "base/util/cleanup.h"
 #include "cluster/cluster.h"
+#include "cluster/ha/observed_state.h"
+#include "cluster/ha/redirect.h"
 #include "replication/replica.h"
 
 enum { WATCH_MS = 500 }; /* how often a watched status is looked at */
@@ -39,19 +43,40 @@ static void readiness_add(struct readiness *r, const char *name, bool is_ok, con
 
 /* Clients are better served elsewhere while the others do not count on this node, or while it
  * shows them what was true some time ago. */
-static void readiness_add_standing(struct readiness *r, struct cluster *cluster)
+static void readiness_add_standing(struct readiness *r, const struct cluster_nodes *known)
 {
-    struct cluster_nodes *known = cluster ? cluster_nodes(cluster) : NULL;
     bool is_down = false, is_late = false;
     for (size_t i = 0; known && i < known->count; i++) {
         const struct cluster_node *node = &known->nodes[i];
         is_down = is_down || (node->is_self && node->is_down);
         is_late = is_late || (node->is_self && node->late_ms > LIVENESS_LATE_MS);
     }
-    if (known)
-        shared_ref_unref(&known->value);
     readiness_add(r, "membership", !is_down, "the other nodes consider this node down");
     readiness_add(r, "lag", !is_late, "this node is more than 5 s behind the others");
+}
+
+/* A node without a quorum still serves clients, and may be the only one that does. The check
+ * fails only when it is asked for by name. */
+static void readiness_add_raft(struct readiness *r, const struct replica_status *status)
+{
+    if (status->is_ready || !span_is_none(r->only))
+        readiness_add(r, "raft", status->is_ready, "no leader");
+    else if (r->out)
+        strbuf_add_text(r->out, "[!]raft degraded: no leader\n");
+}
+
+static void readiness_add_clients(struct readiness *r, const struct admin_api *api,
+                                  uint64_t node_id, const struct cluster_nodes *known)
+{
+    struct redirect redirect = {.self = node_id};
+    if (api->node->role == NODE_CONFIG_WITNESS) {
+        readiness_add(r, "clients", false, "a witness serves no clients");
+        return;
+    }
+    (void)redirect_read(replica_view(api->replica), node_id, &redirect);
+    observed_state_place(known, &redirect.placement);
+    readiness_add(r, "clients", !redirect_is_away(&redirect),
+                  "the node is drained or failed over, and redirects clients");
 }
 
 bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *out)
@@ -60,13 +85,15 @@ bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *
     struct replica_status status;
     replica_status(api->replica, &status);
     readiness_add(&r, "store", !status.is_failed, "a disk write failed");
-    readiness_add(&r, "raft", status.is_ready, "no leader");
+    readiness_add_raft(&r, &status);
     readiness_add(&r, "cluster", admin_api_is_initialised(api),
                   "cluster init has not been run");
     readiness_add(&r, "disk", status.disk_free >= status.free_space_min,
                   "free space is below the watermark");
 
-    readiness_add_standing(&r, api->cluster);
+    CLEANUP(cluster_nodes_release) struct cluster_nodes *known = cluster_nodes(api->cluster);
+    readiness_add_standing(&r, known);
+    readiness_add_clients(&r, api, status.node_id, known);
 
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
     const size_t count = api->hooks->checks

@@ -20,6 +20,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
+#include "cluster/ha/observed_state.h"
 #include "cluster/pki/jointoken.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
@@ -233,6 +234,7 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- List ------------------------------------------------------------------------------- */
 
 struct node_list {
+    const struct cluster_nodes *observed;
     struct arena *arena;
     Presenced__Admin__V1__Node *nodes[CLUSTER_NODES_MAX];
     size_t count;
@@ -262,7 +264,8 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
     node->version = node_list_copy(list, row->version);
     node->joined_us = row->joined_us;
     node->epoch = row->epoch;
-    node->is_down = row->is_down;
+    const struct cluster_node *observed = observed_state_find(list->observed, row->node_id);
+    node->is_down = observed ? observed->is_down : row->is_down;
     node->down_us = row->down_us;
     node->up_us = row->up_us;
     list->nodes[list->count++] = node;
@@ -290,7 +293,9 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     if (!node_is_in_cluster(call))
         return;
-    struct node_list list = {.arena = &call->arena};
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *observed = cluster_nodes(admin_api_of(call)->cluster);
+    struct node_list list = {.arena = &call->arena, .observed = observed};
     const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
     int rc = read_node_table(view, node_list_add, &list);
     if (rc >= 0)
@@ -363,6 +368,8 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     if (!node_is_in_cluster(call))
         return;
     admin_status_collect(call, &all);
+    if (all.leader_id == 0 && !admin_propose_has_quorum(call))
+        return;
     if (all.count > 1 && !clusterhealth_can_spare(all.nodes, all.count, ask->name)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "start the nodes that are down, or remove them first",

@@ -8,6 +8,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
 #include "admin/system/clusterhealth.h"
+#include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
@@ -50,6 +51,16 @@ static void report_checks(const struct admin_hooks *hooks, struct cluster_report
         }
 }
 
+static void report_no_leader(struct cluster_report *report)
+{
+    const double spooled = metric_sum("presenced_spool_messages");
+    report_trouble(report, "no leader: changes are refused",
+                   "wait a moment; presencectl check shows what is missing");
+    if (spooled > 0)
+        (void)snprintf(report->trouble, sizeof(report->trouble),
+                       "no leader: changes are refused; %.0f messages in the spool", spooled);
+}
+
 void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
                        struct cluster_report *report)
 {
@@ -70,8 +81,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         report_trouble(report, "removed from the cluster",
                        "stop the node; it can join again with an empty data_dir");
     else if (status.leader_id == 0)
-        report_trouble(report, "no leader: changes are refused",
-                       "wait a moment; presencectl check shows what is missing");
+        report_no_leader(report);
     else if (!status.is_ready)
         report_trouble(report, "starting up", "wait a moment");
     else if (status.disk_free < status.free_space_min)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/clusterhealth.h"
+#include "cluster/ha/observed_state.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -112,16 +113,16 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
 
 /* ---- All of them ------------------------------------------------------------------------ */
 
-static bool node_answers(const struct cluster_node *node)
+static bool judge_has_quorum(const struct clusterhealth *h)
 {
-    return node->is_self || (node->is_up && node->silent_ms <= CLUSTERHEALTH_SILENT_MS);
+    return h->voters_up * 2 > h->voter_count || h->voter_count == 0;
 }
 
 static void judge_votes(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
 {
     for (size_t i = 0; i < count; i++) {
         h->voter_count += nodes[i].is_voter;
-        h->voters_up += nodes[i].is_voter && node_answers(&nodes[i]);
+        h->voters_up += nodes[i].is_voter && observed_state_answers(&nodes[i]);
     }
 }
 
@@ -132,18 +133,22 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
     char names[CLUSTERHEALTH_TEXT_SIZE / 2] = "";
     size_t size = 0;
     h->is_degraded = true;
-    if (h->voters_up * 2 > h->voter_count || h->voter_count == 0) {
+    if (judge_has_quorum(h)) {
         word_set(h->worst.text, "no leader: changes are refused");
         word_set(h->worst.hint, "wait a moment; presencectl check shows what is missing");
         return;
     }
     for (size_t i = 0; i < count && size < sizeof(names); i++)
-        if (nodes[i].is_voter && !node_answers(&nodes[i]))
+        if (nodes[i].is_voter && !observed_state_answers(&nodes[i]))
             size += (size_t)snprintf(names + size, sizeof(names) - size, "%s%s",
                                      size ? " " : "", nodes[i].name);
     word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
-    word_set(h->worst.hint, "restart: %s", names);
+    word_set(h->worst.hint, "restart: %s; " CLUSTERHEALTH_RECOVERY_HINT, names);
+    for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
+        if (!observed_state_answers(&nodes[i]))
+            word_set(h->nodes[i].why.hint, "restart %s; " CLUSTERHEALTH_RECOVERY_HINT,
+                     nodes[i].name);
 }
 
 static void judge_worst(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
@@ -164,6 +169,31 @@ static void judge_worst(const struct cluster_node *nodes, size_t count, struct c
     word_set(h->worst.hint, "%s", node->why.hint);
 }
 
+/* A replaced node joins under a new ID, so it is no longer in its group. */
+static bool judge_groups(const struct cluster_node *nodes, size_t count,
+                         struct clusterhealth_word *ret)
+{
+    const struct cluster_node *single = NULL, *outside = NULL;
+    for (size_t i = 0; i < count; i++) {
+        size_t group_size = 0;
+        if (nodes[i].is_removed || nodes[i].is_witness)
+            continue;
+        for (size_t k = 0; k < count; k++)
+            group_size += !nodes[k].is_removed && strcmp(nodes[k].group, nodes[i].group) == 0;
+        if (!nodes[i].group[0])
+            outside = &nodes[i];
+        else if (group_size == 1)
+            single = &nodes[i];
+    }
+    if (!single || !outside)
+        return false;
+    word_set(ret->text, "%s is in no redundancy group, and %s has no backup in group %s",
+             outside->name, single->name, single->group);
+    word_set(ret->hint, "presencectl group set %s %s %s", single->group, outside->name,
+             single->name);
+    return true;
+}
+
 static void judge_build(const struct cluster_node *nodes, size_t count, struct clusterhealth *h)
 {
     size_t left = 0;
@@ -171,10 +201,13 @@ static void judge_build(const struct cluster_node *nodes, size_t count, struct c
         left += !nodes[i].is_removed;
     if (left == 2) {
         struct clusterhealth_word *note = &h->notes[h->note_count++];
-        word_set(note->text, "two nodes: failover is not automatic; when one is down, the "
-                             "other accepts no changes");
-        word_set(note->hint, "add a third node, or a witness: presencectl node token");
+        word_set(note->text, CLUSTERHEALTH_PAIR_TEXT);
+        word_set(note->hint, "%sadd a third node, or a witness%s",
+                 judge_has_quorum(h) ? "" : "when both are up, ",
+                 judge_has_quorum(h) ? ": presencectl node token" : "");
     }
+    if (judge_has_quorum(h) && judge_groups(nodes, count, &h->ungrouped))
+        h->notes[h->note_count++] = h->ungrouped;
     for (size_t i = 0; i < count && h->note_count < CLUSTERHEALTH_NOTES_MAX; i++)
         if (nodes[i].is_witness) {
             struct clusterhealth_word *note = &h->notes[h->note_count++];
@@ -219,7 +252,7 @@ bool clusterhealth_can_spare(const struct cluster_node *nodes, size_t count, con
         if (!nodes[i].is_voter || strcmp(nodes[i].name, name) == 0)
             continue;
         voter_count++;
-        voters_up += node_answers(&nodes[i]);
+        voters_up += observed_state_answers(&nodes[i]);
     }
     return voters_up * 2 > voter_count;
 }

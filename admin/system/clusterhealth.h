@@ -15,8 +15,16 @@ enum {
     CLUSTERHEALTH_CLOCK_MS = 2000,    /* more clock skew puts messages out of order */
     CLUSTERHEALTH_BEHIND_MAX = 20000, /* log entries: seconds' worth on a busy cluster */
     CLUSTERHEALTH_TEXT_SIZE = 400,
-    CLUSTERHEALTH_NOTES_MAX = 2,
+    CLUSTERHEALTH_NOTES_MAX = 3,
 };
+
+/* What works without a quorum, besides restarting the missing nodes. */
+#define CLUSTERHEALTH_RECOVERY_HINT                                                            \
+    "if permanently lost, stop this node and run: presenced --recover-lost-majority NODE_FILE"
+#define CLUSTERHEALTH_PAIR_TEXT                                                                \
+    "two nodes: failover is not automatic for changes; when one is down, the other serves "    \
+    "logins, "                                                                                 \
+    "presence and one-to-one chat, but no rooms or changes"
 
 /* The values are those of NodeStatus.Health in admin.proto. */
 enum clusterhealth_state {
@@ -42,6 +50,7 @@ struct clusterhealth {
     size_t voter_count, voters_up;
     bool is_degraded;
     struct clusterhealth_word worst;
+    struct clusterhealth_word ungrouped; /* a node that is missing from a group; also a note */
     struct clusterhealth_word notes[CLUSTERHEALTH_NOTES_MAX];
     size_t note_count;
 };

@@ -38,18 +38,20 @@ struct cluster_node {
     bool is_down;              /* in the log: its users are served elsewhere */
     enum failover_state state; /* as decided by the leader, with the reason */
     enum failover_reason state_reason;
-    uint64_t state_us;            /* stamp of its last change */
-    uint64_t late_ms;             /* apply lag */
-    uint64_t silent_ms;           /* since its last report; UINT64_MAX: none ever */
-    int64_t clock_ahead_ms;       /* approximate offset of its wall clock from ours */
-    char why[CLUSTER_TEXT_SIZE];  /* why there is no link */
-    struct cluster_report report; /* the last */
+    enum failover_state logged_state; /* without a quorum: the one that `state` replaces */
+    uint64_t state_us;                /* stamp of its last change */
+    uint64_t late_ms;                 /* apply lag */
+    uint64_t silent_ms;               /* since its last report; UINT64_MAX: none ever */
+    int64_t clock_ahead_ms;           /* approximate offset of its wall clock from ours */
+    char why[CLUSTER_TEXT_SIZE];      /* why there is no link */
+    struct cluster_report report;     /* the last */
 };
 
 /* Immutable. A removed node is listed until it has left the Raft group. */
 struct cluster_nodes {
     struct shared_ref_value value;
-    bool is_joined; /* this node has cluster credentials; the table may not be here yet */
+    bool is_joined;     /* this node has cluster credentials; the table may not be here yet */
+    bool has_no_quorum; /* is_down and the states are observed ones (observed_state.h) */
     size_t count;
     struct cluster_node nodes[CLUSTER_NODES_MAX];
 };

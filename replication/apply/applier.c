@@ -17,6 +17,7 @@
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/chat/apply_spool.h"
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
@@ -30,7 +31,6 @@
 #include "replication/raft/command_level.h"
 #include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
-#include "replication/apply/chat/apply_spool.h"
 
 /* Sequences of one proposer whose results may be kept at once; the window of a proposer
  * that names an older one is moved up. Far above what a replica keeps in flight. */

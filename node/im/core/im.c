@@ -23,7 +23,7 @@ void im_settings_init(struct im_settings *ret_settings)
                                          .roster_max = 2000,
                                          .blocked_max = 1000,
                                          .inbox_max = 10000,
-.spool_size_max = 256 << 20,
+                                         .spool_size_max = 256 << 20,
                                          .has_messages = true,
                                          .has_offline = true,
                                          .has_archive = true,

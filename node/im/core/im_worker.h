@@ -21,12 +21,12 @@
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/stream/progress.h"
 #include "node/im/stream/sendmarks.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/live_receive.h"
 #include "node/im/sync/live_send.h"
-#include "node/im/spool/spool_backlog.h"
 
 struct hub_link;
 struct metric;
@@ -81,7 +81,7 @@ struct im_worker {
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_slim_asked;
     bool has_spool; /* all nodes can apply spooled messages */
-    bool is_alone; /* no other node of the cluster serves users */
+    bool is_alone;  /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
     struct message closing;

@@ -78,8 +78,8 @@ struct packet {
      * packet with an identity is an early copy and will also be stored. */
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
-    uint64_t former_n;     /* early copy: n of the previous one to the same user, or 0 */
-    uint64_t bound_index;  /* early copy: log index at which the sender was bound, or 0 */
+    uint64_t former_n;    /* early copy: n of the previous one to the same user, or 0 */
+    uint64_t bound_index; /* early copy: log index at which the sender was bound, or 0 */
     uint64_t spool_node, spool_sequence; /* early copy of a spooled message (spool.h), or 0 */
     uint64_t event_number; /* event: FeedRow.item_number; origin_id names its subject */
     struct span early;     /* concatenated ids of the sessions that got an early copy */

@@ -71,7 +71,7 @@ struct session {
 
     bool is_window_closed;
     bool is_pumping, is_diverting;
-    bool may_resend; /* its user failed to resume a session just before it was bound */
+    bool may_resend;     /* its user failed to resume a session just before it was bound */
     bool is_in_progress; /* in the worker's list */
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */

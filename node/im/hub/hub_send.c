@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/hub/hub_send.h"
 
+#include "base/sys/entropy.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
@@ -9,11 +10,10 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/message/delivery.h"
+#include "node/im/spool/spool_send.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
-#include "node/im/spool/spool_send.h"
-#include "base/sys/entropy.h"
 
 /* It runs on the recipient's worker, which knows whether the recipient is online. */
 struct hub_send_call {

@@ -6,9 +6,9 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/message/degraded_send.h"
+#include "node/im/spool/spool.h"
 #include "node/im/stream/session_input.h"
 #include "replication/replica.h"
-#include "node/im/spool/spool.h"
 
 /* Those too that have ended since: what they sent still counts. */
 static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct session *s))
@@ -52,6 +52,8 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     replica_status(im_replica(w->im), &status);
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
     degraded_mode_trim(o, now_ms);
+    if (o->is_on && w->im->config.nodes_changed) /* no log entry reports what is observed */
+        w->im->config.nodes_changed(w->im->config.arg);
     if (status.leader_id != 0) {
         const bool is_over = o->is_on || o->has_stalled;
         if (o->is_on && w->index == 0)
@@ -76,7 +78,7 @@ void degraded_mode_begin(struct degraded_mode *o)
 {
     if (!o->is_on && o->worker->index == 0)
         log_warn("im: no quorum, degraded mode begins",
- LOG_STR("messages", o->worker->has_spool ? "spooled" : "held in memory"));
+                 LOG_STR("messages", o->worker->has_spool ? "spooled" : "held in memory"));
     o->is_on = true;
 }
 

@@ -5,11 +5,11 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
-#include "node/im/stream/pending_op.h"
-#include "node/im/stream/session_input.h"
 #include "node/im/message/delivery.h"
 #include "node/im/spool/spool.h"
 #include "node/im/spool/spool_send.h"
+#include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
 
 enum { DEGRADED_SEND_AGAIN_MS = 1000 };

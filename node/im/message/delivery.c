@@ -112,9 +112,13 @@ static enum trace_what delivery_trace(enum delivery_share share, const struct pa
     return s->outbound.is_inactive && !p->is_important ? TRACE_HELD : TRACE_GIVEN;
 }
 
-/* Without a quorum a session cannot be resumed, so its client will log in anew. */
-static bool delivery_is_connected(const struct im_worker *w, const struct live_session *l)
+/* A spooled message skips sessions without a connection: they cannot be resumed without a
+ * quorum, so their clients will log in anew. */
+static bool delivery_is_candidate(const struct im_worker *w, const struct live_session *l,
+                                  const struct packet *p)
 {
+    if (l->is_replaced || p->spool_sequence == 0)
+        return !l->is_replaced;
     return l->has_client && (l->session || im_worker_has_peer(w, l->node_id, l->node_epoch));
 }
 
@@ -129,7 +133,7 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
     const struct span resource = im_resource(p->to);
     size_t count = 0;
     for (struct live_session *l = u->lives; l && count < PLACES_MAX; l = l->next) {
-        if (l->is_replaced || (p->spool_sequence && !delivery_is_connected(u->worker, l)))
+        if (!delivery_is_candidate(u->worker, l, p))
             continue;
         lives[count] = l;
         places[count++] = (struct delivery_place){

@@ -13,8 +13,8 @@
 #include "node/im/stream/progress.h"
 #include "node/im/sync/feed.h"
 #include "replication/read/read.h"
-#include "replication/replica.h"
 #include "replication/read/read_spool.h"
+#include "replication/replica.h"
 
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];

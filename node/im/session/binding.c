@@ -203,7 +203,7 @@ static void binding_tired(struct wheel_timer *t, void *arg)
     binding_add(s);
     live_send_tell(s, 0, NULL);
     log_debug("im: provisional session bound without a quorum",
-             LOG_SPAN("address", session_info_address(s)));
+              LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);
 }
 

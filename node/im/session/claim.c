@@ -17,8 +17,8 @@
 enum {
     CLAIM_RETRY_MS = 100,
     CLAIM_OUTAGE_RETRY_MS = 1000, /* for a provisional session */
-    CLAIM_TRIES_MAX = 100,   /* for 10 s */
-    CLAIM_DETACHED_MAX = 64, /* named in one claim */
+    CLAIM_TRIES_MAX = 100,        /* for 10 s */
+    CLAIM_DETACHED_MAX = 64,      /* named in one claim */
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
@@ -151,7 +151,8 @@ static void claim_answered(struct proposal *p, void *owner)
         r->tries = is_slow ? 1 : r->tries + 1;
         r->retry.expired = claim_retry;
         r->retry.arg = r;
-        wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + (is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS));
+        wheel_set(loop_wheel(w->loop), &r->retry,
+                  im_worker_now_ms(w) + (is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS));
         return;
     }
     if (claim_is_contested(p) && claim_is_wanted(r) && r->tries < CLAIM_TRIES_MAX) {

@@ -10,6 +10,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
 #include "node/im/message/inbox.h"
 #include "node/im/presence/availability.h"
@@ -22,7 +23,6 @@
 #include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
-#include "node/im/message/degraded_send.h"
 
 enum { SESSION_TEARDOWN_RETRY_MS = 500 };
 

@@ -44,10 +44,11 @@ static void spool_add_entry(struct spool *spool, const Store__MessagePut *put, u
         spool->capacity = spool->capacity ? spool->capacity * 2 : 256;
         spool->entries = mem_resized(spool->entries, spool->capacity, sizeof(*spool->entries));
     }
-    spool->entries[spool->count++] = (struct spool_entry){.sequence = put->spooled->sequence,
-                                                          .offset = offset,
-                                                          .session_hash = spool_session_hash(put),
-                                                          .size = (uint32_t)size};
+    spool->entries[spool->count++] =
+        (struct spool_entry){.sequence = put->spooled->sequence,
+                             .offset = offset,
+                             .session_hash = spool_session_hash(put),
+                             .size = (uint32_t)size};
     spool->last_sequence = put->spooled->sequence;
 }
 
@@ -58,7 +59,8 @@ static void spool_index_entry(struct spool *spool, const Store__MessagePut *put)
 
     spool->synced_count++;
     if (put->origin_id[0] != '\0') /* NOLINTNEXTLINE(performance-no-int-to-ptr): never read */
-        hashmap_set(&spool->contents, span_of(&hash, sizeof(hash)), (void *)spool->synced_count);
+        hashmap_set(&spool->contents, span_of(&hash, sizeof(hash)),
+                    (void *)spool->synced_count);
 }
 
 static int spool_compare_entry(const void *sequence, const void *entry)
@@ -197,7 +199,8 @@ static int spool_write_request(struct spool *spool, struct spool_request *reques
     packed.size =
         store__message_put__pack(&request->put, (uint8_t *)strbuf_reserve(&packed, size));
     spool_add_entry(spool, &request->put,
-                    spool_file_add(&spool->file, SPOOL_FILE_MESSAGE, strbuf_span(&packed)), size);
+                    spool_file_add(&spool->file, SPOOL_FILE_MESSAGE, strbuf_span(&packed)),
+                    size);
     return 0;
 }
 
@@ -304,8 +307,9 @@ static void spool_replay_arrived(struct message *message, void *owner)
 
 void spool_replay(struct spool *spool, void (*each)(struct packet *p, void *arg), void *arg)
 {
-    spool_call_post(spool, (struct spool_call){
-                               .message.deliver = spool_replay_arrived, .each = each, .arg = arg});
+    spool_call_post(
+        spool,
+        (struct spool_call){.message.deliver = spool_replay_arrived, .each = each, .arg = arg});
 }
 
 uint64_t spool_committed(const struct spool *spool)
@@ -378,11 +382,11 @@ int spool_open(const char *data_dir, struct replica *replica, struct spool **ret
     spool->replica = replica;
     spool->node_id = status.node_id;
     spool->sync = (struct message){.deliver = spool_sync_due, .discard = spool_keep_message};
-    spool->messages =
-        metric_gauge("spool_messages", "Messages accepted without a quorum and not yet committed.");
+    spool->messages = metric_gauge("spool_messages",
+                                   "Messages accepted without a quorum and not yet committed.");
     spool->bytes = metric_gauge("spool_bytes", "Size of the spool, limited by spool.size_max.");
-    spool->refused = metric_counter("spool_refused_total",
-                                    "Messages refused because the spool was full or unwritable.");
+    spool->refused = metric_counter(
+        "spool_refused_total", "Messages refused because the spool was full or unwritable.");
     int rc = spool_load(spool, data_dir, why);
     if (rc == 0)
         rc = loop_new("spool", 1, &spool->loop);

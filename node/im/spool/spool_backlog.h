@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The spooled messages (spool.h) that a worker's users have not confirmed yet. It takes the place
- * of the inbox until they are committed: a user who logs in without a quorum gets them as early
- * copies.
+/* The spooled messages (spool.h) that a worker's users have not confirmed yet. It takes the
+ * place of the inbox until they are committed: a user who logs in without a quorum gets them as
+ * early copies.
  *
  * Threads: the recipient's worker, unless noted. */
 #pragma once

@@ -45,7 +45,8 @@ struct spool {
 
 enum { SPOOL_DRAIN_BATCH = 512 };
 
-/* Reads an entry's message; NULL, with a log line, if it cannot be read. The caller frees it. */
+/* Reads an entry's message; NULL, with a log line, if it cannot be read. The caller frees it.
+ */
 Store__MessagePut *spool_read(const struct spool *spool, const struct spool_entry *entry);
 
 /* Notes what the store has committed, and proposes the next messages if there is a quorum.

@@ -38,7 +38,8 @@ struct spool_file_scan {
 };
 
 /* Calls each() for every intact record. Pure. */
-struct spool_file_scan spool_file_parse(struct span bytes, spool_file_record_fn each, void *arg);
+struct spool_file_scan spool_file_parse(struct span bytes, spool_file_record_fn each,
+                                        void *arg);
 
 struct spool_file {
     char *data_dir;

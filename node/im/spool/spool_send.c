@@ -38,7 +38,8 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
         return realm == ROUTING_ELSEWHERE ? "remote-server-not-found" : NULL;
     const bool exists = read_user(view, recipient, &user) == 1;
     store__user_row__free_unpacked(user, NULL);
-    return exists && read_is_blocked(view, recipient, p->from) != 1 ? NULL : "service-unavailable";
+    return exists && read_is_blocked(view, recipient, p->from) != 1 ? NULL
+                                                                    : "service-unavailable";
 }
 
 static void spool_send_answered(struct spool_request *request)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sends a message through the spool (spool.h): checks it against the local state, stores it, and
- * gives the recipient an early copy.
+/* Sends a message through the spool (spool.h): checks it against the local state, stores it,
+ * and gives the recipient an early copy.
  *
  * Threads: the given worker. */
 #pragma once
@@ -26,7 +26,7 @@ bool spool_send_is_required(const struct im_worker *w);
 /* Why the store would refuse the message, as a reason of frontend.h; or NULL. */
 const char *spool_send_refusal(const struct im_worker *w, const struct packet *p);
 
-/* p has its identity (sender_id and n), and is copied. done() is called once, asynchronously, in
- * the order of the calls. The sender's carbons are the caller's to send. */
+/* p has its identity (sender_id and n), and is copied. done() is called once, asynchronously,
+ * in the order of the calls. The sender's carbons are the caller's to send. */
 void spool_send_message(struct im_worker *w, const struct packet *p,
                         struct spool_send_options options, spool_send_done_fn done, void *arg);

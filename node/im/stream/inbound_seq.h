@@ -95,7 +95,8 @@ bool inbound_seq_is_stuck(const struct inbound_seq *in);
 void inbound_seq_proposed(struct inbound_seq *in, uint64_t n);
 /* The proposal was refused and the client got an error: EFFECTIVE. */
 void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
-/* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited. */
+/* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited.
+ */
 void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n);
 /* Records a refusal that the log does not know of. The log takes every resent stanza before its
  * last one for applied, so no later one may be proposed with a safe count below the refusal. */
@@ -105,8 +106,8 @@ static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
 {
     return origin->n > in->refused_n && origin->safe < in->refused_n;
 }
-/* The highest count, from `after` on, up to which every stanza is effective or is WAITING with a
- * work for which may_wait() is true. */
+/* The highest count, from `after` on, up to which every stanza is effective or is WAITING with
+ * a work for which may_wait() is true. */
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
                                bool (*may_wait)(const void *work));
 /* Records the answer for an entry in FLIGHT. */

@@ -45,7 +45,7 @@ struct pending_op {
     bool is_flying;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_spooling;  /* the spool is writing it */
-    bool is_telling; /* being sent to another node */
+    bool is_telling;   /* being sent to another node */
     bool is_early_taken;
     uint64_t early_ms; /* when the next early copy is due */
     struct sendmarks_mark

@@ -179,7 +179,8 @@ static void progress_answered(struct proposal *p, void *owner)
     struct progress_batch *b = (struct progress_batch *)p;
     struct im_worker *w = b->worker;
     w->pending--;
-    if (p->rc < 0 && p->rc != ERR_CLOSED) {
+    const bool is_final = p->rc == ERR_CLOSED || (p->rc == ERR_NOT_LEADER && w->is_closing);
+    if (p->rc < 0 && !is_final) {
         proposal_release(p);
         b->next = w->progress.refused;
         w->progress.refused = b;
@@ -332,7 +333,7 @@ static void progress_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
     struct progress *p = arg;
-    if (!p->worker->outage.is_on) /* or refused batches would pile up */
+    if (!p->worker->outage.is_on || p->worker->is_closing) /* or refused batches pile up */
         progress_flush(p);
     if ((p->first || p->refused) && !wheel_is_set(&p->timer))
         wheel_set(loop_wheel(p->worker->loop), &p->timer,

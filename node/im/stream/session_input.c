@@ -12,6 +12,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/message/delivery.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/resumption.h"
@@ -21,7 +22,6 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
-#include "node/im/message/degraded_send.h"
 
 /* Why the packet goes no further, or NULL. Classes it anew where nothing of it is kept. */
 static const char *session_input_refusal(const struct session *s, struct packet *p)
@@ -438,8 +438,8 @@ static bool session_input_is_flying(const struct session *s, uint64_t n)
 static struct pending_op *session_input_droppable(const struct session *s)
 {
     struct pending_op *work = s->works;
-    while (work &&
-           (work->is_flying || work->is_spooling || (work->note && session_input_is_flying(s, work->behind))))
+    while (work && (work->is_flying || work->is_spooling ||
+                    (work->note && session_input_is_flying(s, work->behind))))
         work = work->next;
     return work;
 }
@@ -490,7 +490,8 @@ static bool session_input_is_leave(const void *work)
 void session_input_moved(struct session *s)
 {
     if (degraded_send_is_acknowledged(s))
-        s->safe_local = inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
+        s->safe_local =
+            inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
     if (s->inbound.safe > s->safe_stored)
         progress_touch(s);
     const uint64_t safe = session_info_safe(s);

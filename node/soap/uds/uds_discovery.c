@@ -6,6 +6,8 @@
 #include "admin/peering/peer_user.h"
 #include "admin/telephony/topology.h"
 #include "base/util/cleanup.h"
+#include "cluster/cluster.h"
+#include "cluster/ha/observed_state.h"
 #include "proto/http/http_params.h"
 
 void uds_discovery_version(struct uds_call *call)
@@ -24,6 +26,13 @@ void uds_discovery_servers(struct uds_call *call)
     if (topology_read(call->view, call->arena, &topology) < 0) {
         uds_call_fail_store(call);
         return;
+    }
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(call->context->cluster);
+    for (size_t i = 0; i < topology.count; i++) {
+        const struct cluster_node *observed = observed_state_find(nodes, topology.nodes[i].id);
+        if (observed)
+            topology.nodes[i].is_down = observed->is_down;
     }
     uds_call_begin(call, "servers");
     for (int down = 0; down <= 1; down++)

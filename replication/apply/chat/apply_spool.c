@@ -38,8 +38,8 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
 
     if (!may_have_moved && !spooled->was_proposed && !spooled->may_be_resent)
         return 0;
-    const int rc = read_spool_original(a->view, c,
-                                       may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
+    const int rc = read_spool_original(
+        a->view, c, may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
     if (rc < 0)
         a->rc = rc;
     return index;

@@ -192,6 +192,28 @@ static void what_waits_for_a_message_goes_with_it(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x hint"), 1);
 }
 
+/* A stanza that is still open keeps the safe count below the refused change. If the message
+ * after it went into the log now, the next node would take the resent change for done. */
+static void the_log_is_not_ahead_of_a_refusal_that_it_lacks(void **state)
+{
+    struct test *t = *state;
+    const struct span bob = SPAN(BOB);
+    char refusal[32];
+    const uint64_t open = session_count(t->a.session);
+    set_outage(t->a.session, true);
+    session_block(t->a.session, session_count(t->a.session),
+                  &(struct session_block_change){.add = &bob, .add_count = 1}, SPAN("block"),
+                  imclient_done);
+    (void)snprintf(refusal, sizeof(refusal), "W block %d", ERR_NOT_LEADER);
+    imclient_await(&t->a, refusal);
+    set_outage(t->a.session, false);
+    imclient_say(&t->a, CAROL, "m");
+    assert_int_equal(t->a.session->inbound.flight_count, 0);
+    session_handled(t->a.session, open);
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, CAROL) == 1);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 4);
+}
+
 /* ---- Presence that waits for a message ------------------------------------------------------
  */
 
@@ -345,6 +367,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_had_the_copy_gets_no_second_one_elsewhere, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(who_missed_the_copy_gets_the_message, setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(the_log_is_not_ahead_of_a_refusal_that_it_lacks, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_copy_hides_no_older_message, setup,
                                         imcluster_teardown),

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/observed_state.h"
+
+#include <string.h>
+
+#include "cluster/ha/placement.h"
+
+bool observed_state_answers(const struct cluster_node *node)
+{
+    return node->is_self || (node->is_up && node->silent_ms <= OBSERVED_STATE_SILENT_MS);
+}
+
+static bool observed_state_lacks_quorum(const struct cluster_nodes *nodes)
+{
+    size_t voter_count = 0, up_count = 0;
+
+    for (size_t i = 0; i < nodes->count; i++) {
+        voter_count += nodes->nodes[i].is_voter;
+        up_count += nodes->nodes[i].is_voter && observed_state_answers(&nodes->nodes[i]);
+    }
+    return voter_count > 1 && up_count * 2 <= voter_count;
+}
+
+static bool observed_state_is_backup(const struct cluster_nodes *nodes,
+                                     const struct cluster_node *node)
+{
+    for (size_t i = 0; node->group[0] && i < nodes->count; i++)
+        if (strcmp(nodes->nodes[i].group, node->group) == 0 &&
+            !observed_state_answers(&nodes->nodes[i]))
+            return true;
+    return false;
+}
+
+static void observed_state_set(const struct cluster_nodes *nodes, struct cluster_node *node)
+{
+    node->is_down = !observed_state_answers(node);
+    if (node->state == FAILOVER_UNKNOWN)
+        return;
+    if (node->is_down) {
+        node->state_reason = node->state == FAILOVER_DOWN ? node->state_reason : FAILOVER_LOST;
+        node->state = FAILOVER_DOWN;
+    } else if (observed_state_is_backup(nodes, node)) {
+        node->state = FAILOVER_BACKUP;
+        node->state_reason = FAILOVER_PEER_DOWN;
+    } else if (!failover_is_serving(node->state)) { /* there is nowhere to send its users */
+        node->state = FAILOVER_NORMAL;
+        node->state_reason = FAILOVER_PEER_DOWN;
+    }
+}
+
+void observed_state_apply(struct cluster_nodes *nodes, const struct cluster_nodes *previous,
+                          uint64_t now_us)
+{
+    nodes->has_no_quorum = observed_state_lacks_quorum(nodes);
+    for (size_t i = 0; nodes->has_no_quorum && i < nodes->count; i++) {
+        struct cluster_node *node = &nodes->nodes[i];
+        const struct cluster_node *before = observed_state_find(previous, node->id);
+        node->logged_state = node->state;
+        observed_state_set(nodes, node);
+        if (node->state != node->logged_state)
+            node->state_us = before && before->state == node->state ? before->state_us : now_us;
+    }
+}
+
+const struct cluster_node *observed_state_find(const struct cluster_nodes *nodes, uint64_t id)
+{
+    for (size_t i = 0; nodes && nodes->has_no_quorum && i < nodes->count; i++)
+        if (nodes->nodes[i].id == id)
+            return &nodes->nodes[i];
+    return NULL;
+}
+
+void observed_state_place(const struct cluster_nodes *nodes, struct placement *placement)
+{
+    for (size_t i = 0; i < placement->count; i++) {
+        const struct cluster_node *node = observed_state_find(nodes, placement->nodes[i].id);
+        if (node)
+            placement->nodes[i].state = node->is_down ? FAILOVER_DOWN : node->state;
+    }
+}

@@ -1,0 +1,342 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A publisher/subscriber pair without a witness: the survivor serves alone, and its spool is
+committed once when the other node returns."""
+import json
+import os
+import pathlib
+import random
+import ssl
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import epas
+from cases import Skip, case, expect, wait_for
+from chatters import Chatters
+from clusterwork import DEGRADED, OK, UNREACHABLE, close, clusters, online, replace, says, sees
+from people import condition
+from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster
+from sip import Agent, set_password
+from sip_site import metric
+from wire import CLIENT, SM, SM_NS, show, signed_in
+
+LIMIT_S = 60
+ROOM = f"team@conference.{DOMAIN}"
+RECOVER = "presenced --recover-lost-majority"
+
+
+def pair():
+    """Both nodes are running, and form the group `pair`."""
+    if not clusters:
+        clusters.append(Cluster(2))
+        first = clusters[0].nodes[0]
+        says(first.ctl("group", "add", "pair", "n1", "n2"), OK, "no rooms or changes", "witness")
+        wait_for("failover states", lambda: all(
+            node.ctl("group", "list").stdout.count("Normal") == 2 for node in clusters[0].nodes),
+            LIMIT_S)
+    for node in clusters[0].nodes:
+        if node not in clusters[0].living():
+            node.start()
+    clusters[0].wait_well()
+    return clusters[0]
+
+
+def users(made, *roles):
+    names = [f"{role}{random.randrange(10 ** 6)}" for role in roles]
+    made.nodes[0].add_users(*names)
+    made.nodes[0].ctl("user", "link", *names[:2])
+    made.wait_well()
+    return names
+
+
+def fetch(node, port, path):
+    context = ssl.create_default_context(cafile=node.pki / "ca.pem")
+    try:
+        with urllib.request.urlopen(f"https://{node.address}:{port}{path}", context=context,
+                                    timeout=LIMIT_S) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+def lose(node, survivor):
+    """Kills the node, and waits until the survivor knows."""
+    node.kill()
+    wait_for("loss of the quorum", lambda: "no quorum" in survivor.ctl(
+        "cluster", "status", may_fail=True).stderr, LIMIT_S)
+
+
+def heal(made, survivor):
+    for node in made.nodes:
+        if node not in made.living():
+            node.start()
+    made.wait_well()
+    wait_for("empty spool", lambda: metric(survivor, "spool_messages") == 0, LIMIT_S)
+
+
+def wait_acknowledged(wire, count):
+    """Of a client that has sent this many stanzas since it enabled stream management."""
+    def handled():
+        wire.send(f"<r xmlns='{SM_NS}'/>")
+        return int(wire.until(lambda e: e.tag == SM + "a").get("h")) >= count
+    wait_for(f"acknowledgement of {count} stanzas", handled, LIMIT_S)
+
+
+def managed(node, user, resource):
+    """An available session with stream management; it has sent one stanza since."""
+    wire = signed_in(node, user, resource, has_presence=False)
+    wire.enable()
+    wire.send("<presence/>")
+    return wire
+
+
+def body_of(element):
+    return element.findtext(CLIENT + "body")
+
+
+def next_body(wire):
+    return body_of(wire.until(lambda e: body_of(e) is not None, LIMIT_S))
+
+
+def confirm(wire):
+    """Acknowledges all that it has received, and waits until the server has read that."""
+    wire.send(f"<a xmlns='{SM_NS}' h='{wire.received}'/>")
+    wire.ask("<ping xmlns='urn:xmpp:ping'/>")
+
+
+def archived(node, user):
+    wire = signed_in(node, user, "archive", has_presence=False)
+    bodies = [body_of(message) for _, message in wire.archive()]
+    wire.leave()
+    return bodies
+
+
+def error_for(wire, number):
+    answer = wire.until(lambda e: e.get("id") == number and e.get("type") == "error", LIMIT_S)
+    return condition(answer)
+
+
+def chat_without_a_quorum(survivor, alice, bob, names):
+    """Returns the messages from alice to bob."""
+    texts = [f"m{i}" for i in range(400)]  # more than a session may have unfinished
+    for text in texts:
+        alice.message(bob.jid, text)
+    alice.send(f"<message to='{bob.jid}' type='chat' id='state'>"
+               "<composing xmlns='http://jabber.org/protocol/chatstates'/></message>")
+    alice.send(f"<iq type='get' id='version' to='{bob.jid}'>"
+               "<query xmlns='jabber:iq:version'/></iq>")
+    expect([next_body(bob) for _ in texts] == texts, "messages out of order")
+    bob.until(lambda e: e.get("id") == "state")
+    bob.until(lambda e: e.get("id") == "version")
+    confirm(bob)
+
+    alice.send(f"<message to='{ROOM}' type='groupchat' id='room'><body>hello</body></message>")
+    expect(error_for(alice, "room") == "resource-constraint")
+    unknown = alice.message(f"nobody@{DOMAIN}", "to nobody")
+    expect(error_for(alice, unknown) == "service-unavailable")
+    change = alice.ask(f"<query xmlns='jabber:iq:roster'><item jid='x@{DOMAIN}'/></query>", "set")
+    expect(condition(change) == "resource-constraint", show(change))
+    alice.send(f"<presence to='{ROOM}/alice' type='unavailable'/>")
+
+    brief = signed_in(survivor, names[2], "script")
+    brief.message(f"{names[3]}@{DOMAIN}", "from a short session")
+    brief.leave()
+    return texts
+
+
+def check_status(survivor, lost):
+    status = survivor.ctl("cluster", "status", may_fail=True)
+    says(status, DEGRADED, "no quorum", RECOVER, "Running in Backup Mode")
+    nodes = json.loads(survivor.ctl("group", "list", "-o", "json").stdout)["groups"][0]["nodes"]
+    expect({n["name"]: n["state"] for n in nodes} ==
+           {lost.name: "Down", survivor.name: "Running in Backup Mode"}, nodes)
+    says(survivor.ctl("node", "events", lost.name), OK, "observed without a quorum")
+    check = survivor.ctl("check", "raft", "node", may_fail=True)
+    says(check, DEGRADED, "only in this node's spool", RECOVER)
+    for told in (status, check):
+        expect("node remove" not in told.stdout and "node token" not in told.stdout, told.stdout)
+    for command in (("remove", lost.name, "--yes"), ("failover", lost.name),
+                    ("recover", survivor.name)):
+        says(survivor.ctl("node", *command, may_fail=True), UNREACHABLE, "no quorum", RECOVER)
+    expect(fetch(survivor, ADMIN_PORT, "/readyz")[0] == 200)
+    expect(fetch(survivor, ADMIN_PORT, "/readyz/raft")[0] == 503)
+    wait_for("host-meta without the lost node", lambda: lost.address not in fetch(
+        survivor, 5443, "/.well-known/host-meta")[1], LIMIT_S)
+
+
+def serve_after_restart(survivor, names):
+    """Returns the sessions of alice, bob and dave, and the messages from alice to bob."""
+    alice, bob, dave = (managed(survivor, names[i], "again") for i in (0, 1, 3))
+    sees(alice, bob.jid)
+    delayed = dave.wait_message("from a short session", LIMIT_S)
+    expect(delayed.find("{urn:xmpp:delay}delay") is not None, show(delayed))
+    alice.message(f"{names[1]}@{DOMAIN}/b", "after the restart")
+    expect(next_body(bob) == "after the restart", "a confirmed message came again")
+    wait_acknowledged(alice, 2)
+
+    key = epas.login(survivor, names[0], PASSWORD.format(names[0]))
+    expect(epas.system_config(survivor, key) is not None)
+    with Agent(survivor, names[0]) as phone:
+        phone.register()
+        phone.message(names[1], "over SIP", status=200)
+        expect(next_body(bob) == "over SIP")
+        phone.register(expires=0)
+    (survivor.folder / "passphrase").write_text("a long passphrase\n")
+    survivor.ctl("cluster", "backup", survivor.folder / "alone.backup", "--passphrase-file",
+                 survivor.folder / "passphrase")
+    return alice, bob, dave, ["after the restart", "over SIP"]
+
+
+@case
+def survivor_serves_alone():
+    made = pair()
+    lost, survivor = made.nodes
+    names = users(made, "alice", "bob", "carol", "dave")
+    set_password(lost, names[0])
+    alice, bob = managed(survivor, names[0], "a"), managed(survivor, names[1], "b")
+    alice.send(f"<presence to='{ROOM}/alice'><x xmlns='http://jabber.org/protocol/muc'/>"
+               "</presence>")
+    sees(alice, bob.jid, f"{ROOM}/alice")
+    made.wait_well()
+    lost.kill()
+    alice.message(bob.jid, "in flight")  # before the survivor knows
+    expect(next_body(bob) == "in flight")
+    texts = ["in flight", *chat_without_a_quorum(survivor, alice, bob, names)]
+    wait_acknowledged(alice, 2 + len(texts) + 6)
+    check_status(survivor, lost)
+
+    survivor.kill()
+    survivor.spawn()
+    survivor.wait_clients()
+    alice, bob, dave, more = serve_after_restart(survivor, names)
+    heal(made, survivor)
+    for name in names[:2]:
+        expect(archived(lost, name) == texts + more, name, archived(lost, name))
+    for name in names[2:]:
+        expect(archived(lost, name) == ["from a short session"], name)
+    for wire in (bob, dave):
+        alice.message(wire.jid, "last")
+        again = set(iter(lambda w=wire: next_body(w), "last"))
+        expect(again <= {"in flight"}, "delivered twice:", again)
+    for wire in (alice, bob, dave):
+        wire.leave()
+
+
+@case
+def full_spool_and_resent_messages():
+    made = pair()
+    survivor, lost = made.nodes
+    names = users(made, "alice", "bob")
+    survivor.ctl("setting", "set", "spool.size_max", "64KiB")
+    alice, bob = online(lost, names[0], "a"), managed(survivor, names[1], "b")
+    alice.message(bob.jid, "stored", "one")
+    expect(next_body(bob) == "stored")
+    lose(lost, survivor)
+
+    # Neither resumption tells alice what has arrived, so she resends it all.
+    sent = {"one": "stored"}
+    for number, text in (("two", "spooled"), ("three", "new")):
+        former, alice = alice, type(alice)(survivor, is_direct=True)
+        former.cut()
+        alice.login(names[0])
+        expect(alice.resume(former.sm_id, 0).tag == SM + "failed")
+        alice.bind("a")
+        alice.enable()
+        sent[number] = text
+        for one, body in sent.items():
+            alice.message(bob.jid, body, one)
+        expect(next_body(bob) == text, "a resent message was delivered twice")
+
+    large = {alice.message(bob.jid, f"{i} " + "x" * 20000): i for i in range(4)}
+    expect(error_for(alice, list(large)[3]) == "resource-constraint")
+    expect(metric(survivor, "spool_refused_total") == 1)
+    confirm(bob)
+    expect(survivor.stop() == 0, "no orderly stop without a quorum")
+    survivor.spawn()
+    heal(made, survivor)
+    survivor.ctl("setting", "set", "spool.size_max", "256MiB")
+    for name in names:
+        expect([text[:7].strip("x") for text in archived(lost, name)] ==
+               ["stored", "spooled", "new", "0 ", "1 ", "2 "], name)
+
+
+@case
+def drained_and_replaced_nodes():
+    made = pair()
+    first, second = made.nodes
+    first.ctl("node", "drain", "n2")
+    wait_for("503 from the drained node",
+             lambda: "redirects clients" in fetch(second, ADMIN_PORT, "/readyz")[1], LIMIT_S)
+    expect(fetch(first, ADMIN_PORT, "/readyz")[0] == 200)
+    first.ctl("node", "fallback", "n2")
+    witness = made.add("w1", role="witness")
+    made.wait_well()
+    status, text = fetch(witness, ADMIN_PORT, "/readyz")
+    expect(status == 503 and "a witness serves no clients" in text, text)
+
+    first.kill()
+    replace(made, first)
+    says(second.ctl("check", "node", may_fail=True), DEGRADED, "presencectl group set pair n1 n2")
+    second.ctl("group", "set", "pair", "n1", "n2")
+    wait_for("a check without findings",
+             lambda: second.ctl("check", "node", may_fail=True).returncode == OK, LIMIT_S)
+    close()
+    clusters.clear()
+
+
+@case
+def recovery_as_root_keeps_the_spool():
+    """Recovery writes as the owner of data_dir, and the recovered node commits its spool."""
+    if os.geteuid() != 0:
+        raise Skip("needs root")
+    made = pair()
+    lost, survivor = made.nodes
+    names = users(made, "alice", "bob")
+    lose(lost, survivor)
+    alice = managed(survivor, names[0], "a")
+    alice.message(f"{names[1]}@{DOMAIN}", "spooled")
+    wait_acknowledged(alice, 2)
+    survivor.stop()
+    data = survivor.folder / "data"
+    survivor.folder.chmod(0o755)
+    subprocess.run(["chown", "-R", "nobody", data], check=True)
+    subprocess.run([survivor.build / "presenced", "--recover-lost-majority", survivor.config,
+                    "--confirm", DOMAIN], check=True, capture_output=True, umask=0o027)
+    expect({path.owner() for path in data.rglob("*")} == {"nobody"})
+    survivor.start()
+    wait_for("the message", lambda: archived(survivor, names[1]) == ["spooled"], LIMIT_S)
+    close()
+    clusters.clear()
+
+
+@case
+def chatting_clients_outlast_either_node():
+    """Each node is lost in turn, and the survivor is killed halfway. --long: 1,000 clients, and
+    ten minutes each."""
+    count, outage_s = (1000, 600) if cases.is_long else (20, 12)
+    made = pair()
+    with Chatters(made.nodes, count) as chatters:
+        for lost, survivor in (made.nodes, made.nodes[::-1]):
+            chatters.wait_progress()
+            lost.kill()
+            time.sleep(outage_s / 2)
+            chatters.wait_progress()
+            survivor.kill()
+            survivor.spawn()
+            time.sleep(outage_s / 2)
+            chatters.wait_progress()
+            began = time.monotonic()
+            spooled = metric(survivor, "spool_messages")
+            heal(made, survivor)
+            print(f"{spooled:.0f} spooled messages committed {time.monotonic() - began:.1f} s "
+                  f"after {lost.name} was started")
+        print(chatters.check_archives())
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))

@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Many clients that chat in pairs while nodes fail. Each uses stream management as stock clients
+do: it resumes on any node, or else logs in anew and resends what was not acknowledged."""
+import collections
+import random
+import threading
+import time
+
+from cases import expect, wait_for
+from server import DOMAIN
+from wire import CLIENT, SM, SM_NS, STREAM, Ended, Wire, signed_in
+
+LIMIT_S = 120
+PAUSE_S = 3  # between a client's messages, on average
+
+
+class Chatter(threading.Thread):
+    def __init__(self, nodes, user, partner):
+        super().__init__(daemon=True)
+        self.nodes, self.user, self.partner = nodes, user, partner
+        self.wire, self.sm_id, self.received_count = None, None, 0
+        self.unacknowledged = collections.deque()  # (stanza, text or None)
+        self.handled = 0  # the server's count
+        self.sent, self.acknowledged, self.received, self.refused = [], 0, [], []
+        self.is_silent, self.is_leaving = threading.Event(), threading.Event()
+
+    def send(self, stanza, text=None):
+        self.unacknowledged.append((stanza, text))
+        self.wire.send(f"{stanza}<r xmlns='{SM_NS}'/>")
+
+    def acknowledge(self, count):
+        while self.handled < count:
+            self.handled += 1
+            self.acknowledged += self.unacknowledged.popleft()[1] is not None
+
+    def connect(self):
+        self.wire = Wire(random.choice(self.nodes), is_direct=True, limit_s=LIMIT_S)
+        self.wire.login(self.user)
+        answer = self.wire.resume(self.sm_id, self.received_count) if self.sm_id else None
+        if answer is not None and answer.get("h"):
+            self.acknowledge(int(answer.get("h")))
+        if answer is None or answer.tag == SM + "failed":
+            self.wire.bind()
+            self.wire.enable()
+            self.sm_id, self.handled, self.received_count = self.wire.sm_id, 0, 0
+            self.unacknowledged = collections.deque(
+                [("<presence/>", None), *(one for one in self.unacknowledged if one[1])])
+        self.wire.send("".join(stanza for stanza, _ in self.unacknowledged) +
+                       f"<r xmlns='{SM_NS}'/>")
+
+    def listen(self, limit_s):
+        try:
+            kind, element = self.wire.event(limit_s)
+        except TimeoutError:
+            if self.unacknowledged:
+                self.wire.send(f"<r xmlns='{SM_NS}'/>")
+            return
+        if kind != "element" or element.tag == STREAM + "error":
+            raise Ended()
+        self.received_count = self.wire.received
+        self.wire.answer(element)
+        if element.tag == SM + "a":
+            self.acknowledge(int(element.get("h")))
+        elif element.tag == CLIENT + "message" and element.get("type") == "error":
+            self.refused.append(element.get("id"))
+        elif element.findtext(CLIENT + "body"):
+            self.received.append(element.findtext(CLIENT + "body"))
+
+    def chat(self):
+        due = time.monotonic() + random.uniform(0, PAUSE_S)
+        while not self.is_leaving.is_set():
+            if time.monotonic() >= due:
+                due = time.monotonic() + random.uniform(0, 2 * PAUSE_S)
+                if not self.is_silent.is_set():
+                    text = f"{self.user}-{len(self.sent)}"
+                    self.sent.append(text)
+                    self.send(f"<message to='{self.partner}@{DOMAIN}' type='chat' id='{text}'>"
+                              f"<body>{text}</body></message>", text)
+            self.listen(max(0.01, due - time.monotonic()))
+
+    def run(self):
+        while not self.is_leaving.is_set():
+            try:
+                self.connect()
+                self.chat()
+            except (Ended, OSError, AssertionError):
+                time.sleep(random.uniform(0.1, 1))
+            if self.wire:
+                self.wire.cut()
+
+
+class Chatters:
+    def __init__(self, nodes, count):
+        names = [f"chatter{i}" for i in range(count)]
+        nodes[0].add_users(*names)
+        self.nodes = nodes
+        self.all = [Chatter(nodes, name, names[i ^ 1]) for i, name in enumerate(names)]
+
+    def __enter__(self):
+        for one in self.all:
+            one.start()
+        return self
+
+    def __exit__(self, *_):
+        for one in self.all:
+            one.is_leaving.set()
+        for one in self.all:
+            one.join(LIMIT_S)
+
+    def wait_progress(self):
+        """Until every client has had a new message acknowledged, and has received one."""
+        before = [(len(one.sent), len(one.received)) for one in self.all]
+        wait_for("progress of every client", lambda: all(
+            one.acknowledged > sent and len(one.received) > received
+            for one, (sent, received) in zip(self.all, before, strict=True)), LIMIT_S)
+
+    def check_archives(self):
+        """Every message has arrived, and is in both users' archives once. Returns a summary."""
+        for one in self.all:
+            one.is_silent.set()
+        wait_for("delivery of every message", lambda: all(
+            one.acknowledged == len(one.sent) and set(self.all[i ^ 1].received) >= set(one.sent)
+            for i, one in enumerate(self.all)), LIMIT_S)
+        for i, one in enumerate(self.all):
+            expect(not one.refused, one.user, "was refused", one.refused)
+            wire = signed_in(self.nodes[i % len(self.nodes)], one.user, has_presence=False)
+            found = collections.Counter(m.findtext(CLIENT + "body") for _, m in wire.archive())
+            wire.leave()
+            wanted = collections.Counter(one.sent + self.all[i ^ 1].sent)
+            expect(found == wanted, one.user, "lacks", wanted - found, "has twice", found - wanted)
+        total = sum(len(one.sent) for one in self.all)
+        twice = sum(len(one.received) for one in self.all) - total
+        return f"{total} messages, each in both archives once; {twice} were delivered twice"

@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Spooled messages are stored once and in order, whatever became of their session. */
+#include "tests/support/unit.h"
+
+#include "replication/apply/chat/apply_spool.h"
+#include "replication/read/read_spool.h"
+#include "tests/support/store.h"
+
+enum {
+    DONE = STORE__RESULT__OUTCOME__DONE,
+    DUPLICATE = STORE__RESULT__OUTCOME__DUPLICATE,
+    GAP = STORE__RESULT__OUTCOME__GAP,
+    REFUSED = STORE__RESULT__OUTCOME__REFUSED,
+};
+
+static int setup(void **state)
+{
+    static struct store s;
+    store_populate(&s);
+    assert_int_equal(store_upgrade(&s).outcome, DONE);
+    *state = &s;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    store_close(*state);
+    return 0;
+}
+
+/* From alice, with the origin id "id". Zero fields get their defaults. */
+static Store__Result put_spooled(struct store *s, char session, const char *to,
+                                 Store__Spooled fields)
+{
+    Store__Spooled initial = STORE__SPOOLED__INIT;
+    Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
+    fields.base = initial.base;
+    fields.node_id = 1;
+    fields.n = fields.n ? fields.n : 1;
+    fields.accepted_us = 1;
+    fields.session_id = store_bytes(store_id(s, session));
+    c.from = store_text(s, STORE_ALICE "/a");
+    c.to = store_text(s, to);
+    c.class_ = STORE__MESSAGE_CLASS__KEEP;
+    c.body = store_bytes("<body>hello</body>");
+    c.origin_id = store_text(s, "id");
+    c.spooled = &fields;
+    return store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &c));
+}
+
+static Store__Result put_normally(struct store *s, uint64_t epoch)
+{
+    return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
+                                                   .to = STORE_BOB,
+                                                   .session = 'a',
+                                                   .epoch = epoch,
+                                                   .n = 1,
+                                                   .origin_id = "id"});
+}
+
+static void each_sequence_number_is_stored_once_and_in_order(void **state)
+{
+    struct store *s = *state;
+    const Store__Spooled first = {.sequence = 10},
+                         second = {.sequence = 12, .previous = 10, .n = 2};
+    uint64_t committed = 0;
+    Store__MessageRow *row = NULL;
+
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, second).outcome, GAP);
+    const Store__Result stored = put_spooled(s, 'x', STORE_BOB, first);
+    assert_int_equal(stored.outcome, DONE);
+    assert_string_equal(store_feed(s, stored.index - 1), "message:bob sent:alice");
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, first).outcome, DUPLICATE);
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, second).outcome, DONE);
+    assert_int_equal(read_spool_committed(store_view(s), 1, &committed), 0);
+    assert_int_equal(committed, 12);
+    assert_int_equal(read_message(store_view(s), stored.index, &row), 1);
+    assert_int_equal(row->stamp_us, 1);
+    store__message_row__free_unpacked(row, NULL);
+}
+
+static void a_delivered_message_is_only_archived(void **state)
+{
+    struct store *s = *state;
+    const Store__Result stored =
+        put_spooled(s, 'x', STORE_BOB, (Store__Spooled){.sequence = 1, .is_delivered = true});
+    Store__MessageRow *row = NULL;
+
+    assert_int_equal(stored.outcome, DONE);
+    assert_string_equal(store_inbox(s, STORE_BOB), "");
+    assert_string_equal(store_feed(s, stored.index - 1), "");
+    assert_int_equal(read_message(store_view(s), stored.index, &row), 1);
+    store__message_row__free_unpacked(row, NULL);
+}
+
+static void a_proposal_that_was_committed_is_not_stored_again(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(put_normally(s, 1).outcome, DONE);
+    (void)store_end(s, 'a', 1, 0, false);
+
+    Store__Spooled again = {.sequence = 1, .was_proposed = true, .is_delivered = true};
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, again).outcome, DUPLICATE);
+    assert_string_equal(store_inbox(s, STORE_BOB), "");
+    again.sequence = again.n = 2;
+    assert_int_equal(put_spooled(s, 'a', STORE_BOB, again).outcome, DONE);
+}
+
+/* Some clients number their messages from 1 in every session. */
+static void the_same_id_is_a_duplicate_only_after_a_failed_resumption(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    const uint64_t index = put_normally(s, 1).index;
+
+    Store__Spooled resent = {.sequence = 1, .may_be_resent = true, .applied_index = index};
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, resent).outcome, DUPLICATE);
+    resent.sequence = 2;
+    resent.may_be_resent = false;
+    assert_int_equal(put_spooled(s, 'x', STORE_BOB, resent).outcome, DONE);
+}
+
+static void a_client_resends_on_another_node_before_the_spool_is_committed(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+    assert_int_equal(put_normally(s, 2).outcome, DONE);
+    assert_int_equal(
+        put_spooled(s, 'a', STORE_BOB, (Store__Spooled){.sequence = 1, .session_epoch = 1})
+            .outcome,
+        DUPLICATE);
+}
+
+static void a_client_resends_on_another_node_after_the_spool_is_committed(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(
+        put_spooled(s, 'a', STORE_BOB, (Store__Spooled){.sequence = 1, .session_epoch = 1})
+            .outcome,
+        DONE);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+    assert_int_equal(put_normally(s, 2).outcome, DUPLICATE);
+}
+
+static void a_refusal_is_returned_to_the_sender(void **state)
+{
+    struct store *s = *state;
+    (void)store_remove(s, STORE_BOB);
+    const Store__Result refused =
+        put_spooled(s, 'x', STORE_BOB, (Store__Spooled){.sequence = 1});
+
+    assert_int_equal(refused.outcome, REFUSED);
+    assert_int_equal(strtoull(store_inbox(s, STORE_ALICE), NULL, 10), refused.index);
+    assert_int_equal(
+        put_spooled(s, 'x', STORE_ALICE, (Store__Spooled){.sequence = 2, .previous = 1})
+            .outcome,
+        DONE);
+}
+
+static Store__Result remove_contact(struct store *s, uint64_t epoch)
+{
+    Store__Origin origin = STORE__ORIGIN__INIT;
+    Store__RosterRemove c = STORE__ROSTER_REMOVE__INIT;
+    origin.session_id = store_bytes(store_id(s, 'a'));
+    origin.epoch = epoch;
+    origin.n = 2; /* the safe count is still below it */
+    c.origin = &origin;
+    c.user = store_text(s, STORE_ALICE);
+    c.contact = store_text(s, "nobody@example.org");
+    return store_apply(s, STORE_COMMAND(ROSTER_REMOVE, roster_remove, &c));
+}
+
+static void a_refused_change_is_refused_again_when_it_is_resent(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(remove_contact(s, 1).outcome, STORE__RESULT__OUTCOME__NOT_FOUND);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+    const Store__Result again = remove_contact(s, 2);
+    assert_int_equal(again.outcome, STORE__RESULT__OUTCOME__NOT_FOUND);
+    assert_true(again.is_repeated);
+}
+
+int main(void)
+{
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        CASE(each_sequence_number_is_stored_once_and_in_order),
+        CASE(a_delivered_message_is_only_archived),
+        CASE(a_proposal_that_was_committed_is_not_stored_again),
+        CASE(the_same_id_is_a_duplicate_only_after_a_failed_resumption),
+        CASE(a_client_resends_on_another_node_before_the_spool_is_committed),
+        CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
+        CASE(a_refusal_is_returned_to_the_sender),
+        CASE(a_refused_change_is_refused_again_when_it_is_resent),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
