@@ -93,6 +93,7 @@ static void import_table(struct cli_import_report *r, const char *file)
     s->command = *r->command;
     s->command.args[0] = r->file = file;
     r->exit_code = cli_table_file_open(&s->command, &layout, &table);
+    const size_t before = r->created + r->existing + r->refused;
     for (int rc; r->exit_code == CLI_EXIT_OK && (rc = table_reader_next(&table)) != 0;) {
         if (rc < 0)
             cli_import_report_refuse(r, table.line, "", "INVALID_ARGUMENT", table.error.data);
@@ -102,6 +103,8 @@ static void import_table(struct cli_import_report *r, const char *file)
             import_send(s);
     }
     import_send(s);
+    if (r->exit_code == CLI_EXIT_OK && before == r->created + r->existing + r->refused)
+        cli_output_error(NULL, "%s: warning: the file has no users", file);
     if (isatty(STDERR_FILENO))
         (void)fputc('\n', stderr);
     arena_wipe(&s->arena);

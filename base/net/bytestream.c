@@ -180,11 +180,10 @@ static void stream_take_output(struct bytestream *b)
 static void stream_renew_ticket(struct bytestream *b)
 {
     const uint64_t now_ms = loop_now_ms(b->loop);
-    if (b->ticket_ms != 0 && now_ms - b->ticket_ms < TLSCTX_TICKET_RENEW_MS)
-        return;
-    if (b->ticket_ms != 0)
+    const bool is_due = b->ticket_ms && now_ms - b->ticket_ms >= TLSCTX_TICKET_RENEW_MS;
+    if (is_due)
         tlsctx_renew_ticket(b->ssl);
-    b->ticket_ms = now_ms;
+    b->ticket_ms = is_due || !b->ticket_ms ? now_ms : b->ticket_ms;
 }
 
 static void stream_send_pending(struct bytestream *b)

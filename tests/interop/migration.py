@@ -52,7 +52,8 @@ def populate(source):
           "<TEL><WORK/><NUMBER>+1 555 0100</NUMBER></TEL></vCard>")
     store(ann, "<query xmlns='jabber:iq:private'><notes xmlns='urn:notes'>a &lt; b</notes></query>")
     rooms = "".join(f"<conference jid='room{n}@rooms.example' autojoin='true' name='Room {n}'>"
-                    f"<nick>ann</nick><password>secret{n}</password></conference>" for n in range(3))
+                    f"<nick>ann</nick><password>secret{n}</password></conference>"
+                    for n in range(3))
     store(ann, "<query xmlns='jabber:iq:private'>"
           f"<storage xmlns='storage:bookmarks'>{rooms}</storage></query>")
     return ann, ben, cat

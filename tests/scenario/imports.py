@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import grpc
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import cases
 import client_view as view
@@ -107,11 +109,12 @@ def old_and_new_formats_are_converted():
 
 @case
 def ejabberd_credentials():
-    twice = re.sub(r"(salt>|key>)([^<]+)", lambda m: m[1] + base64.b64encode(m[2].encode()).decode(),
-                   scram("pw"))
+    twice = re.sub(r"(salt>|key>)([^<]+)",
+                   lambda m: m[1] + base64.b64encode(m[2].encode()).decode(), scram("pw"))
     parts = dict(re.findall(r"<([a-z-]+)>([^<]+)", twice))
     packed = ",".join(parts[key] for key in ("stored-key", "server-key", "salt", "iter-count"))
-    run(document(f"<user name='twice'>{twice}</user><user name='packed' password='scram:{packed}'/>"))
+    run(document(f"<user name='twice'>{twice}</user>"
+                 f"<user name='packed' password='scram:{packed}'/>"))
     for name in ("twice", "packed"):
         expect(can_sign_in(server(), name, "pw"), name)
 
@@ -251,7 +254,13 @@ def state_and_long_lists_survive_an_export():
     purge = server().ctl("archive", "purge", "held2", "--yes", may_fail=True)
     expect(purge.returncode == 1, "the hold is gone", purge)
     stored_mechanisms("held2")
-    expect((server().folder / "one.xml").read_text() == text.replace("'held'", "'held2'"), "differs")
+    again = (server().folder / "one.xml").read_text()
+    expect(again == text.replace("'held'", "'held2'"), "the second export differs")
+    with grpc.insecure_channel(f"unix:{server().folder}/run/admin.sock",
+                               [("grpc.default_authority", "localhost")]) as channel:
+        export = channel.unary_unary("/presenced.admin.v1.UserService/Export")
+        page = export(b"\x0a\x04held", timeout=30)  # field 1: the user
+    expect(b"c0@away" in page and len(page) < 300_000 < len(text) / 3, len(page), len(text))
 
 
 @case
@@ -280,11 +289,12 @@ def tables():
             ("user;password\nt5;Pw,1\n", ["t5"], 0, ""),
             ("user\tpassword\r\n사용자\tPw,1\r\n".encode("utf-16"), ["사용자"], 0, ""),
             ('user,password,\nt6,"Pw,1",\n,,\n', ["t6"], 0, ""),
-            ('FIRST NAME,USER ID,PASSWORD\nT,t7,"Pw,1"\n', ["t7"], 0, "ignored columns: FIRST NAME"),
+            ('FIRST NAME,USER ID,PASSWORD\nT,t7,"Pw,1"\n', ["t7"], 0, "columns: FIRST NAME"),
             ("user;password\nCORP\\t8;Pw,1\no'x;Pw,1\n", ["t8"], 1, "XEP-0106"),
+            ("user,password\n", [], 0, "has no users"),
             ("user,password\nrtl,שלום1\n", [], 1, "right-to-left")):
         said = run(content, name="users.csv", status=status)
-        expect(words in said and (f"{len(names)} users created" in said or not names), content, said)
+        expect(words in said and (f"{len(names)} users created" in said or not names), said)
         for name in names:
             expect(can_sign_in(server(), name, "Pw,1"), name)
     said = run("t1,other\nt9,pw\n", "--merge", name="users.csv")

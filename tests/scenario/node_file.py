@@ -32,7 +32,8 @@ def check_config_names_what_cannot_start():
     with contextlib.closing(Server()) as node, socket.create_server((node.address, 0)) as taken:
         good, pki, port = node.config.read_text(), node.pki, taken.getsockname()[1]
         openssl("genpkey", "-algorithm", "ed25519", "-out", pki / "other.key")
-        openssl("pkey", "-in", pki / "n1.key", "-aes256", "-passout", "pass:x", "-out", pki / "enc.key")
+        openssl("pkey", "-in", pki / "n1.key", "-aes256", "-passout", "pass:x",
+                "-out", pki / "enc.key")
         openssl("pkcs12", "-export", "-in", pki / "n1.pem", "-inkey", pki / "n1.key", "-passout",
                 "pass:x", "-out", pki / "n1.pfx")
         openssl("x509", "-in", pki / "n1.pem", "-outform", "DER", "-out", pki / "n1.der")
@@ -75,7 +76,8 @@ def chains_in_any_order_and_a_missing_intermediate():
         expect(check(node, node.config.read_text())[0] == 0, "its own ports are refused")
         node.add_users("ann")
         signed_in(node, "ann", "שלום 2").leave()
-        node.ctl("check", "certs")
+        said = node.ctl("check", "certs", may_fail=True).stdout
+        expect("0 failed" in said and "intermediate" not in said, said)
         (pki / "n1.pem").write_text((issuer / "n1.pem").read_text())
         said = node.ctl("check", "certs", may_fail=True).stdout
         expect("an intermediate may be missing" in said, said)
@@ -105,7 +107,8 @@ def host_name_and_dual_stack():
             def answers(address=address):
                 with contextlib.suppress(ConnectionError), \
                         socket.create_connection((address, port), 10) as client:
-                    client.sendall(f"<stream:stream to='{DOMAIN}' version='1.0' xmlns='jabber:client' "
+                    client.sendall(f"<stream:stream to='{DOMAIN}' version='1.0' "
+                                   "xmlns='jabber:client' "
                                    "xmlns:stream='http://etherx.jabber.org/streams'>".encode())
                     return b"stream" in client.recv(1000)
                 return False
@@ -149,8 +152,8 @@ def a_stalled_log_reader_does_not_stop_the_node():
         os.close(filler)
         node.spawn()
         node.log = log
-        wait_for("admin socket", lambda: node.ctl("cluster", "status", may_fail=True).returncode != 3,
-                 60)
+        wait_for("admin socket",
+                 lambda: node.ctl("cluster", "status", may_fail=True).returncode != 3, 60)
         node.ctl("cluster", "init", "--domain", DOMAIN)
         node.wait_clients()
         node.add_users("ann")

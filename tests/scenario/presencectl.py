@@ -347,7 +347,7 @@ def import_names_each_refused_line():
 def import_odd_files():
     file = server().folder / "odd.csv"
     ctl(USAGE, "user", "import", server().folder / "missing.csv", says="No such file")
-    ctl(USAGE, "user", "import", server().folder, says="directory")
+    ctl(REFUSED, "user", "import", server().folder / "run", says="has no .csv or .xml files")
     file.write_text("")
     ctl(OK, "user", "import", file, says="0 users created, 0 refused")
     file.write_text("user,password\n")

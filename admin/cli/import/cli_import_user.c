@@ -6,7 +6,6 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/core/xmpp_ns.h"
 
 enum { IMPORT_USER_BATCH = 256 * 1024 }; /* bytes */
 
@@ -24,7 +23,7 @@ static bool import_user_add_scram(struct cli_import_user *u, struct span text)
         mechanism = text.ptr[3] == '2' ? "SCRAM-SHA-256" : "SCRAM-SHA-512";
         text = span_from(text, strlen("sha256,"));
     }
-    struct xml_node *n = xml_node_new(&arena, "scram-credentials", XMPP_NS_PORTABLE_SCRAM);
+    struct xml_node *n = xml_node_new(&arena, "scram-credentials", CLI_IMPORT_USER_NS "#scram");
     xml_node_set(&arena, n, "mechanism", span_text(mechanism));
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (text.size == 0)
@@ -32,7 +31,7 @@ static bool import_user_add_scram(struct cli_import_user *u, struct span text)
         (void)xml_node_add_leaf(&arena, n, names[i], span_first(text, span_index(text, ',')));
         text = span_from(text, span_index(text, ',') + 1);
     }
-    xml_writer_node(&u->head, n, SPAN(XMPP_NS_PORTABLE));
+    xml_writer_node(&u->head, n, SPAN(CLI_IMPORT_USER_NS));
     return true;
 }
 

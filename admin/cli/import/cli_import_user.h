@@ -10,6 +10,8 @@
 #include "admin/cli/import/cli_import_report.h"
 #include "proto/xml/xml_node.h"
 
+#define CLI_IMPORT_USER_NS "urn:xmpp:pie:0"
+
 enum { CLI_IMPORT_USER_ELEMENT_MAX = 1000 * 1000 }; /* bytes; a node takes calls of 1 MiB */
 
 struct cli_import_user {

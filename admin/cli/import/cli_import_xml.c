@@ -9,9 +9,9 @@
 #include "base/util/hashmap.h"
 #include "proto/xml/xml_splitter.h"
 #include "proto/xml/xml_writer.h"
-#include "proto/xmpp/core/xmpp_ns.h"
 
 #define PIE_XINCLUDE "http://www.w3.org/2001/XInclude"
+#define PIE_PUBSUB   "http://jabber.org/protocol/pubsub"
 
 enum {
     PIE_FILES_MAX = 3,  /* nested: server, host, user */
@@ -24,10 +24,14 @@ static const struct pie_list {
     size_t level;
     const char *name, *ns;
 } pie_lists[] = {
-    {0, "query", XMPP_NS_ROSTER},         {0, "query", XMPP_NS_PRIVATE},
-    {0, "blocklist", XMPP_NS_BLOCKING},   {0, "offline-messages", NULL},
-    {0, "archive", XMPP_NS_PORTABLE_MAM}, {0, "pubsub", XMPP_NS_PUBSUB_OWNER},
-    {0, "pubsub", XMPP_NS_PUBSUB},        {1, "items", XMPP_NS_PUBSUB},
+    {0, "query", "jabber:iq:roster"},
+    {0, "query", "jabber:iq:private"},
+    {0, "blocklist", "urn:xmpp:blocking"},
+    {0, "offline-messages", NULL},
+    {0, "archive", CLI_IMPORT_USER_NS "#mam"},
+    {0, "pubsub", PIE_PUBSUB "#owner"},
+    {0, "pubsub", PIE_PUBSUB},
+    {1, "items", PIE_PUBSUB},
 };
 
 struct pie_run {
@@ -154,10 +158,10 @@ static void pie_add(struct pie_file *f, const struct xml_node *n, bool is_cut)
     CLEANUP(strbuf_wipe) struct strbuf xml = {0};
     for (size_t i = 0; i < f->level; i++)
         strbuf_add(&xml, strbuf_span(&f->open[i]));
-    xml_writer_node(&xml, n, f->level > 0 ? strbuf_span(&f->ns) : SPAN(XMPP_NS_PORTABLE));
+    xml_writer_node(&xml, n, f->level > 0 ? strbuf_span(&f->ns) : SPAN(CLI_IMPORT_USER_NS));
     for (size_t i = f->level; i > 0; i--)
         strbuf_add(&xml, strbuf_span(&f->close[i - 1]));
-    const bool is_early = f->level > 0 ? xml_node_is(n, "configure", XMPP_NS_PUBSUB_OWNER)
+    const bool is_early = f->level > 0 ? xml_node_is(n, "configure", PIE_PUBSUB "#owner")
                                        : xml_node_is(n, "scram-credentials", NULL) ||
                                              xml_node_is(n, "account", NULL);
     if (is_cut || xml.size > CLI_IMPORT_USER_ELEMENT_MAX)

@@ -15,7 +15,7 @@ static struct span account_decode(const struct xep0227_import *in, struct span t
 {
     CLEANUP(strbuf_wipe) struct strbuf compact = {0}, bytes = {0};
     for (size_t i = 0; i < text.size; i++)
-        if (!memchr(" \t\r\n", text.ptr[i], 4))
+        if (!strchr(" \t\r\n", text.ptr[i]))
             strbuf_add_byte(&compact, text.ptr[i]);
     if (base64_decode(&bytes, strbuf_span(&compact)) < 0)
         return SPAN("");

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ticketkeys.h over a real store: two nodes have the same keys, and both change them. */
+#include <openssl/hmac.h>
+
 #include "base/net/tlsctx.h"
 #include "node/ticketkeys.h"
+#include "replication/read/read.h"
 #include "tests/support/imworld.h"
 
 struct keynode {
@@ -47,6 +50,19 @@ static void keynode_open(struct keynode *node, int loop)
     *node = (struct keynode){.job = ticketkeys_open(&config)};
 }
 
+/* Older versions compute the blocks of RFC 5869, 2.3 themselves, and must get the same keys. */
+static void assert_is_hkdf_of_the_secret(const struct tlsctx_ticket_key *key)
+{
+    static const char text[] = "TLS session tickets\1";
+    Store__TicketKeyRow *row = NULL;
+    uint8_t block[32];
+    assert_int_equal(read_ticket_key(replica_view(world.replica), &row), 1);
+    HMAC(EVP_sha256(), row->secret.data, (int)row->secret.len, (const uint8_t *)text,
+         sizeof(text) - 1, block, NULL);
+    store__ticket_key_row__free_unpacked(row, NULL);
+    assert_memory_equal(key->bytes, block, sizeof(block));
+}
+
 static void all_nodes_change_to_the_same(void **state)
 {
     struct keynode a, b;
@@ -58,6 +74,7 @@ static void all_nodes_change_to_the_same(void **state)
     IMWORLD_UNTIL(&world, a.change_count == 1 && b.change_count == 1);
     assert_memory_equal(&a.current, &b.current, sizeof(a.current));
     assert_false(a.has_previous);
+    assert_is_hkdf_of_the_secret(&a.current);
     assert_memory_not_equal(a.current.bytes, a.current.bytes + 32, 32);
     const struct tlsctx_ticket_key first = a.current;
 
