@@ -250,7 +250,8 @@ def by_a_client_library():
         await client.enter()
         items = await client["xep_0133"].get_commands()
         nodes = {item[1] for item in items["disco_items"]["items"]}
-        expect({f"{ADMIN}#{w}" for w in ("add-user", "announce", "shutdown")} <= nodes, nodes)
+        expect({f"{ADMIN}#{w}" for w in ("add-user", "announce")} <= nodes, nodes)
+        expect(f"{ADMIN}#shutdown" not in nodes, "a command that is always refused is listed")
         over = asyncio.get_running_loop().create_future()
 
         def asked(iq, session):

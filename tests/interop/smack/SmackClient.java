@@ -137,8 +137,11 @@ public class SmackClient {
         check(manager.getBlockList().contains(jid(bob)), "bob is blocked");
         Request ping = () -> bob.sendIqRequestAndWaitForResponse(new Ping(alice.getUser()));
         refused(Condition.service_unavailable, ping);
+        manager.addAllJidsUnblockedListener(() -> events.add("unblocked"));
+        manager.addJidsUnblockedListener(jids -> events.add("unblocked"));
         manager.unblockAll();
-        check(manager.getBlockList().isEmpty(), "nobody is blocked");
+        await("unblocked");
+        ping.run();
     }
 
     static void room() throws Exception {
