@@ -65,7 +65,10 @@ def s8_of_another():
             "</publish></pubsub>", "set")
     for kind, payload in OWNED:
         told = [condition(eve.ask(payload, kind, to)) for to in (BOB, f"nobody@{DOMAIN}")]
-        expect(told[0] == told[1] == "service-unavailable", payload[:60], "gave", told)
+        is_roster_set = kind == "set" and "jabber:iq:roster" in payload  # RFC 6121, 2.1.5
+        wanted = ("forbidden" if is_roster_set else "iq result" if "disco#items" in payload
+                  else "service-unavailable")
+        expect(told[0] == told[1] == wanted, payload[:60], "gave", told)
     answer = bob.ask(f"<pubsub xmlns='{PUBSUB}'><items node='secret'/></pubsub>")
     expect([i.get("id") for i in answer.iter("{%s}item" % PUBSUB)] == ["1"], show(answer))
     bob.leave()
