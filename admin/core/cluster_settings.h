@@ -54,6 +54,15 @@ enum cluster_settings_digest {
 };
 
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
+struct cluster_settings_federation {
+    bool is_enabled, accepts_dialback;
+    char allow[2048], deny[2048]; /* domains, separated by blanks */
+    char ca_file[256];
+    uint64_t expiry_ms;
+    uint64_t rate; /* bytes per second and incoming stream */
+    uint32_t queue_max;
+};
+
 struct cluster_settings {
     uint64_t resume_window_ms;           /* xmpp.resume_window */
     uint64_t stanza_max;                 /* xmpp.stanza_max, bytes */
@@ -119,6 +128,7 @@ struct cluster_settings {
     bool uds_requires_authentication;
     uint64_t peering_outage_ms, peering_expiry_ms;
     uint32_t peering_queue_max;
+    struct cluster_settings_federation federation;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
     uint64_t sip_expires_min_ms, sip_expires_max_ms;

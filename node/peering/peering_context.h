@@ -9,6 +9,7 @@
 
 #include "base/util/strbuf.h"
 #include "node/im/remote/remote_command.h"
+#include "replication/apply/chat/apply_room.h"
 
 struct im;
 struct loop;
@@ -51,6 +52,10 @@ void peering_context_release(struct peering_context *c);
 /* done is called exactly once, later. */
 void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
                              remote_command_fn done, void *arg);
+
+/* Fills in the settings under which an inbound item is applied. They borrow `secret`. */
+void peering_context_limits(const struct im_worker *w, const Peering__Item *item,
+                            uint8_t secret[APPLY_ROOM_SECRET_SIZE], Store__PeerLimits *ret_limits);
 
 /* Signs this node a certificate with the cluster's peering CA if it has none or it is due for
  * renewal. Returns whether there is a new one. */

@@ -2,7 +2,6 @@
 #include "node/peering/peering_inbound.h"
 
 #include "admin/peering/peer_info.h"
-#include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
@@ -148,27 +147,11 @@ static void inbound_answered(int rc, const Store__Result *result, void *arg)
 
 static void inbound_propose(struct peering_inbound *s, struct inbound_work *work)
 {
-    const struct im_settings *settings = im_worker_settings(s->context->worker);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
 
-    limits.inbox_max = settings->inbox_max;
-    limits.is_online_only = !settings->has_offline;
-    limits.is_unarchived = !settings->has_archive;
-    limits.is_messages_off = !settings->has_messages;
-    limits.roster_max = settings->roster_max;
-    limits.is_approved = settings->has_auto_accept;
-    if (work->item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST) {
-        entropy_fill(secret, sizeof(secret));
-        limits.secret = (ProtobufCBinaryData){sizeof(secret), secret};
-        limits.is_rooms_off = !settings->has_rooms;
-        limits.may_create = settings->may_create_rooms;
-        limits.rooms_max = settings->rooms_max;
-        limits.occupants_max = settings->occupants_max;
-        limits.entered_max = settings->rooms_entered_max;
-        limits.made_max = settings->rooms_made_max;
-    }
+    peering_context_limits(s->context->worker, work->item, secret, &limits);
     change.step = STORE__PEER_CHANGE__STEP__RECEIVE;
     change.peer_id = s->peer;
     change.previous = s->proposed;

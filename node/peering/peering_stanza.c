@@ -14,22 +14,7 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_room.h"
-
-static struct packet *remote_packet_of(const Peering__Stanza *stanza)
-{
-    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
-
-    row.from = stanza->from;
-    row.to = stanza->to;
-    row.kind = stanza->kind;
-    row.body = stanza->body;
-    row.id = stanza->id;
-    row.lang = stanza->lang;
-    row.origin_id = stanza->origin_id;
-    row.is_private = stanza->is_private;
-    row.room = stanza->occupant;
-    return packet_of_row(&row, 0);
-}
+#include "node/im/remote/remote_peer.h"
 
 /* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
 static bool remote_holds_nick(const struct im *im, const struct packet *p)
@@ -100,7 +85,7 @@ void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_
         return;
     }
     const bool is_bounce = item->body_case == PEERING__ITEM__BODY_BOUNCE;
-    struct packet *p = remote_packet_of(is_bounce ? item->bounce->stanza : item->stanza);
+    struct packet *p = remote_peer_packet_of(is_bounce ? item->bounce->stanza : item->stanza, 0);
     if (!is_bounce)
         remote_take_stanza(w, item->stanza, p, after_index);
     else if (im_is_local(w->im, p->from))

@@ -411,7 +411,9 @@ Store__PeerListRow *apply_peers(struct apply *a)
 
 uint64_t apply_peer_of(struct apply *a, struct span address)
 {
-    return apply_peers(a)->n_ids > 0 ? routing_peer(a->view, apply_default_domain(a), address)
+    const Store__PeerListRow *peers = apply_peers(a);
+
+    return peers->n_ids > 0 || peers->has_federation ? routing_peer(a->view, apply_default_domain(a), address)
                                      : 0;
 }
 

@@ -4,7 +4,8 @@
  * All rows are in the column family `mentions`, under the empty name and the tag 'P':
  *
  *   'i'                          PeeringRow
- *   'l'                          PeerListRow; absent without peers
+ *   'f'                          FederationRow
+ *   'l'                          PeerListRow; may be absent
  *   'p' peer:u64                 PeerRow
  *   'q' peer:u64                 PeerQueueRow
  *   'o' peer:u64 position:u64    PeerOutboxRow
@@ -30,6 +31,7 @@ struct statedb_view;
 
 enum read_peer_tag {
     READ_PEER_IDENTITY = 'i',
+    READ_PEER_FEDERATION = 'f',
     READ_PEER_LIST = 'l',
     READ_PEER_ROW = 'p',
     READ_PEER_QUEUE = 'q',
@@ -52,6 +54,7 @@ void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEn
 
 /* NULL: there is none. */
 Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena);
+Store__FederationRow *read_peer_federation(const struct statedb_view *view, struct arena *arena);
 Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena);
 Store__PeerQueueRow *read_peer_queue(const struct statedb_view *view, uint64_t peer,
                                      struct arena *arena);

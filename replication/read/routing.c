@@ -39,6 +39,15 @@ int routing_of(const struct statedb_view *view, struct span own, struct span add
     return rc == 1 ? ROUTING_COMPONENT : ROUTING_ELSEWHERE;
 }
 
+bool routing_is_service(struct span own, struct span domain)
+{
+    const size_t dot = span_index(domain, '.');
+    const struct span label = span_first(domain, dot);
+
+    return dot < domain.size && span_equal(span_from(domain, dot + 1), own) &&
+           (span_is(label, "conference") || span_is(label, "upload") || span_is(label, "pubsub"));
+}
+
 uint64_t routing_peer(const struct statedb_view *view, struct span own, struct span address)
 {
     const struct span bare = span_first(address, span_index(address, '/'));
@@ -47,5 +56,9 @@ uint64_t routing_peer(const struct statedb_view *view, struct span own, struct s
 
     if (home || routing_serves(view, own, domain) != 0)
         return home;
-    return read_peer_home(view, domain);
+    const uint64_t peer = read_peer_home(view, domain);
+    if (peer || domain.size == 0 || routing_is_service(own, domain))
+        return peer;
+    const uint64_t any = read_peer_home(view, SPAN(ROUTING_ANY_DOMAIN));
+    return any && routing_of(view, own, domain) == ROUTING_ELSEWHERE ? any : 0;
 }

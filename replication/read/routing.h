@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Classifies a JID as local, homed at a peer cluster, served by a component (XEP-0114), or
- * remote, which is unreachable without server-to-server federation. Used by the state machine
+ * remote, which is unreachable unless XMPP federation is on. Used by the state machine
  * and the IM core.
  *
  * Pure: depends only on the state. Threads: any. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -24,6 +25,14 @@ enum routing {
 enum {
     ROUTING_DOMAIN_MAX = 128 - sizeof(ROUTING_SETTING)
 }; /* what a setting's name has room for */
+
+/* While federation is on, all remote domains are homed at this pseudo-peer. */
+enum { ROUTING_FEDERATION = 1 };
+#define ROUTING_ANY_DOMAIN "*" /* its name in the table of homes */
+
+/* Whether a domain is that of the rooms, the uploads or the pubsub service. own: the default
+ * domain. */
+bool routing_is_service(struct span own, struct span domain);
 
 /* The domain of an address, bare or full, or the address itself when it is one. */
 struct span routing_domain(struct span address);

@@ -9,6 +9,8 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/core/session_state.h"
+#include "node/im/stream/session_output.h"
 
 /* An available remote resource that a local user was shown. */
 struct remote_shown {
@@ -45,6 +47,23 @@ static struct remote_peer *remote_peer_of(struct im_worker *w, uint64_t id)
         (void)hashmap_set(&w->peers, key, peer);
     }
     return peer;
+}
+
+struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t index)
+{
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+
+    row.from = stanza->from;
+    row.to = stanza->to;
+    row.kind = stanza->kind;
+    row.body = stanza->body;
+    row.id = stanza->id;
+    row.lang = stanza->lang;
+    row.origin_id = stanza->origin_id;
+    row.is_private = stanza->is_private;
+    row.room = stanza->occupant;
+    row.class_ = index && stanza->is_archived ? STORE__MESSAGE_CLASS__KEEP : row.class_;
+    return packet_of_row(&row, index);
 }
 
 /* ---- Presence --------------------------------------------------------------------------- */
@@ -99,7 +118,8 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
         .body = span_of(from->body.len ? (const char *)from->body.data : "", from->body.len),
         .reason = from->reason[0] ? packet_reason(from->reason) : NULL,
         .stamp_us = from->stamp_us};
-    if ((fields.kind != PRESENCE_FAULT && !remote_peer_note(peer, u, &fields)) || !u)
+    const bool is_tracked = fields.kind != PRESENCE_FAULT && peer->id != ROUTING_FEDERATION;
+    if ((is_tracked && !remote_peer_note(peer, u, &fields)) || !u)
         return;
     struct presence *p = presence_new(&fields);
     availability_received(w, user, p, true);
@@ -160,6 +180,8 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
 
     for (size_t position = 0; hashmap_next(&w->peers, &position, NULL, &value);) {
         struct remote_peer *peer = value;
+        if (peer->id == ROUTING_FEDERATION) /* it sends no heartbeats */
+            continue;
         if (peer->is_silent || im_worker_now_ms(w) - peer->heard_ms < outage_ms)
             continue;
         peer->is_silent = true;
@@ -169,9 +191,28 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
 
 /* ---- Frames ----------------------------------------------------------------------------- */
 
+/* A message of a federated room. It takes the path of the room's presence, so that neither
+ * overtakes the other. */
+static void remote_peer_room_message(struct im_worker *w, const Peering__Stanza *stanza)
+{
+    const struct span to = span_text(stanza->to);
+    struct user *u = user_find(w, im_bare(to));
+    const struct live_session *l = u ? user_live(u, im_resource(to)) : NULL;
+
+    if (!l || !l->session || user_blocks(u, span_text(stanza->from)))
+        return;
+    struct packet *p = remote_peer_packet_of(stanza, 0);
+    session_output_packet(l->session, p, PACKET_WRAP_NONE, false, false);
+    packet_unref(p);
+}
+
 static void remote_peer_item(struct im_worker *w, struct remote_peer *peer,
                              const Peering__Item *item)
 {
+    if (item->body_case == PEERING__ITEM__BODY_STANZA) {
+        remote_peer_room_message(w, item->stanza);
+        return;
+    }
     const bool is_event = item->body_case == PEERING__ITEM__BODY_EVENT;
     char *const *recipients = is_event ? item->event->to : item->presence->to;
     const size_t count = is_event ? item->event->n_to : item->presence->n_to;

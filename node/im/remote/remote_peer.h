@@ -13,10 +13,15 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "presenced/peering/v1/peering.pb-c.h"
 
 struct im_worker;
+struct packet;
 
 enum { REMOTE_PEER_SHOWN_MAX = 2000000 }; /* per worker and peer; the excess is not withdrawn */
+
+/* index: of the stored message, or 0 for a transient packet. */
+struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t index);
 
 /* Passes a packed Frame to all workers of the cluster. Its items are valid, and their senders
  * are the peer's. after_index: the log entry that must take effect first. */

@@ -29,7 +29,7 @@ bool rooms_is(const struct im *im, struct span address)
     const struct span service = SPAN(READ_ROOM_SERVICE);
     return span_has_prefix(domain, service) &&
            (span_equal(span_from(domain, service.size), im_domain(im)) ||
-            im_peer_of(im, address));
+            im_peer_of(im, address) > ROUTING_FEDERATION);
 }
 
 /* ---- What changes the log --------------------------------------------------------------- */

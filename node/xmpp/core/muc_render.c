@@ -172,6 +172,14 @@ static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
     return n;
 }
 
+struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
+                                  const Store__FeedRow *feed, const Store__RoomRow *row)
+{
+    const bool is_presence = feed->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT ||
+                             feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
+    return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
+}
+
 /* ---- What is said ----------------------------------------------------------------------- */
 
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
@@ -204,16 +212,9 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
 
     if (p->kind == PACKET_ROOM)
         feed = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
-    const bool is_presence = feed && (feed->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT ||
-                                      feed->kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED);
-    if (is_presence)
-        n = muc_occupant(arena, p, feed, row);
-    else if (feed)
-        n = muc_notice(arena, p, feed, row);
-    else
-        n = muc_render_stored(arena, p, muc_secret(row));
+    n = feed ? muc_render_event(arena, p, feed, row) : muc_render_stored(arena, p, muc_secret(row));
     xml_node_set(arena, n, "to", session_info_address(f->session));
-    *ret_kind = is_presence                    ? STANZA_PRESENCE
+    *ret_kind = span_is(n->name, "presence") ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;
     if (feed)

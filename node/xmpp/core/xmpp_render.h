@@ -27,6 +27,8 @@ void xmpp_render_bounce(void *arg, const struct packet *p, const char *reason,
 /* Renders a packet with the given sender, without server-added elements. */
 struct xml_node *xmpp_render_plain(struct arena *arena, const struct packet *p,
                                    struct span from);
+/* Renders a PACKET_EVENT. */
+struct xml_node *xmpp_render_event(struct arena *arena, const struct packet *p, struct span to);
 /* Renders a presence for a recipient that is not a client. */
 void xmpp_render_presence_to(const struct presence *p, struct span to, struct strbuf *out);
 /* The IM core's packet kind for a message or IQ. */

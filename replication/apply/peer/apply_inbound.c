@@ -63,7 +63,7 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
         apply_roster_subscribe(a, &subscribe);
 }
 
-static void inbound_dispatch(struct apply *a, const Peering__Item *item,
+void apply_inbound_item(struct apply *a, const Peering__Item *item,
                              const Store__PeerLimits *limits)
 {
     switch (item->body_case) {
@@ -111,7 +111,7 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
     apply_outbox_queue_put(a, c->peer_id, queue);
     a->peer = c->peer_id;
     if (c->item && c->limits)
-        inbound_dispatch(a, c->item, c->limits);
+        apply_inbound_item(a, c->item, c->limits);
     /* Other outcomes describe the stream, so an item's own is always a refusal. */
     if (a->result->outcome != STORE__RESULT__OUTCOME__DONE &&
         a->result->outcome != STORE__RESULT__OUTCOME__REFUSED)

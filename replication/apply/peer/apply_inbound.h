@@ -13,3 +13,7 @@ struct apply;
 #define APPLY_INBOUND_NOT_HOME "not-home"
 
 void apply_inbound_receive(struct apply *a, const Store__PeerChange *c);
+
+/* One item of the peer a->peer, without a position. */
+void apply_inbound_item(struct apply *a, const Peering__Item *item,
+                        const Store__PeerLimits *limits);

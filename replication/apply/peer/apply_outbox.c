@@ -205,6 +205,26 @@ static void outbox_remove(struct apply *a, Store__PeerQueueRow *queue,
         (void)apply_message_release(a, row->message);
 }
 
+const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t position)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+
+    outbox_key(&a->key, peer, position);
+    const Store__PeerOutboxRow *row =
+        apply_get(a, KEYSPACE_MENTIONS, &store__peer_outbox_row__descriptor);
+    if (!queue || !row)
+        return NULL;
+    apply_delete(a, KEYSPACE_MENTIONS);
+    queue->count--;
+    queue->size -= store__peer_outbox_row__get_packed_size(row);
+    if (queue->count == 0)
+        queue->trimmed = queue->last;
+    apply_outbox_queue_put(a, peer, queue);
+    if (row->message)
+        (void)apply_message_release(a, row->message);
+    return row->item;
+}
+
 /* Removes the messages up to a position, or all items. Stops after the first bounce. Returns
  * whether more may be left. */
 static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,

@@ -44,5 +44,7 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
  * needs a log entry of its own; Result.number counts it, and has_more asks for another step. */
 void apply_outbox_trim(struct apply *a, const Store__PeerChange *c);
 
+/* Removes one item and returns it; NULL if it is not there. */
+const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t position);
 /* One step of emptying the queue; messages bounce. Returns whether it is empty. */
 bool apply_outbox_drain(struct apply *a, uint64_t peer);

@@ -7,6 +7,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_roommirror.h"
 #include "replication/read/read_peer.h"
+#include "replication/apply/peer/apply_federation.h"
 
 /* ---- This cluster ----------------------------------------------------------------------- */
 
@@ -94,7 +95,7 @@ static void peer_list_change(struct apply *a, uint64_t id, bool is_added)
     list->ids = ids;
     list->n_ids = count;
     read_peer_key(&a->key, READ_PEER_LIST, 0, SPAN_NONE);
-    if (count > 0)
+    if (count > 0 || list->has_federation)
         apply_put(a, KEYSPACE_MENTIONS, &list->base);
     else
         apply_delete(a, KEYSPACE_MENTIONS);
@@ -278,6 +279,11 @@ void apply_peer_change(struct apply *a, const Store__PeerChange *c)
         break;
     case STORE__PEER_CHANGE__STEP__RECEIVE:
         apply_inbound_receive(a, c);
+        break;
+    case STORE__PEER_CHANGE__STEP__FEDERATION_SET:
+    case STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE:
+    case STORE__PEER_CHANGE__STEP__FEDERATION_DONE:
+        apply_federation_change(a, c);
         break;
     default:
         peer_step_known(a, c);

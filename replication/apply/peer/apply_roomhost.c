@@ -10,6 +10,7 @@
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_room.h"
+#include "replication/apply/peer/apply_federated_room.h"
 
 enum { ROOMHOST_HISTORY = 50 }; /* messages that a new mirror begins with */
 
@@ -214,10 +215,18 @@ void apply_roomhost_event(struct apply *a, const struct apply_roomrow *room,
             a, room->name,
             (Peering__RoomUpdate__Kind)(PEERING__ROOM_UPDATE__KIND__OCCUPANT +
                                         (kind - STORE__FEED_ROW__KIND__ROOM_OCCUPANT)));
+        update.event = (Store__RoomEvent *)(uintptr_t)event;
+        if (mirror->peer == ROUTING_FEDERATION) {
+            if (!mirror->is_destroyed)
+                apply_federated_room_event(a, room, &update);
+            mirror->is_destroyed |= kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
+            row->mirrors[left] = mirror;
+            left += mirror->occupant_count > 0;
+            continue;
+        }
         if (!mirror->is_open)
             roomhost_open_mirror(a, room, mirror->peer);
         mirror->is_open = true;
-        update.event = (Store__RoomEvent *)(uintptr_t)event;
         if (kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
             update.config = row->config;
         (void)apply_outbox_add(a, mirror->peer, &update);
@@ -236,7 +245,7 @@ void apply_roomhost_message(struct apply *a, struct span name, const Store__Mess
 {
     struct apply_roomrow room;
 
-    if (apply_peers(a)->n_ids == 0 || !apply_roomrow_find(a, name, &room))
+    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) || !apply_roomrow_find(a, name, &room))
         return;
     Peering__RoomUpdate update = roomhost_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);
     Peering__Stanza stanza = apply_outbox_stanza(c);
@@ -247,6 +256,8 @@ void apply_roomhost_message(struct apply *a, struct span name, const Store__Mess
     stanza.occupant = &occupant;
     update.stanza = &stanza;
     for (size_t i = 0; i < room.row->n_mirrors; i++)
-        if (!about->only_user[0] || only == room.row->mirrors[i]->peer)
+        if (room.row->mirrors[i]->peer == ROUTING_FEDERATION)
+            apply_federated_room_message(a, &update);
+        else if (!about->only_user[0] || only == room.row->mirrors[i]->peer)
             (void)apply_outbox_add(a, room.row->mirrors[i]->peer, &update);
 }
