@@ -83,7 +83,7 @@ def main(done=None):
             print("# " + traceback.format_exc().replace("\n", "\n# "))
             print(f"not ok {number} - {one.__name__}", flush=True)
         print(f"# {one.__name__} took {time.monotonic() - begun:.1f} s", flush=True)
-    return 1 if failed or not chosen else 0
+    return 1 if failed or not choose(names) else 0
 
 
 def script_name():

@@ -300,7 +300,7 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=()):
         state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
         failed += state == "failed"
         yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
-    if count == 0 or (code != 0 and not failed):
+    if (count == 0 and not omitted) or (code != 0 and not failed):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
                      f"{again} {script.stem}")
 
