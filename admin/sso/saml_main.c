@@ -47,6 +47,8 @@ static const char *saml_explain(int error)
                "the provider's metadata";
     case LASSO_DS_ERROR_DECRYPTION_FAILED:
         return "the assertion cannot be decrypted: give the provider the current metadata";
+    case LASSO_PROFILE_ERROR_INVALID_ISSUER:
+        return "wrong issuer";
     case LASSO_PROFILE_ERROR_UNSUPPORTED_PROFILE:
     case LASSO_PROFILE_ERROR_INVALID_MSG:
         return "the response does not follow the SAML schema";

@@ -40,6 +40,7 @@ def installed_files_work_in_their_prefix():
         unit = (prefix / "lib/systemd/system/presenced@.service").read_text()
         expect(f"ExecStart={prefix}/bin/presenced " in unit, unit)
         expect("presencectl" in run(prefix / "bin/presencectl", "--version"), "no version")
+        expect((prefix / "libexec/presenced/presenced-saml").exists(), "no presenced-saml")
         examples = list(prefix.glob("share/presenced/examples/*.yaml"))
         expect(examples, "no example node files")
         for example in examples:

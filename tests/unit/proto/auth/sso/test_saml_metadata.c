@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "proto/auth/sso/saml_metadata.h"
+#include "proto/auth/sso/saml_request.h"
+
+enum { NOW_S = 1800000000, DAY_S = 86400 };
+
+static void a_new_key_signs_and_its_certificate_round_trips(void **state)
+{
+    CLEANUP(strbuf_wipe) struct strbuf key = {0}, certificate = {0}, url = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct saml_metadata read;
+    (void)state;
+    saml_request_make_key(NOW_S, &key, &certificate);
+    const struct saml_metadata written = {
+        "urn:a&b", "https://idp.test/?a=1&b=2", {certificate.data, certificate.data}, 2, 0};
+    const char *document = saml_metadata_write_provider(&written, &arena);
+    assert_null(saml_metadata_parse(span_text(document), &arena, &read));
+    assert_string_equal(read.entity_id, written.entity_id);
+    assert_string_equal(read.login_url, written.login_url);
+    assert_int_equal(read.certificate_count, 2);
+    assert_int_equal(read.expires_s, NOW_S + 20LL * 365 * DAY_S);
+
+    struct saml_request request = {"_1",     "urn:sp", read.login_url, "https://sp.test/",
+                                   key.data, NOW_S};
+    assert_int_equal(saml_request_write_url(&request, &url), 0);
+    assert_non_null(strstr(url.data, "?a=1&b=2&SAMLRequest="));
+    assert_non_null(strstr(url.data, "rsa-sha256&Signature="));
+    request.key = "damaged";
+    assert_int_equal(saml_request_write_url(&request, &url), ERR_INVALID);
+}
+
+static void a_federation_must_have_one_provider(void **state)
+{
+    static const char document[] =
+        "<EntitiesDescriptor xmlns='urn:oasis:names:tc:SAML:2.0:metadata'>"
+        "<EntityDescriptor><IDPSSODescriptor/></EntityDescriptor>"
+        "<EntityDescriptor><IDPSSODescriptor/></EntityDescriptor></EntitiesDescriptor>";
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct saml_metadata read;
+    (void)state;
+    assert_non_null(
+        strstr(saml_metadata_parse(span_text(document), &arena, &read), "more than"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_key_signs_and_its_certificate_round_trips),
+        cmocka_unit_test(a_federation_must_have_one_provider),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
