@@ -8,6 +8,7 @@
 #include "admin/console/event_stream.h"
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
+#include "admin/edge/edge_module.h"
 #include "admin/http/grpc_reflection.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapsync_module.h"
@@ -28,6 +29,7 @@ static const struct admin_module *const modules[] = {
     &peer_module,         &sip_admin_module,
     &phone_module,        &grpc_reflection_module,
     &event_stream_module, &sso_module,
+    &edge_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

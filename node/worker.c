@@ -7,9 +7,11 @@
 
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
+#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
+#include "base/net/proxy_reader.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -44,6 +46,7 @@ struct worker {
     struct component_service *components;
     struct peering_service *peering;
     struct redirect signpost;
+    struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
     struct hashmap guests;                   /* address bytes -> struct worker_guest */
     enum log_level level;                    /* the cluster's, as last seen */
@@ -102,7 +105,7 @@ static void *worker_admit(struct worker *w, const struct sockaddr_storage *peer,
     struct worker_guest *crowd = worker_crowd(w, peer);
 
     crowd->count++;
-    if (most && crowd->count > most) {
+    if (most && crowd->count > most && !edge_policy_has(peer, EDGE_FORWARDS)) {
         log_warn("c2s: too many connections from one address, refused one",
                  LOG_U64("limit", most));
         worker_crowd_left(w, crowd);
@@ -120,12 +123,17 @@ static void *worker_admit_bosh(const struct sockaddr_storage *peer, void *arg)
     return c2s_service_count(w->c2s) < most ? worker_admit(w, peer, NULL) : NULL;
 }
 
-static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *arg)
+/* fd: negative if a PROXY header could not be read (proxy_reader.h). */
+static void worker_connected(int fd, const struct sockaddr_storage *peer, void *arg)
 {
     struct worker_port *port = arg;
     struct worker *w = port->worker;
+    if (fd < 0) {
+        edge_policy_log_failure(fd, peer);
+        listener_release(port->listener);
+        return;
+    }
     void *guest = worker_admit(w, peer, port);
-
     if (!guest) {
         (void)close(fd);
         listener_release(port->listener);
@@ -139,6 +147,19 @@ static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *a
     /* Who begins with STARTTLS is told to come again; to the others nothing can be said. */
     if (port->door != C2S_DOOR_STARTTLS && c2s_service_is_full(w->c2s))
         listener_pause(port->listener);
+}
+
+static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct worker_port *port = arg;
+    struct worker *w = port->worker;
+    struct sockaddr_storage client = *peer;
+    if (port->door != C2S_DOORS && edge_policy_accept(replica_view(w->config.replica),
+                                                      port->door == C2S_DOOR_WEB, &client))
+        proxy_reader_start(&w->proxy_headers, w->config.loop, fd, &client, worker_connected,
+                           port);
+    else
+        worker_connected(fd, &client, port);
 }
 
 /* ---- Settings ---------------------------------------------------------------------------- */
@@ -328,6 +349,7 @@ static void worker_closing(void *arg)
     w->parts = w->peering ? 4 : 3;
     if (w->peering)
         peering_service_close(w->peering, worker_part_closed, w);
+    proxy_reader_cancel(&w->proxy_headers);
     for (int i = 0; i <= C2S_DOORS; i++)
         listener_close(w->ports[i].listener);
     im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);

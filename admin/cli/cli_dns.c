@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -11,6 +12,8 @@
 const struct cli_flag cli_dns_flags[] = {
     {"server", "ADDRESS[:PORT]", "The DNS server to ask; default: this machine's.", NULL},
     {"expect", "HOST", "The UDS server that a record must lead to. May be repeated.", NULL},
+    {"edge", NULL, "Check as a client outside: _collab-edge, and that _cisco-uds is absent.",
+     NULL},
     {0},
 };
 
@@ -46,6 +49,20 @@ static void dns_print_finding(const char *text, const char *fix, void *arg)
         (void)printf("       fix: %s\n", fix);
 }
 
+/* A client that finds _cisco-uds takes itself to be inside, and never asks for the proxy. */
+static int dns_check_outside(struct uds_srv_check *check)
+{
+    struct dns_lookup_services inside;
+    check->edge_port = UDS_SRV_CHECK_PORT;
+    const int faults = uds_srv_check_run(check);
+    if (faults < 0 ||
+        dns_lookup_service(check->servers, UDS_SRV_CHECK_SERVICE, check->domain, &inside) < 0)
+        return faults;
+    check->found(UDS_SRV_CHECK_SERVICE " is visible here, so clients do not use the edge proxy",
+                 "remove it from the public zone", check->arg);
+    return faults + 1;
+}
+
 static int dns_check_here(struct cli_command *command)
 {
     const char *hosts[CLI_GIVEN_MAX], *servers = cli_command_flag(command, "server");
@@ -61,7 +78,8 @@ static int dns_check_here(struct cli_command *command)
     for (size_t i = 0; i < command->given_count; i++)
         if (strcmp(command->given[i].flag->name, "expect") == 0)
             hosts[check.host_count++] = command->given[i].value;
-    const int faults = uds_srv_check_run(&check);
+    const int faults = cli_command_flag(command, "edge") ? dns_check_outside(&check)
+                                                         : uds_srv_check_run(&check);
     if (faults >= 0 && !is_text)
         cli_output_json(json_pack("{s:O}", "findings", findings), command->format);
     json_decref(findings);

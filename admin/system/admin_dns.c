@@ -7,6 +7,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
+#include "admin/edge/edge_policy.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -198,6 +199,20 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
     }
 }
 
+/* This one belongs in the public zone. */
+static void dns_add_edge(struct dns_list *list, const struct directory_domain_list *domains)
+{
+    const Presenced__Admin__V1__RemoteAccess *edge =
+        edge_policy_read(replica_view(admin_api_of(list->call)->replica), &list->call->arena);
+    for (size_t i = 0; edge->enabled && i < domains->count; i++) {
+        CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
+        strbuf_printf(&name, UDS_SRV_CHECK_EDGE ".%s.", domains->names[i]);
+        strbuf_printf(&value, "%d %d %u %s.", ADMIN_DNS_FIRST, DNS_WEIGHT, edge->https_port,
+                      edge->host);
+        dns_add(list, "SRV", &name, &value);
+    }
+}
+
 void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct dns_list list = {.call = call, .domain = admin_api_domain(call)};
@@ -229,6 +244,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     dns_add_hosts(&list, &s, NULL);
     dns_add_hosts(&list, &s, "upload"); /* where uploaded files are, at any node */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
+    dns_add_edge(&list, &domains);
     Presenced__Admin__V1__ListDnsResponse answer =
         PRESENCED__ADMIN__V1__LIST_DNS_RESPONSE__INIT;
     answer.records = list.records;

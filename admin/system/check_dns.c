@@ -5,6 +5,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_domain.h"
+#include "admin/edge/edge_policy.h"
 #include "admin/system/admin_dns.h"
 #include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
@@ -49,6 +50,22 @@ static void check_dns_uds_found(const char *text, const char *fix, void *arg)
                       text);
 }
 
+static void check_dns_edge_found(const char *text, const char *fix, void *arg)
+{
+    admin_check_found(arg, "dns.edge", fix ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS, fix, "%s",
+                      text);
+}
+
+static int check_dns_edge(struct admin_check *c, const char *servers, const char *domain,
+                          const Presenced__Admin__V1__RemoteAccess *edge)
+{
+    const char *host = edge->host;
+    return edge->enabled ? uds_srv_check_run(&(struct uds_srv_check){
+                               servers, domain, &host, 1, "the edge proxy",
+                               check_dns_edge_found, c, (uint16_t)edge->https_port})
+                         : 0;
+}
+
 void check_dns_run(struct admin_check *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -56,6 +73,7 @@ void check_dns_run(struct admin_check *c)
     const struct statedb_view *view = replica_view(api->replica);
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
     const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &arena);
+    const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(view, &arena);
     struct cluster_settings settings;
     struct redirect nodes = {0};
     int rc = 0;
@@ -65,8 +83,8 @@ void check_dns_run(struct admin_check *c)
     /* With one node, XMPP clients need no more than its address. */
     const bool needs_xmpp = nodes.count > 1 && api->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;
-    for (size_t i = 0;
-         (needs_xmpp || uds.count > 0) && i < domains.count && i < CHECK_DOMAINS_MAX && rc >= 0;
+    for (size_t i = 0; (needs_xmpp || uds.count > 0 || edge->enabled) && i < domains.count &&
+                       i < CHECK_DOMAINS_MAX && rc >= 0;
          i++) {
         const char *domain = domains.names[i];
         if (!servers[0] && domain_is_private(domain)) {
@@ -78,7 +96,9 @@ void check_dns_run(struct admin_check *c)
             rc = uds_srv_check_run(&(struct uds_srv_check){
                 servers, domain, uds.hosts, uds.count,
                 uds.is_remote ? "a telephony cluster" : "a node of this cluster",
-                check_dns_uds_found, c});
+                check_dns_uds_found, c, 0});
+        if (rc >= 0)
+            rc = check_dns_edge(c, servers, domain, edge);
         if (needs_xmpp && rc >= 0)
             rc = check_dns_xmpp(c, servers, domain, nodes.count);
     }

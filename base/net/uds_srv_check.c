@@ -32,25 +32,32 @@ static void srv_fault(struct srv_run *run, const char *fix, const char *format, 
     run->fault_count++;
 }
 
+static const char *srv_service(const struct uds_srv_check *check)
+{
+    return check->edge_port ? UDS_SRV_CHECK_EDGE : UDS_SRV_CHECK_SERVICE;
+}
+
 static void srv_check_record(struct srv_run *run, const struct dns_lookup_srv *record)
 {
     const struct uds_srv_check *check = run->check;
     struct dns_lookup_addresses addresses;
     struct in6_addr literal;
 
-    if (record->port != UDS_SRV_CHECK_PORT)
-        srv_fault(run, "clients expect port 8443", UDS_SRV_CHECK_SERVICE ".%s names port %u",
-                  check->domain, record->port);
+    if (record->port != (check->edge_port ? check->edge_port : UDS_SRV_CHECK_PORT))
+        srv_fault(run,
+                  check->edge_port ? "use the edge proxy's HTTPS port"
+                                   : "clients expect port 8443",
+                  "%s.%s names port %u", srv_service(check), check->domain, record->port);
     const bool is_address = inet_pton(AF_INET, record->target, &literal) == 1 ||
                             inet_pton(AF_INET6, record->target, &literal) == 1;
     if (is_address || !strchr(record->target, '.'))
         srv_fault(run, "an SRV target must be a fully qualified host name (RFC 2782)",
-                  UDS_SRV_CHECK_SERVICE ".%s has the target \"%s\"%s", check->domain,
+                  "%s.%s has the target \"%s\"%s", srv_service(check), check->domain,
                   record->target, is_address ? ", an IP address" : "");
     else if (dns_lookup_host(check->servers, record->target, &addresses) < 0)
         srv_fault(run, "add an A or AAAA record for it",
-                  "%s, a target of " UDS_SRV_CHECK_SERVICE ".%s, has no address",
-                  record->target, check->domain);
+                  "%s, a target of %s.%s, has no address", record->target, srv_service(check),
+                  check->domain);
     else
         for (size_t i = 0; i < addresses.count; i++)
             strbuf_printf(&run->reached, " %s ", addresses.texts[i]);
@@ -76,7 +83,7 @@ static void srv_report_order(const struct uds_srv_check *check,
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
 
-    strbuf_printf(&text, UDS_SRV_CHECK_SERVICE ".%s:", check->domain);
+    strbuf_printf(&text, "%s.%s:", srv_service(check), check->domain);
     for (size_t i = 0; i < found->count; i++) {
         const struct dns_lookup_srv *r = &found->records[i];
         const char *joint =
@@ -92,21 +99,24 @@ int uds_srv_check_run(const struct uds_srv_check *check)
     struct dns_lookup_services found, misspelt;
     struct srv_run run = {.check = check};
     const int rc =
-        dns_lookup_service(check->servers, UDS_SRV_CHECK_SERVICE, check->domain, &found);
+        dns_lookup_service(check->servers, srv_service(check), check->domain, &found);
 
     if (rc < 0 && rc != ERR_NOT_FOUND)
         return rc;
-    if (dns_lookup_service(check->servers, "_cisco_uds._tcp", check->domain, &misspelt) == 0)
+    if (!check->edge_port &&
+        dns_lookup_service(check->servers, "_cisco_uds._tcp", check->domain, &misspelt) == 0)
         srv_fault(&run, "the name is _cisco-uds, with a hyphen",
                   "_cisco_uds._tcp.%s exists, but no client asks for it", check->domain);
     if (rc == ERR_NOT_FOUND)
-        srv_fault(&run, "add what presencectl dns prints to the zone",
-                  UDS_SRV_CHECK_SERVICE ".%s does not exist", check->domain);
+        srv_fault(&run,
+                  check->edge_port ? "add what presencectl dns prints to the public zone"
+                                   : "add what presencectl dns prints to the zone",
+                  "%s.%s does not exist", srv_service(check), check->domain);
     for (size_t i = 0; i < found.count && i < SRV_TARGETS_MAX; i++)
         srv_check_record(&run, &found.records[i]);
     if (run.reached.size > 0 && !srv_reaches_host(&run))
         srv_fault(&run, "presencectl dns prints the right targets",
-                  UDS_SRV_CHECK_SERVICE ".%s leads to %s, which is not %s", check->domain,
+                  "%s.%s leads to %s, which is not %s", srv_service(check), check->domain,
                   found.records[0].target, check->hosts_title);
     if (run.fault_count == 0)
         srv_report_order(check, &found);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks the SRV record _cisco-uds._tcp of a domain as a client would use it. Shared by
- * `presencectl check` on a node and `presencectl dns check` on a client's machine.
- * Blocks like dns_lookup.h. Threads: any. */
+/* Checks the SRV record _cisco-uds._tcp or _collab-edge._tls of a domain as a client would use
+ * it. Shared by `presencectl check` on a node and `presencectl dns check` on a client's
+ * machine. Blocks like dns_lookup.h. Threads: any. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #define UDS_SRV_CHECK_SERVICE "_cisco-uds._tcp"
+#define UDS_SRV_CHECK_EDGE    "_collab-edge._tls"
 
 enum { UDS_SRV_CHECK_PORT = 8443 };
 
@@ -22,6 +23,7 @@ struct uds_srv_check {
     /* Called once for each fault, or once for a good record with fix NULL. */
     void (*found)(const char *text, const char *fix, void *arg);
     void *arg;
+    uint16_t edge_port; /* not 0: check the edge proxy's record, which should have this port */
 };
 
 /* Returns the number of faults; or ERR_TIMEOUT or ERR_INVALID of dns_lookup.h, and found was

@@ -9,12 +9,14 @@
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
+#include "base/net/proxy_reader.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "proto/http/edge_prefix.h"
 #include "proto/http/http1.h"
 
 enum {
@@ -35,6 +37,7 @@ struct httpd {
     struct httpd_config config;
     struct httpd_service *services; /* one per mount, and a last one for unknown paths */
     struct listener *listener;
+    struct proxy_reader headers;
     struct hashmap addresses; /* client address -> uint32_t count of its connections */
     struct httpd_connection *connections;
     size_t call_count, buffered;
@@ -157,6 +160,9 @@ static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http
     c->server->call_count++;
     c->call = call;
     c->exchange = x;
+    struct span *path = &call->request.message.path;
+    call->request.prefix = c->server->config.proxy ? edge_prefix_find(*path) : SPAN("");
+    *path = span_from(*path, call->request.prefix.size);
     httpd_find_route(call);
     return call;
 }
@@ -254,8 +260,13 @@ static void httpd_advance(struct httpd_connection *c)
     const struct httpd_route *route = call->request.route;
     const struct httpd_config *config = &c->server->config;
     const char *reason = config->unavailable ? config->unavailable(config->arg) : NULL;
+    const char *denial = !reason && config->proxy
+                             ? config->proxy->screen(&call->request, config->proxy_arg)
+                             : NULL;
     if (reason)
         httpd_reply_text(&call->request, 503, reason);
+    else if (denial)
+        httpd_reply_text(&call->request, 403, denial);
     else if (!call->refusal)
         route->handle(&call->request);
     else if (call->refusal == 413 && route->too_large)
@@ -361,10 +372,10 @@ static void httpd_on_deadline(struct wheel_timer *timer, void *arg)
 }
 
 /* Returns false if the address is at its limit. */
-static bool httpd_count_address(struct httpd *server, const uint8_t *customer)
+static bool httpd_count_address(struct httpd *server, const uint8_t *customer, bool is_shared)
 {
     const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
-    const uint32_t max = server->config.connections_per_address_max;
+    const uint32_t max = is_shared ? 0 : server->config.connections_per_address_max;
     uint32_t *count = hashmap_find(&server->addresses, key);
     if (!count) {
         count = mem_zeroed(1, sizeof(*count));
@@ -447,15 +458,15 @@ static int httpd_connection_start(struct httpd_connection *c, int fd)
     return 0;
 }
 
-static void httpd_on_accept(int fd, const struct sockaddr_storage *peer, void *arg)
+static void httpd_admit(struct httpd *server, int fd, const struct sockaddr_storage *peer,
+                        bool is_shared)
 {
-    struct httpd *server = arg;
     struct httpd_connection *c = mem_zeroed(1, sizeof(*c));
     c->server = server;
     c->origin.peer = *peer;
     cidr_address(peer, c->customer);
     cidr_customer(c->customer);
-    if (!httpd_count_address(server, c->customer))
+    if (!httpd_count_address(server, c->customer, is_shared))
         (void)close(fd);
     else if (httpd_connection_start(c, fd) == 0)
         return;
@@ -464,6 +475,31 @@ static void httpd_on_accept(int fd, const struct sockaddr_storage *peer, void *a
     metric_add(server->refused, 1);
     listener_release(server->listener);
     free(c);
+}
+
+static void httpd_on_proxy_header(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct httpd *server = arg;
+    if (fd >= 0) {
+        httpd_admit(server, fd, peer, false);
+        return;
+    }
+    server->config.proxy->failed(fd, peer);
+    listener_release(server->listener);
+}
+
+static void httpd_on_accept(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct httpd *server = arg;
+    const struct httpd_config *config = &server->config;
+    struct sockaddr_storage client = *peer;
+    const enum httpd_proxy kind =
+        config->proxy ? config->proxy->accepted(&client, config->proxy_arg) : HTTPD_PROXY_NONE;
+    if (kind == HTTPD_PROXY_HEADER)
+        proxy_reader_start(&server->headers, config->loop, fd, &client, httpd_on_proxy_header,
+                           server);
+    else
+        httpd_admit(server, fd, &client, kind == HTTPD_PROXY_SHARED);
 }
 
 /* ---- The server ------------------------------------------------------------------------- */
@@ -511,6 +547,7 @@ void httpd_close(struct httpd *server, void (*closed)(void *arg), void *arg)
 {
     server->closed = closed;
     server->closed_arg = arg;
+    proxy_reader_cancel(&server->headers);
     listener_close(server->listener);
     for (struct httpd_connection *c = server->connections; c; c = c->next)
         bytestream_abort(c->stream);

@@ -48,6 +48,7 @@ struct httpd_mount {
 struct httpd_request {
     struct httpmsg message; /* message.arena is free for the handler to use */
     struct span rest;       /* what the route's '*' matched, still percent-encoded */
+    struct span prefix; /* an edge proxy's (edge_prefix.h), taken off message.path; or empty */
     const struct httpd_route *route;
     void *context;                          /* of the mount */
     void *user;                             /* for the handler */
@@ -55,6 +56,21 @@ struct httpd_request {
     char local_address[HTTPD_ADDRESS_SIZE]; /* the IP address that the client connected to */
     uint16_t local_port;
     bool is_tls;
+};
+
+enum httpd_proxy {
+    HTTPD_PROXY_NONE,
+    HTTPD_PROXY_HEADER, /* a PROXY header with the client's address comes first */
+    HTTPD_PROXY_SHARED, /* it carries many clients' requests: no limit for its address */
+};
+
+/* For a port behind proxies. Such a port also accepts path prefixes. */
+struct httpd_proxy_hooks {
+    /* Classifies a new connection. May set the address's flags (proxy_header.h). */
+    enum httpd_proxy (*accepted)(struct sockaddr_storage *peer, void *arg);
+    void (*failed)(int rc, const struct sockaddr_storage *proxy); /* to read the header */
+    /* Before each handler. May change request->peer. Returns the text of a 403, or NULL. */
+    const char *(*screen)(struct httpd_request *request, void *arg);
 };
 
 struct httpd_config {
@@ -71,6 +87,8 @@ struct httpd_config {
     /* Why no request can be served now (the text of a 503), or NULL. The hook may be NULL. */
     const char *(*unavailable)(void *arg);
     void *arg;
+    const struct httpd_proxy_hooks *proxy; /* may be NULL */
+    void *proxy_arg;
 };
 
 /* May also be called before the loop runs. Returns 0 or the error of listener_open(). */

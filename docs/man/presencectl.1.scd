@@ -180,10 +180,12 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *dns*
 	Print the DNS records by which clients find the nodes: SRV records, prioritized by group,
 	and addresses, which you may need to change behind NAT. Includes \_cisco-uds.\_tcp once the
-	cluster has a telephony cluster, a service profile or OAuth.
+	cluster has a telephony cluster, a service profile or OAuth, and \_collab-edge.\_tls once
+	remote access is enabled.
 
-*dns check* _DOMAIN_ [--server _ADDRESS_[:_PORT_]] [--expect _HOST_]
-	Check the \_cisco-uds.\_tcp record from this machine. Needs no node.
+*dns check* _DOMAIN_ [--server _ADDRESS_[:_PORT_]] [--expect _HOST_] [--edge]
+	Check the \_cisco-uds.\_tcp record from this machine, or with --edge the
+	\_collab-edge.\_tls record as a client outside. Needs no node.
 
 *check* [_FAMILY_...]
 	Run diagnostic checks, and print each finding with its fix.
@@ -198,7 +200,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 
 The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*,
-*oauthclient*, *ldap* and *ldapfilter*. *ldapauth* and *ldapsystem* exist once, and have only *show*
+*oauthclient*, *idp*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *sso* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
@@ -244,6 +246,12 @@ and *update*.
 
 *oauth keys*, *oauth rotate* [--revoke], *oauth revoke* _USER_ [--client _CLIENT_]
 	List the token keys, make new ones, or revoke a user's tokens.
+
+*idp test* _NAME_ [--no-wait]
+	Print a URL that logs in at an identity provider, and wait for the result.
+
+*sso metadata* [--renew], *sso redirect-uris*
+	Print what to register at a SAML or an OpenID Connect provider.
 
 *config export*, *config diff*|*apply* -f _FILE_
 	Print the cluster's objects and settings as YAML, or compare or apply such a file.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_service.h"
 
+#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
@@ -146,6 +147,21 @@ static struct auth_check *auth_check_new(struct auth_service *s,
     return check;
 }
 
+/* Why remote access forbids the request, or NULL. The secret is not looked at, so the refusal
+ * tells nothing about it. */
+static const char *auth_edge_refusal(const struct auth_request *request)
+{
+    const struct sockaddr_storage *peer = request->peer;
+    if (request->method == AUTH_APPLICATION && edge_policy_has(peer, EDGE_OUTSIDE))
+        return "Application users cannot log in from outside";
+    if (request->method == AUTH_PASSWORD &&
+        edge_policy_has(peer, request->is_oauth_login ? EDGE_NO_FORM : EDGE_NO_PASSWORD))
+        return "Passwords are not accepted from outside";
+    if (request->method == AUTH_BEARER && edge_policy_has(peer, EDGE_NO_TOKEN))
+        return "OAuth tokens are not accepted from outside";
+    return NULL;
+}
+
 struct auth_check *auth_service_check(struct auth_service *service,
                                       const struct auth_request *request,
                                       auth_service_done_fn done, void *arg)
@@ -153,6 +169,10 @@ struct auth_check *auth_service_check(struct auth_service *service,
     struct auth_check *check = auth_check_new(service, request, done, arg);
     if (request->secret.size == 0) {
         auth_service_finish(check, AUTH_REFUSED, "A password or token is required");
+        return check;
+    }
+    if (auth_edge_refusal(request)) {
+        auth_service_finish(check, AUTH_REFUSED, auth_edge_refusal(request));
         return check;
     }
     if (request->secret.size > AUTH_SERVICE_SECRET_MAX || request->name.size > AUTH_NAME_MAX) {

@@ -52,6 +52,7 @@ struct auth_request { /* copied by auth_service_check() */
     bool is_address; /* name is a prepared bare IM address; try no other interpretation */
     /* With AUTH_ONE_TIME: secret is the code of a console login, and name its PKCE verifier. */
     bool is_console_code;
+    bool is_oauth_login; /* the password was given to the authorization endpoint */
 };
 
 enum auth_verdict {

@@ -14,6 +14,7 @@
 #include "node/loop_call.h"
 #include "node/node_monitor.h"
 #include "node/soap/axl/axl_routes.h"
+#include "node/soap/edge/edge_service.h"
 #include "node/soap/epas/epas_routes.h"
 #include "node/soap/oauth/oauth_routes.h"
 #include "node/soap/sso/sso_service.h"
@@ -27,14 +28,19 @@ enum {
     WEB_IDLE_MS = 120000,
     WEB_LEADER_WAIT_MS = 10000, /* after the start; then the local store is served as it is */
     WEB_THREADS = 2,
-    WEB_SERVICES_MAX = 8, /* of one thread */
-    WEB_PORTS_MAX = 2,    /* of one thread */
+    WEB_SERVICES_MAX = 12, /* of one thread */
+    WEB_PORTS_MAX = 2,     /* of one thread */
 };
 
 /* Both end with NULL. */
 static const struct web_service *const web_main_services[] = {
-    &oauth_routes_service, &epas_routes_service, &axl_routes_service,
-    &uds_routes_service,   &sso_service_routes,  NULL,
+    &oauth_routes_service,
+    &epas_routes_service,
+    &axl_routes_service,
+    &uds_routes_service,
+    &sso_service_routes,
+    &edge_service_routes,
+    NULL,
 };
 static const struct web_service *const web_profile_services[] = {
     &profile_file_service,
@@ -129,7 +135,9 @@ static int web_listen(struct web_thread *thread, const char *key,
                                         .request_ms = node->limits.header_seconds * 1000,
                                         .idle_ms = WEB_IDLE_MS,
                                         .unavailable = web_unavailable,
-                                        .arg = thread};
+                                        .arg = thread,
+                                        .proxy = &edge_service_hooks,
+                                        .proxy_arg = &thread->context};
     if (!listener->is_enabled)
         return 0;
     int rc = listener_probe(config.address, config.port);

@@ -220,7 +220,7 @@ void oauth_authorize_handle(struct httpd_request *request)
     const struct http_params_authorization header = http_params_authorization_parse(
         httpmsg_find(&request->message, "authorization"), call->arena);
     struct auth_request login = {AUTH_PASSWORD, header.user, header.secret,
-                                 .peer = &request->peer};
+                                 .peer = &request->peer, .is_oauth_login = true};
     const bool is_post = span_is(request->message.method, "POST");
     call->state = a;
     if (!oauth_call_is_enabled(call) || !authorize_read(call, a))

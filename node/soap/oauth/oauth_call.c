@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "admin/edge/edge_policy.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/object/object_store.h"
@@ -66,6 +67,10 @@ void oauth_call_refuse(struct oauth_call *call, const struct auth_result *result
 
 bool oauth_call_is_enabled(struct oauth_call *call)
 {
+    if (edge_policy_has(&call->http->peer, EDGE_NO_TOKEN)) {
+        oauth_call_fail(call, 403, "access_denied", "OAuth is not available from outside");
+        return false;
+    }
     if (oauth_keys_is_enabled(call->view))
         return true;
     oauth_call_fail(call, 403, "access_denied",
@@ -187,7 +192,7 @@ void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
     }
 }
 
-const char *oauth_call_url(struct httpd_request *http, const char *path)
+static const char *oauth_call_origin(struct httpd_request *http)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._:[]";
@@ -197,7 +202,13 @@ const char *oauth_call_url(struct httpd_request *http, const char *path)
         strbuf_printf(&url, "https://%s", host.ptr);
     else
         http_params_origin(&url, "https", http->local_address, http->local_port);
-    strbuf_add_text(&url, path);
+    return arena_text(&http->message.arena, strbuf_span(&url));
+}
+
+const char *oauth_call_url(struct httpd_request *http, const char *path)
+{
+    CLEANUP(strbuf_done) struct strbuf url = {0};
+    strbuf_printf(&url, "%s%.*s%s", oauth_call_origin(http), SPAN_ARG(http->prefix), path);
     return arena_text(&http->message.arena, strbuf_span(&url));
 }
 
@@ -208,5 +219,5 @@ bool oauth_call_is_cross_site(struct oauth_call *call)
     if (!span_is_none(site))
         return !span_is(site, "same-origin") && !span_is(site, "none");
     return !span_is_none(origin) &&
-           strcasecmp(arena_text(call->arena, origin), oauth_call_url(call->http, "")) != 0;
+           strcasecmp(arena_text(call->arena, origin), oauth_call_origin(call->http)) != 0;
 }

@@ -33,7 +33,8 @@ struct oauth_call {
 
 struct oauth_call *oauth_call_new(struct httpd_request *http);
 
-/* Replies with an error and returns false while oauth.enabled is false. */
+/* Replies with an error and returns false while oauth.enabled is false, or remote access
+ * forbids OAuth to this client. */
 bool oauth_call_is_enabled(struct oauth_call *call);
 
 /* The value of a parameter; "" if it is absent, empty or bad. */
@@ -50,7 +51,7 @@ void oauth_call_authenticate(struct oauth_call *call, void (*next)(struct oauth_
 void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
                        void (*next)(struct oauth_call *call));
 
-/* This node's URL for a path, with the host name that the client used. */
+/* This node's URL for a path, with the host name and the path prefix that the client used. */
 const char *oauth_call_url(struct httpd_request *http, const char *path);
 
 /* Whether a browser says that another site caused the request. Other clients say nothing, and

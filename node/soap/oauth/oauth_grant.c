@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "admin/core/cluster_settings.h"
+#include "admin/edge/edge_policy.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
@@ -81,7 +82,7 @@ static void grant_code_spent(bool is_first, void *arg)
     struct oauth_call *call = arg;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     if (is_first) {
-        grant_issue(call, true);
+        grant_issue(call, !edge_policy_has(&call->http->peer, EDGE_NO_REFRESH));
         return;
     }
     /* RFC 6749, 4.1.2: the code has leaked, so the tokens from its first use are revoked. */
@@ -109,6 +110,10 @@ static void grant_by_code(struct oauth_call *call)
 static void grant_by_refresh_token(struct oauth_call *call)
 {
     struct cluster_settings settings;
+    if (edge_policy_has(&call->http->peer, EDGE_NO_REFRESH)) {
+        grant_refuse(call, "Refresh tokens are not accepted from outside");
+        return;
+    }
     if (!grant_verify(call, "refresh_token", JWT_TOKEN_REFRESH))
         return;
     /* A shorter lifetime also applies to the tokens that were issued before the change. */

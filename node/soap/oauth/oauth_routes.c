@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/oauth/oauth_routes.h"
 
+#include "admin/edge/edge_policy.h"
 #include "admin/oauth/oauth_keys.h"
 #include "base/util/cleanup.h"
 #include "node/soap/oauth/oauth_authorize.h"
@@ -39,7 +40,8 @@ static void oauth_serve_single_sign_on(struct httpd_request *request)
 {
     struct oauth_call *call = oauth_call_new(request);
     CLEANUP(xml_builder_done) struct xml_builder b = {0};
-    const bool is_enabled = oauth_keys_is_enabled(call->view);
+    const bool is_enabled =
+        oauth_keys_is_enabled(call->view) && !edge_policy_has(&request->peer, EDGE_NO_TOKEN);
     xml_builder_declaration(&b);
     xml_builder_open(&b, "SSOResult");
     xml_builder_open(&b, "Response");

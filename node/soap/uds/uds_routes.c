@@ -2,6 +2,7 @@
 #include "node/soap/uds/uds_routes.h"
 
 #include "admin/core/cluster_settings.h"
+#include "admin/edge/edge_policy.h"
 #include "base/event/pool.h"
 #include "base/net/cidr.h"
 #include "base/sys/metric.h"
@@ -106,7 +107,8 @@ static void uds_admit(struct uds_service *service, struct uds_call *call,
         uds_call_fail_store(call);
         return;
     }
-    call->search_needs_login = settings.uds_requires_authentication;
+    call->search_needs_login = settings.uds_requires_authentication ||
+                               edge_policy_has(&call->request->peer, EDGE_OUTSIDE);
     if (access == UDS_LOGIN ||
         (access == UDS_SEARCH && (header.size > 0 || call->search_needs_login)))
         (void)auth_service_check_header(call->context->auth, &check, header, uds_authenticated,

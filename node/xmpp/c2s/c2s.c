@@ -2,6 +2,7 @@
 #include "node/xmpp/c2s/c2s.h"
 
 #include "admin/directory/directory_domain.h"
+#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
@@ -400,6 +401,10 @@ static bool c2s_serves(struct span domain, void *arg)
 {
     const struct c2s *c = arg;
     const struct c2s_config *config = &c->service->config;
+    if (edge_policy_has(&c->peer, EDGE_DISABLED)) {
+        log_info("edge: refused an XMPP client, because remote access is disabled");
+        return false;
+    }
     if (c->sign_in) /* its mechanisms were offered for one domain */
         return span_equal(domain, xmpp_stream_domain(c->xmpp));
     return span_is(domain, config->domain) ||
@@ -414,6 +419,7 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
                                   c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
     c2s_sasl_offer(c->sign_in, ret_offer);
     ret_offer->has_registration = c->service->config.admin &&
+                                  !edge_policy_has(&c->peer, EDGE_OUTSIDE) &&
                                   c->service->config.limits.has_registration &&
                                   span_is(domain, c->service->config.domain);
     c2s_redirect_homes(c, ret_offer);

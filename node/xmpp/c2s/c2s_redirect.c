@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_redirect.h"
 
+#include "admin/edge/edge_policy.h"
 #include "admin/peering/peer_info.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
@@ -11,6 +12,12 @@
 #include "node/xmpp/c2s/redirect_guard.h"
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/address.h"
+
+/* A client outside reaches only the edge proxy, so it is never sent to a node's address. */
+static const struct redirect *c2s_redirect_table(const struct c2s *c)
+{
+    return edge_policy_has(&c->peer, EDGE_OUTSIDE) ? NULL : c->service->config.signpost;
+}
 
 /* Its bare address, if the client says one; nobody has checked that. */
 static struct span hints_claimed(const struct c2s *c, struct address_text *storage)
@@ -27,7 +34,7 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer)
 {
     struct address_text storage;
     const struct redirect_node *homes[2];
-    const struct redirect *signpost = c->service->config.signpost;
+    const struct redirect *signpost = c2s_redirect_table(c);
     const struct span user = signpost ? hints_claimed(c, &storage) : SPAN_NONE;
     if (user.size == 0)
         return;
@@ -41,7 +48,7 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     CLEANUP(arena_done) struct arena arena = {0};
     const struct im *im = c->service->config.im;
     const Peering__Endpoint *node =
-        user.size && c->door < C2S_DOOR_WEB
+        user.size && c->door < C2S_DOOR_WEB && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
             ? peer_info_login(im_view(im), im_peer_of(im, user), user, &arena)
             : NULL;
     const uint32_t port = !node ? 0 : c->is_direct_tls ? node->xmpps_port : node->xmpp_port;
@@ -58,7 +65,7 @@ bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
     if (bytestream_tls_version(c->stream) &&
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
-    if (c->is_let_in || c->door == C2S_DOOR_BOSH || !config->signpost ||
+    if (c->is_let_in || c->door == C2S_DOOR_BOSH || !c2s_redirect_table(c) ||
         !redirect_is_away(config->signpost))
         return false;
     c->is_let_in = true;
@@ -77,7 +84,7 @@ bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
 
 void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host)
 {
-    const struct redirect *signpost = c->service->config.signpost;
+    const struct redirect *signpost = c2s_redirect_table(c);
     const struct redirect_node *node =
         signpost ? redirect_refuge(signpost, user, c->is_direct_tls) : NULL;
     if (node &&

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_sasl.h"
 
+#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
@@ -13,6 +14,7 @@
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"
 #include "node/xmpp/core/xmpp_metrics.h"
+#include "proto/auth/jwt/jwt_token.h"
 #include "proto/auth/sasl_exchange.h"
 #include "proto/auth/user_agent.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
@@ -115,6 +117,13 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
     if (!is_page)
         offer.bindings = c2s_sasl_bindings(stream);
     credentials_offer(service->desk, &offer);
+    if (edge_policy_has(peer, EDGE_NO_PASSWORD)) {
+        offer.kinds = 0;
+        offer.has_plain = false;
+    }
+    if (edge_policy_has(peer, EDGE_DISABLED)) /* then no mechanism is offered */
+        offer.is_tls = false;
+    offer.has_oauth = offer.has_oauth && !edge_policy_has(peer, EDGE_NO_TOKEN);
     sasl_exchange_init(&s->exchange, &offer);
     return s;
 }
@@ -138,13 +147,19 @@ void c2s_sasl_free(struct c2s_sasl *s)
         c2s_sasl_release(s);
 }
 
+/* A FAST token stands for the password that it was issued for. */
+static bool c2s_sasl_has_fast(const struct c2s_sasl *s)
+{
+    return s->service->tokens && !edge_policy_has(&s->peer, EDGE_NO_PASSWORD);
+}
+
 void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
 {
     *ret_offer = (struct xmpp_stream_offer){.mechanisms = s->exchange.mechanisms,
                                             .mechanism_count = s->exchange.mechanism_count,
                                             .bindings = s->exchange.bindings,
                                             .binding_count = s->exchange.binding_count};
-    if (s->service->tokens && fast_token_is_open(s->service->tokens)) {
+    if (c2s_sasl_has_fast(s) && fast_token_is_open(s->service->tokens)) {
         ret_offer->tokens = s->exchange.tokens;
         ret_offer->token_count = s->exchange.token_count;
     }
@@ -180,6 +195,13 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
         s->credentials = fast_token_credentials(s->service->tokens, strbuf_span(&account));
     if (need == SASL_EXCHANGE_NEED_BEARER) /* a FAST token would outlive its revocation */
         s->wanted = 0;
+    if (need == SASL_EXCHANGE_NEED_BEARER && edge_policy_has(&s->peer, EDGE_NO_TOKEN) &&
+        jwt_token_is_signed(strbuf_span(&s->exchange.password))) { /* in CISCO-VTG-TOKEN */
+        c2s_sasl_follow(s, sasl_exchange_bearer(&s->exchange, s->exchange.question,
+                                                SASL_EXCHANGE_WRONG, SPAN_NONE,
+                                                "OAuth tokens are not accepted from outside"));
+        return;
+    }
     if (need == SASL_EXCHANGE_NEED_TOKEN) { /* no brake: nobody guesses one */
         const struct fast_token_use use = {.user = strbuf_span(&account),
                                            .agent = strbuf_span(&s->agent),
@@ -337,7 +359,7 @@ static void c2s_sasl_follow(struct c2s_sasl *s, enum sasl_exchange_action action
 /* A token is given for a mechanism that this stream was offered. */
 static enum hashed_token_kind c2s_sasl_wanted(const struct c2s_sasl *s, struct span mechanism)
 {
-    for (size_t i = 0; s->service->tokens && i < s->exchange.token_count; i++)
+    for (size_t i = 0; c2s_sasl_has_fast(s) && i < s->exchange.token_count; i++)
         if (span_is(mechanism, s->exchange.tokens[i]))
             return hashed_token_find(mechanism);
     return 0;
@@ -355,7 +377,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     s->count = w->count;
     s->is_invalidated = w->is_invalidated;
     sasl_exchange_expect(&s->exchange, w->from);
-    const bool is_token = wishes && s->service->tokens && hashed_token_find(mechanism);
+    const bool is_token = wishes && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);
     c2s_sasl_follow(s, (is_token ? sasl_exchange_begin_token
                                  : sasl_exchange_begin)(&s->exchange, mechanism, payload));
 }

@@ -3,11 +3,13 @@
 
 #include <stdlib.h>
 
+#include "admin/edge/edge_policy.h"
 #include "base/net/bytestream.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
+#include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/web/bosh.h"
 #include "node/xmpp/web/upload_get.h"
@@ -43,9 +45,13 @@ void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const ch
 {
     const struct c2s_config *config = &c->service->config;
     CLEANUP(strbuf_done) struct strbuf host = {0};
-    if (node) /* the name that `presencectl dns` gives it */
-        strbuf_printf(&host, "%s.", node->name);
-    strbuf_add_text(&host, config->domain);
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (edge_policy_has(&c->peer, EDGE_OUTSIDE))
+        strbuf_add_text(&host, edge_policy_read(im_view(config->im), &arena)->host);
+    else if (node) /* the name that `presencectl dns` gives it */
+        strbuf_printf(&host, "%s.%s", node->name, config->domain);
+    else
+        strbuf_add_text(&host, config->domain);
     const bool is_websocket = strcmp(path, C2S_WEB_PATH) == 0;
     host_meta_uri(out, is_websocket ? "wss" : "https", strbuf_span(&host), config->web_port,
                   path);
@@ -55,7 +61,9 @@ static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
 {
     const struct redirect *signpost = c->service->config.signpost;
     const struct redirect_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
-    const size_t known = signpost ? redirect_open(signpost, nodes) : 0;
+    const size_t known = signpost && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
+                             ? redirect_open(signpost, nodes)
+                             : 0;
     const size_t count = known ? known : 1; /* no node: the domain itself */
     struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};
     struct host_meta_link links[2 * PLACEMENT_NODES_MAX];
@@ -98,7 +106,16 @@ static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_j
 
 /* ---- From HTTP to a WebSocket --------------------------------------------------------- */
 
-static void web_upgrade(const struct c2s *c, struct http_exchange *x)
+static struct sockaddr_storage web_client_address(const struct c2s *c,
+                                                  const struct http_exchange *x)
+{
+    struct sockaddr_storage peer = c->peer;
+    if (proxy_header_flags(&peer))
+        edge_policy_apply(im_view(c->service->config.im), &x->request, false, &peer);
+    return peer;
+}
+
+static void web_upgrade(struct c2s *c, struct http_exchange *x)
 {
     CLEANUP(strbuf_done) struct strbuf accept = {0};
     int status = websocket_greet(&x->request, "xmpp", &accept);
@@ -118,6 +135,7 @@ static void web_upgrade(const struct c2s *c, struct http_exchange *x)
             {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
             {SPAN("sec-websocket-protocol"), SPAN("xmpp")},
         };
+        c->peer = web_client_address(c, x);
         httpmsg_head(x, 101, fields, 4);
     }
     httpmsg_end(x, NULL, 0);
@@ -184,7 +202,8 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
         web_answer_bosh(x, 200, strbuf_span(&out));
         return;
     }
-    if (bosh_ask(config->hall, config->index, &body, &c->peer, web_bosh_answered, c, &w->call) <
+    const struct sockaddr_storage peer = web_client_address(c, x);
+    if (bosh_ask(config->hall, config->index, &body, &peer, web_bosh_answered, c, &w->call) <
         0) {
         bosh_body_done(&body);
         web_answer_bosh(x, 503, SPAN(""));
@@ -265,7 +284,10 @@ static void web_file(struct c2s *c, struct http_exchange *x)
 static void web_requested(struct http_exchange *x, void *arg)
 {
     const struct span path = x->request.path;
-    if (span_is(path, C2S_WEB_PATH))
+    const struct sockaddr_storage peer = web_client_address(arg, x);
+    if (edge_policy_has(&peer, EDGE_DISABLED))
+        httpmsg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
+    else if (span_is(path, C2S_WEB_PATH))
         web_upgrade(arg, x);
     else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
         web_bosh(arg, x);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the remote access configuration to a client: which proxies are believed about its
+ * address, whether it is outside, and how it may authenticate then.
+ *
+ * The result is kept in the flags of the client's address (proxy_header.h), so the code that
+ * authenticates needs nothing but the address that it already has for throttling.
+ *
+ * Threads: any, with a view of that thread. */
+#pragma once
+
+#include "base/net/proxy_header.h"
+#include "base/util/arena.h"
+#include "presenced/admin/v1/sso.pb-c.h"
+
+struct httpmsg;
+struct statedb_view;
+
+enum edge_flag {
+    EDGE_OUTSIDE = 1,     /* through an edge proxy */
+    EDGE_FORWARDS = 2,    /* the connection is a proxy's, whose X-Forwarded-For counts */
+    EDGE_DISABLED = 4,    /* this and the following: only together with EDGE_OUTSIDE */
+    EDGE_NO_PASSWORD = 8, /* on UDS, SOAP and XMPP */
+    EDGE_NO_FORM = 16,    /* no password at the OAuth authorization endpoint */
+    EDGE_NO_TOKEN = 32,   /* no OAuth at all */
+    EDGE_NO_REFRESH = 64,
+};
+
+static inline bool edge_policy_has(const struct sockaddr_storage *peer, enum edge_flag flag)
+{
+    return peer && (proxy_header_flags(peer) & flag);
+}
+
+/* Never NULL; remote access is disabled if the store cannot be read. */
+const Presenced__Admin__V1__RemoteAccess *edge_policy_read(const struct statedb_view *view,
+                                                           struct arena *arena);
+
+/* Sets the flags of a new connection. Returns whether a PROXY header must follow. */
+bool edge_policy_accept(const struct statedb_view *view, bool is_http,
+                        struct sockaddr_storage *peer);
+
+/* Logs why a proxy's connection ended before its header did (proxy_reader.h). */
+void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy);
+
+/* For each HTTP request: takes the address from X-Forwarded-For if that counts, and renews the
+ * flags. peer: a copy of the connection's, unless this request is its last. A request with a
+ * path prefix is outside wherever it comes from. */
+void edge_policy_apply(const struct statedb_view *view, const struct httpmsg *request,
+                       bool has_prefix, struct sockaddr_storage *peer);
