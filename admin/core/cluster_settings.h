@@ -123,6 +123,9 @@ struct cluster_settings {
     uint64_t calls_credential_life_ms;
     uint64_t oauth_access_token_ms, oauth_refresh_token_ms;
     uint64_t soap_session_ms;
+    char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
+    char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];
+    uint32_t pws_request_rate, pws_contacts_max;
     uint32_t im_address_scheme; /* 0: user-id, 1: directory-uri */
     bool oauth_enabled;
     bool uds_requires_authentication;

@@ -74,6 +74,9 @@ static const struct settings_key node_keys[] = {
     LISTENER_KEYS(profiles, "true", "6972", "service profiles over HTTPS", LISTENER_FIRST),
     LISTENER_KEYS(profiles_http, "false", "6970", "service profiles over plain HTTP",
                   LISTENER_FIRST),
+    LISTENER_KEYS(pws, "true", "8083", "the Presence Web Service over HTTPS", LISTENER_FIRST),
+    LISTENER_KEYS(pws_http, "false", "8082", "the Presence Web Service over plain HTTP",
+                  LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
     LISTENER_KEYS(peering, "true", "7400", "peer clusters, once peering is set up",
@@ -234,6 +237,8 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         config->listeners.services.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.profiles.")))
         config->listeners.profiles.is_optional = false;
+    if (span_has_prefix(span_text(key), SPAN("listeners.pws.")))
+        config->listeners.pws.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.sip.")))
         config->listeners.sip.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.sips.")))
@@ -250,6 +255,7 @@ static void config_apply_kind(struct node_config *config)
     config->listeners.web.is_enabled = config->listeners.component.is_enabled = false;
     config->listeners.peering.is_enabled = false;
     config->listeners.federation.is_enabled = config->listeners.federation_tls.is_enabled = false;
+    config->listeners.pws.is_enabled = config->listeners.pws_http.is_enabled = false;
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;
     if (config->limits.workers == 0)
         config->limits.workers = 1;
@@ -286,6 +292,7 @@ static void config_complete(struct node_config *config, const char *wildcard)
         &config->listeners.xmpp,     &config->listeners.xmpps,
         &config->listeners.web,      &config->listeners.services,
         &config->listeners.profiles, &config->listeners.profiles_http,
+        &config->listeners.pws,      &config->listeners.pws_http,
         &config->listeners.peering, &config->listeners.federation, &config->listeners.federation_tls};
     const char *first = wildcard[0] ? wildcard : config->addresses[0];
     config->name[strcspn(config->name, ".")] = '\0';
@@ -327,6 +334,7 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
     /* A file that does not mention these ports must keep working where they are taken. */
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
     config->listeners.sip.is_optional = config->listeners.sips.is_optional = true;
+    config->listeners.pws.is_optional = true;
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
     const struct node_yaml schema = {

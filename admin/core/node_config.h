@@ -74,6 +74,8 @@ struct node_config {
         struct node_config_listener services;      /* AXL, UDS, OAuth, EPASSoap: 8443 */
         struct node_config_listener profiles;      /* service profile files, HTTPS: 6972 */
         struct node_config_listener profiles_http; /* the same without TLS: 6970; off */
+        struct node_config_listener pws;           /* Presence Web Service, HTTPS: 8083 */
+        struct node_config_listener pws_http;      /* the same without TLS: 8082; off */
         struct node_config_listener federation, federation_tls; /* 5269, 5270 */
         struct node_config_listener peering;       /* peer clusters, 7400; first of addresses */
         struct node_config_listener sip;           /* UDP and TCP, 5060; address as xmpp */

@@ -217,6 +217,7 @@ static const struct setting_list {
     {"auth.trusted_networks", setting_is_network, "network; write 10.0.0.0/8 or 192.0.2.1"},
     {"auth.scram_mechanisms", setting_is_scram,
      "mechanism; write SCRAM-SHA-1, SCRAM-SHA-256, SCRAM-SHA-512 or none"},
+    {"pws.callback_networks", setting_is_network, "network; write 10.0.0.0/8 or 192.0.2.1"},
     {"upload.url", setting_is_https, "URL; it must start with https://"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},
     {"calls.services", setting_is_service, "service; write turn:turn.example:3478"},

@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 
 #include "base/event/loop.h"
+#include "base/net/cidr.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -20,6 +21,8 @@ struct webclient_transfer {
     CURL *easy;
     struct curl_slist *headers;
     struct strbuf request, response; /* both may hold secrets */
+    struct strbuf networks;
+    bool has_refused, has_connected; /* an address outside, and one inside the networks */
     size_t response_max;
     char error[CURL_ERROR_SIZE];
     webclient_done_fn done;
@@ -69,11 +72,14 @@ static void webclient_finish(struct webclient *client, struct webclient_transfer
                                           .error = t->error};
     if (response.outcome == WEBCLIENT_TOO_LARGE)
         response.error = "the response is too large";
+    else if (t->has_refused && !t->has_connected)
+        response.error = "the address is outside the allowed networks";
     else if (!t->error[0])
         response.error = curl_easy_strerror(code);
     t->done(&response, t->arg);
     strbuf_wipe(&t->request);
     strbuf_wipe(&t->response);
+    strbuf_done(&t->networks);
     free(t);
 }
 
@@ -166,9 +172,33 @@ static size_t webclient_on_data(const char *bytes, size_t one, size_t size, void
     return size;
 }
 
+static curl_socket_t webclient_open_socket(void *arg, curlsocktype purpose,
+                                           struct curl_sockaddr *to)
+{
+    struct webclient_transfer *t = arg;
+    struct sockaddr_storage peer = {0};
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    struct cidr network;
+    struct span list = strbuf_span(&t->networks);
+    (void)purpose;
+    /* libcurl keeps a whole sockaddr_storage where it declares a sockaddr. */
+    memcpy(&peer, (const char *)to + offsetof(struct curl_sockaddr, addr),
+           to->addrlen < sizeof(peer) ? to->addrlen : sizeof(peer));
+    cidr_address(&peer, address);
+    for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
+        if (cidr_parse(next, &network) < 0 || !cidr_has(&network, address))
+            continue;
+        t->has_connected = true;
+        return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    }
+    t->has_refused = true;
+    return CURL_SOCKET_BAD;
+}
+
 static void webclient_set_policy(CURL *easy, const struct webclient_request *request)
 {
-    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https");
+    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR,
+                           request->allows_http ? "http,https" : "https");
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
@@ -183,6 +213,9 @@ static void webclient_set_policy(CURL *easy, const struct webclient_request *req
                                CURL_BLOB_COPY};
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &ca);
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    } else if (request->ca_file) {
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, request->ca_file);
         (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     }
 }
@@ -215,6 +248,11 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
     (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->error);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, webclient_on_data);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+    if (request->networks) {
+        strbuf_add_text(&t->networks, request->networks);
+        (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, webclient_open_socket);
+        (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, t);
+    }
     if (request->user) {
         (void)curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
         (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, request->password);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTPS client on an event loop (libcurl's multi interface).
  *
- * HTTP/1.1 over TLS 1.2 or later only. The server's certificate and name are always verified.
- * Redirects are not followed and proxy variables of the environment are ignored. Every request
- * has a deadline and a limit on the size of the response.
+ * HTTP/1.1 over TLS 1.2 or later, unless a request allows plain HTTP. The server's certificate
+ * and name are always verified. Redirects are not followed and proxy variables of the
+ * environment are ignored. Every request has a deadline and a limit on the response's size.
  *
  * Threads: the loop's own thread. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -31,6 +32,10 @@ struct webclient_request {
     struct span body;            /* SPAN_NONE: GET, otherwise POST */
     const char *user, *password; /* HTTP Basic; user NULL: none */
     struct span ca;              /* PEM, trusted instead of the system's CAs; may be empty */
+    const char *ca_file;         /* the same from a file; may be NULL */
+    /* The only networks to connect to (cidr.h), checked after name resolution. NULL: any. */
+    const char *networks;
+    bool allows_http;
     uint32_t timeout_ms;         /* for the whole request, name resolution included */
     size_t response_max;         /* bytes of the body */
 };

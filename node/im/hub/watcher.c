@@ -87,6 +87,8 @@ static enum watcher_permission watcher_read_permission(const struct watcher *w)
     if (read_is_blocked(im_view(im), presentity, w->subscriber) != 0 ||
         read_is_blocked(im_view(im), w->subscriber, presentity) != 0)
         return WATCHER_BLOCKED;
+    if (w->is_approved)
+        return WATCHER_ACTIVE;
     if (read_roster_item(im_view(im), presentity, w->subscriber, &row) < 1)
         return WATCHER_REJECTED;
     const bool is_from = row->is_from, is_pending = row->is_pending_in;

@@ -37,6 +37,7 @@ struct watcher {
     void (*changed)(struct watcher *w, unsigned changes); /* enum watcher_change */
     bool is_resumed;   /* after a failover: do not send the subscription request again */
     bool wants_roster; /* report changes of the presentity's roster and pending requests */
+    bool is_approved;  /* needs no roster entry and sends no request; blocking still applies */
 
     /* The hub's. */
     bool is_asking;

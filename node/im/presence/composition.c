@@ -77,9 +77,22 @@ static void composition_clear_phone_dnd(struct composition_part *parts, size_t c
     }
 }
 
+/* The override in force, or NULL. */
+static const struct composition_part *composition_override(const struct composition_part *parts,
+                                                           size_t count)
+{
+    for (size_t i = count; i-- > 0;)
+        if (parts[i].input->origin == COMPOSITION_OVERRIDE && parts[i].shown)
+            return &parts[i];
+    return NULL;
+}
+
 static uint32_t composition_person(const struct composition_part *parts, size_t count)
 {
+    const struct composition_part *override = composition_override(parts, count);
     uint32_t activities = 0, absent = UINT32_MAX;
+    if (override)
+        return override->activities & (COMPOSITION_OCCUPIED | COMPOSITION_ABSENT);
     for (size_t i = 0; i < count; i++) {
         activities |= parts[i].activities & (COMPOSITION_OCCUPIED | PRESENCE_STATE_CHAT);
         if (parts[i].shown && composition_is_client(&parts[i]) &&
@@ -134,13 +147,17 @@ struct composition composition_merge(const struct composition_input *inputs, siz
         result.is_client_dnd =
             result.is_client_dnd || (parts[i].activities & PRESENCE_STATE_DND);
     }
+    const struct composition_part *override = composition_override(parts, count);
+    if (override)
+        result.is_client_dnd = override->activities & PRESENCE_STATE_DND;
     result.is_client_dnd = result.is_client_dnd && result.is_signed_in;
     composition_clear_phone_dnd(parts, count);
-    bool is_open = result.is_signed_in, has_news = false;
+    bool is_open = result.is_signed_in, has_news = override != NULL;
     size_t published_count = 0;
     for (size_t i = 0; i < count && parts[i].input->origin != COMPOSITION_SESSION; i++) {
         const uint32_t news = COMPOSITION_OCCUPIED & ~(uint32_t)PRESENCE_STATE_ALERTING;
-        is_open = is_open || (is_always_shown && parts[i].shown);
+        is_open = is_open || (is_always_shown && parts[i].shown &&
+                              parts[i].input->origin != COMPOSITION_OVERRIDE);
         has_news = has_news || (parts[i].activities & news) ||
                    (parts[i].shown && composition_is_client(&parts[i]));
         published_count++;

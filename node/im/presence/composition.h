@@ -9,6 +9,8 @@
  * - Phones and calendars count only while the user is signed in, unless is_always_shown.
  * - The person is as reachable as the most reachable client (available before away), but DND,
  *   a call, a meeting or "busy" from any source is kept.
+ * - An override alone decides the person's activities; of several, the latest does. It counts
+ *   only while the user is signed in.
  * - The note comes from the last input that has one and agrees with the person's summary. */
 #pragma once
 
@@ -23,6 +25,7 @@ enum composition_origin {
     COMPOSITION_PHONE = 1,  /* a trunk, gateway or PBX */
     COMPOSITION_CALENDAR = 2,
     COMPOSITION_SESSION = 3, /* an XMPP session; not for publications */
+    COMPOSITION_OVERRIDE = 4, /* a state that the user has set by hand */
 };
 
 struct composition_input {

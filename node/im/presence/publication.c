@@ -159,8 +159,9 @@ static void publication_record_changed(void *arg, struct record *r)
     else if (!m->is_withdrawn)
         p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
     /* An origin of a later version is shown like a calendar: only while signed in. */
-    p->origin = m->origin <= COMPOSITION_CALENDAR ? (enum composition_origin)m->origin
-                                                  : COMPOSITION_CALENDAR;
+    p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE
+                    ? (enum composition_origin)m->origin
+                    : COMPOSITION_CALENDAR;
     p->modified_us = m->modified_us;
     p->issuer_node = m->issuer_node;
     p->issuer_epoch = m->issuer_epoch;

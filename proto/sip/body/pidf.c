@@ -256,19 +256,14 @@ static uint32_t pidf_person_activities(const struct pidf_part *person, bool has_
     return activities;
 }
 
-int pidf_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
-               struct pidf_document *ret_document)
+void pidf_read_root(const struct xml_node *root, struct arena *arena,
+                    struct pidf_document *ret_document)
 {
     struct pidf_part parts[PRESENCE_STATE_TUPLES_MAX], person = {0};
-    struct xml_node *root = NULL;
     bool has_person = false;
     size_t count = 0;
 
     *ret_document = (struct pidf_document){.entity = SPAN("")};
-    const int rc =
-        body_xml_root(parser, body, "presence", PIDF_NS, arena, &root, &ret_document->error);
-    if (rc < 0)
-        return rc;
     for (const struct xml_node *child = pidf_first(root); child; child = pidf_next(child)) {
         if (pidf_is(child, "tuple", SPACE_PIDF) && count < PRESENCE_STATE_TUPLES_MAX) {
             parts[count] = (struct pidf_part){.tuple.id = pidf_tuple_id(child)};
@@ -293,5 +288,17 @@ int pidf_parse(struct xml_document_parser *parser, struct span body, struct aren
         .lang = person.tuple.lang,
         .tuples = tuples,
         .tuple_count = count};
-    return 0;
+}
+
+int pidf_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
+               struct pidf_document *ret_document)
+{
+    struct xml_node *root = NULL;
+
+    *ret_document = (struct pidf_document){.entity = SPAN("")};
+    const int rc =
+        body_xml_root(parser, body, "presence", PIDF_NS, arena, &root, &ret_document->error);
+    if (rc >= 0)
+        pidf_read_root(root, arena, ret_document);
+    return rc < 0 ? rc : 0;
 }

@@ -35,3 +35,7 @@ struct pidf_document {
  * between calls is faster. A person without a tuple gets a tuple with the id "person". */
 int pidf_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
                struct pidf_document *ret_document);
+
+/* The same for a presence element that is parsed already. */
+void pidf_read_root(const struct xml_node *root, struct arena *arena,
+                    struct pidf_document *ret_document);
