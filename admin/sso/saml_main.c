@@ -7,6 +7,7 @@
 #include <lasso/lasso.h>
 #include <lasso/xml/saml-2.0/samlp2_response.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "admin/sso/saml_verifier.h"
@@ -64,6 +65,9 @@ int main(void)
         (void)fputs("presenced-saml is run by presenced to verify a SAML response\n", stderr);
         return 2;
     }
+    /* Only the metadata's keys count, and xmlsec would take long to load the system's CAs. */
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */
+    (void)setenv("SSL_CERT_FILE", "/dev/null", 1);
     /* The libraries would write parts of the response into the server's log. */
     if (!freopen("/dev/null", "w", stderr) || lasso_init() != 0)
         saml_exit(1);

@@ -81,7 +81,11 @@ class SamlProvider:
 <DigestValue>{text64(hashlib.sha256(canonical(xml)).digest())}</DigestValue></Reference>
 </SignedInfo>"""
         value = text64(self.key.sign(canonical(info), padding.PKCS1v15(), digest))
-        signature = f"{info}<SignatureValue>{value}</SignatureValue>"
+        der = new_certificate(self.key, 1).public_bytes(serialization.Encoding.DER)
+        signature = (  # the certificate in it must not be believed
+            f"{info}<SignatureValue>{value}</SignatureValue><KeyInfo><X509Data>"
+            f"<X509Certificate>{text64(der)}</X509Certificate></X509Data></KeyInfo>"
+        )
         return xml.replace(
             "</a:Issuer>", f'</a:Issuer><Signature xmlns="{DSIG}">{signature}</Signature>', 1
         )
