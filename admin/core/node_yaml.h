@@ -15,7 +15,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 
-enum { NODE_YAML_KEYS_MAX = 64, NODE_YAML_NAME_MAX = 128, NODE_YAML_DEPTH_MAX = 8 };
+enum { NODE_YAML_KEYS_MAX = 128, NODE_YAML_NAME_MAX = 128, NODE_YAML_DEPTH_MAX = 8 };
 
 struct node_yaml {
     const struct settings_table *table; /* at most NODE_YAML_KEYS_MAX keys */
