@@ -391,14 +391,6 @@ void cluster_join(struct cluster *c, struct cluster_join *join)
     loop_reply(c->loop, &join->message);
 }
 
-void cluster_join_done(struct cluster_join *join)
-{
-    jointoken_done(&join->token);
-    strbuf_done(&join->domain);
-    strbuf_done(&join->why);
-    strbuf_done(&join->hint);
-}
-
 /* ---- Life ------------------------------------------------------------------------------- */
 
 static char *cluster_keep(struct cluster *c, const char *text)
@@ -595,12 +587,6 @@ struct fileservice *cluster_files(struct cluster *c)
 uint16_t cluster_port(const struct cluster *c)
 {
     return c->port;
-}
-
-void cluster_nodes_release(struct cluster_nodes **nodes)
-{
-    if (*nodes)
-        shared_ref_unref(&(*nodes)->value);
 }
 
 struct cluster_nodes *cluster_nodes(struct cluster *c)

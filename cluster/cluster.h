@@ -48,7 +48,11 @@ struct fileservice *cluster_files(struct cluster *c); /* uploaded files */
 /* At most a second old; release it with cluster_nodes_release(). NULL before the first
  * check, or if c is NULL. */
 struct cluster_nodes *cluster_nodes(struct cluster *c);
-void cluster_nodes_release(struct cluster_nodes **nodes); /* for CLEANUP() */
+static inline void cluster_nodes_release(struct cluster_nodes **nodes)
+{
+    if (*nodes)
+        shared_ref_unref(&(*nodes)->value);
+}
 
 /* Live messages: opaque, transient messages (such as presence) between the upper layers of the
  * nodes. Each node has one stream to every other node, ordered and without loss or duplicates
@@ -74,4 +78,10 @@ void cluster_post(struct cluster *c, struct cluster_post *p);
 /* Joins this node, which must not be in a cluster, to the given one. joined() is called when
  * its credentials are on disk; the log and the state then arrive over the links. */
 void cluster_join(struct cluster *c, struct cluster_join *join);
-void cluster_join_done(struct cluster_join *join);
+static inline void cluster_join_done(struct cluster_join *join)
+{
+    jointoken_done(&join->token);
+    strbuf_done(&join->domain);
+    strbuf_done(&join->why);
+    strbuf_done(&join->hint);
+}

@@ -24,6 +24,7 @@
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"
+#include "node/federation/federation_service.h"
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"
 #include "node/loop_call.h"
@@ -45,6 +46,7 @@ struct worker {
     struct c2s_service *c2s;
     struct component_service *components;
     struct peering_service *peering;
+    struct federation_service *federation;
     struct redirect signpost;
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
@@ -228,6 +230,8 @@ static void worker_refreshed(void *arg)
     c2s_service_set_limits(w->c2s, &limits);
     component_service_refresh(w->components, &limits);
     worker_trust(w, settings.auth_trusted_networks);
+    if (w->federation)
+        federation_service_refresh(w->federation, &settings);
     worker_follow_level(w);
     worker_look_around(w);
 }
@@ -295,8 +299,10 @@ static void worker_opened(void *arg)
     w->components = component_service_open(
         &(struct component_config){.loop = w->config.loop, .im = w->config.im}, &c2s.limits);
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
-    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL)
+    if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL) {
         w->peering = peering_service_open(w->config.im, w->config.index, node);
+        w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
+    }
     const struct node_config_listener *const wheres[C2S_DOORS + 1] = {
         [C2S_DOOR_STARTTLS] = &node->listeners.xmpp,
         [C2S_DOOR_TLS] = &node->listeners.xmpps,
@@ -346,7 +352,9 @@ static void worker_closing(void *arg)
     struct worker *w = arg;
     if (w->parts || !w->c2s)
         return; /* told before */
-    w->parts = w->peering ? 4 : 3;
+    w->parts = 3 + (w->peering ? 1U : 0) + (w->federation ? 1U : 0);
+    if (w->federation)
+        federation_service_close(w->federation, worker_part_closed, w);
     if (w->peering)
         peering_service_close(w->peering, worker_part_closed, w);
     proxy_reader_cancel(&w->proxy_headers);
@@ -379,6 +387,7 @@ void worker_free(struct worker *w)
     credentials_desk_free(w->desk);
     fast_token_free(w->tokens);
     peering_service_free(w->peering);
+    federation_service_free(w->federation);
     hashmap_done(&w->guests);
     free(w);
 }

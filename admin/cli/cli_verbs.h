@@ -7,6 +7,7 @@
 /* Areas with a table of their own. Such a verb takes the place of a generated one
  * (cli_object.h). */
 extern const struct cli_verb_table cli_bulk_verbs;
+extern const struct cli_verb_table cli_federation_verbs;
 extern const struct cli_verb_table cli_ldap_verbs;
 extern const struct cli_verb_table cli_oauth_verbs;
 extern const struct cli_verb_table cli_peer_verbs;

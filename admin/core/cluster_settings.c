@@ -169,7 +169,8 @@ static const struct settings_key keys[] = {
                     "The IM address of a new user: user ID at the default domain, or the "
                     "directory URI."),
     SETTINGS_TEXT(struct cluster_settings, dns_servers, "dns.servers", "",
-                  "The DNS servers that `check` asks, as ADDRESS[:PORT] separated by commas; "
+                  "The DNS servers for `check`, SIP and federation, as ADDRESS[:PORT] "
+                  "separated by commas; "
                   "empty: the system's."),
     SETTINGS_BOOL(struct cluster_settings, oauth_enabled, "oauth.enabled", "false",
                   "Whether this cluster issues OAuth tokens (OAuth with Refresh Login Flow)."),
@@ -207,19 +208,25 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, federation.is_enabled, "federation.enabled", "false",
                   "Whether users can reach other XMPP servers, and be reached from them."),
     SETTINGS_TEXT(struct cluster_settings, federation.allow, "federation.allow", "",
-                  "The only domains to federate with, with their subdomains, separated by blanks; empty: all."),
-    SETTINGS_TEXT(struct cluster_settings, federation.deny, "federation.deny", "",
-                  "Domains never to federate with, with their subdomains, separated by blanks."),
-    SETTINGS_BOOL(struct cluster_settings, federation.accepts_dialback, "federation.dialback", "false",
-                  "Whether a server without a valid certificate is trusted by DNS and dialback."),
-    SETTINGS_TEXT(struct cluster_settings, federation.ca_file, "federation.ca_file", "",
-                  "PEM file, on every node, of the CAs for other servers; empty: the system's."),
-    SETTINGS_DURATION(struct cluster_settings, federation.expiry_ms, "federation.expiry", "5m", "1s", "1d",
-                  "How long a message waits for an unreachable domain before it bounces."),
-    SETTINGS_U32(struct cluster_settings, federation.queue_max, "federation.queue_max", "100000", "100", "10000000",
+                  "The only domains to federate with, with their subdomains, separated by "
+                  "blanks; empty: all."),
+    SETTINGS_TEXT(
+        struct cluster_settings, federation.deny, "federation.deny", "",
+        "Domains never to federate with, with their subdomains, separated by blanks."),
+    SETTINGS_BOOL(
+        struct cluster_settings, federation.accepts_dialback, "federation.dialback", "false",
+        "Whether a server without a valid certificate is trusted by DNS and dialback."),
+    SETTINGS_TEXT(
+        struct cluster_settings, federation.ca_file, "federation.ca_file", "",
+        "PEM file, on every node, of the CAs for other servers; empty: the system's."),
+    SETTINGS_DURATION(struct cluster_settings, federation.expiry_ms, "federation.expiry", "5m",
+                      "1s", "1d",
+                      "How long a message waits for an unreachable domain before it bounces."),
+    SETTINGS_U32(struct cluster_settings, federation.queue_max, "federation.queue_max",
+                 "100000", "100", "10000000",
                  "Maximum stanzas queued for all domains; an unreachable domain gets a tenth."),
-    SETTINGS_SIZE(struct cluster_settings, federation.rate, "federation.rate", "1MiB", "16KiB", "1GiB",
-                  "Bytes per second that are read from one incoming stream."),
+    SETTINGS_SIZE(struct cluster_settings, federation.rate, "federation.rate", "1MiB", "16KiB",
+                  "1GiB", "Bytes per second that are read from one incoming stream."),
     SETTINGS_DURATION(struct cluster_settings, admin_session_ms, "admin.session_lifetime", "8h",
                       "1m", "7d", "How long a login to the console or the admin API lasts."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",

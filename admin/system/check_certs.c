@@ -12,6 +12,7 @@
 #include "base/net/tlssni.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 static void certs_free_context(SSL_CTX **context)
@@ -99,6 +100,21 @@ static void check_certs_upload(struct admin_check *c, X509 *certificate, const c
                           "no certificate covers %s, so file uploads fail", host.data);
 }
 
+static void check_certs_rooms(struct admin_check *c, X509 *certificate, const char *domain)
+{
+    const struct admin_api *api = admin_check_api(c);
+    CLEANUP(strbuf_done) struct strbuf host = {0};
+    struct cluster_settings settings;
+
+    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    strbuf_printf(&host, READ_ROOM_SERVICE "%s", domain);
+    if (settings.federation.is_enabled && !check_certs_covers(api, certificate, host.data))
+        admin_check_found(
+            c, "certs.rooms", ADMIN_CHECK_WARN,
+            "add the name to the certificate's subjectAltName",
+            "no certificate covers %s, so most other servers cannot use its rooms", host.data);
+}
+
 /* The default domain must be covered; a further one may be on its way. */
 static void check_certs_domains(struct admin_check *c, X509 *certificate)
 {
@@ -118,8 +134,10 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
                               "for it into tls.sni_dir",
                               "no certificate covers %s", domain);
     }
-    if (domains.count)
-        check_certs_upload(c, certificate, domains.names[0]);
+    if (domains.count == 0)
+        return;
+    check_certs_upload(c, certificate, domains.names[0]);
+    check_certs_rooms(c, certificate, domains.names[0]);
 }
 
 void check_certs_run(struct admin_check *c)

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/clusterhealth.h"
-#include "cluster/ha/observed_state.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "cluster/ha/observed_state.h"
 
 static void word_set(char *room, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

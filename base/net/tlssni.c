@@ -53,21 +53,35 @@ static SSL_CTX *sni_find(const struct sni_set *set, const char *host)
     return NULL;
 }
 
-/* SSL_CTX_set_cert_cb(3): 1 goes on, 0 ends the handshake. */
-static int sni_choose(SSL *ssl, void *arg)
+static int sni_use(SSL *ssl, const struct sni_set *set, const char *host)
 {
-    const char *host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
     STACK_OF(X509) *chain = NULL;
 
     if (!host || X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
         return 1;
-    SSL_CTX *holder = sni_find(arg, host);
+    SSL_CTX *holder = sni_find(set, host);
     if (!holder)
         return 1;
     (void)SSL_CTX_get0_chain_certs(holder, &chain);
     SSL_certs_clear(ssl); /* the main key may be of another algorithm, and would be preferred */
     return SSL_use_cert_and_key(ssl, SSL_CTX_get0_certificate(holder),
                                 SSL_CTX_get0_privatekey(holder), chain, 1);
+}
+
+/* SSL_CTX_set_cert_cb(3): 1 goes on, 0 ends the handshake. */
+static int sni_choose(SSL *ssl, void *arg)
+{
+    return sni_use(ssl, arg, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));
+}
+
+void tlssni_present(SSL *ssl, const char *host)
+{
+    (void)pthread_once(&sni_once, sni_register);
+    const struct sni_set *set = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), sni_index);
+
+    SSL_set_cert_cb(ssl, NULL, NULL);
+    if (set)
+        (void)sni_use(ssl, set, host);
 }
 
 static int sni_is_certificate(const struct dirent *entry)

@@ -18,6 +18,9 @@ enum { TLSSNI_CERTIFICATES_MAX = 256 };
  * ERR_TLS and a sentence that names the file. */
 int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why);
 
+/* For a client connection: presents the certificate that covers our own host name. */
+void tlssni_present(SSL *ssl, const char *host);
+
 /* Differs after a file of the directory was added, changed or removed. */
 uint64_t tlssni_fingerprint(const char *directory);
 

@@ -4,12 +4,12 @@
 #include "admin/core/node_config.h"
 #include "admin/peering/peer_info.h"
 #include "base/net/tlsctx.h"
+#include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/pki/cluster_ca.h"
-#include "base/sys/entropy.h"
 #include "node/im/core/im.h"
 
 void peering_context_hold(struct peering_context *c)
@@ -31,7 +31,8 @@ void peering_context_propose(struct peering_context *c, Store__PeerChange *chang
 }
 
 void peering_context_limits(const struct im_worker *w, const Peering__Item *item,
-                            uint8_t secret[APPLY_ROOM_SECRET_SIZE], Store__PeerLimits *ret_limits)
+                            uint8_t secret[APPLY_ROOM_SECRET_SIZE],
+                            Store__PeerLimits *ret_limits)
 {
     const struct im_settings *settings = im_worker_settings(w);
 

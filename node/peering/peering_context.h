@@ -55,7 +55,8 @@ void peering_context_propose(struct peering_context *c, Store__PeerChange *chang
 
 /* Fills in the settings under which an inbound item is applied. They borrow `secret`. */
 void peering_context_limits(const struct im_worker *w, const Peering__Item *item,
-                            uint8_t secret[APPLY_ROOM_SECRET_SIZE], Store__PeerLimits *ret_limits);
+                            uint8_t secret[APPLY_ROOM_SECRET_SIZE],
+                            Store__PeerLimits *ret_limits);
 
 /* Signs this node a certificate with the cluster's peering CA if it has none or it is due for
  * renewal. Returns whether there is a new one. */

@@ -6,6 +6,7 @@
 #include "node/im/core/presence.h"
 #include "node/im/message/delivery.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/room/rooms.h"
 #include "node/peering/peering_item.h"
 #include "node/xmpp/core/xmpp_render.h"
@@ -14,7 +15,6 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_room.h"
-#include "node/im/remote/remote_peer.h"
 
 /* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
 static bool remote_holds_nick(const struct im *im, const struct packet *p)
@@ -85,7 +85,8 @@ void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_
         return;
     }
     const bool is_bounce = item->body_case == PEERING__ITEM__BODY_BOUNCE;
-    struct packet *p = remote_peer_packet_of(is_bounce ? item->bounce->stanza : item->stanza, 0);
+    struct packet *p =
+        remote_peer_packet_of(is_bounce ? item->bounce->stanza : item->stanza, 0);
     if (!is_bounce)
         remote_take_stanza(w, item->stanza, p, after_index);
     else if (im_is_local(w->im, p->from))

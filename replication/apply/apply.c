@@ -413,8 +413,9 @@ uint64_t apply_peer_of(struct apply *a, struct span address)
 {
     const Store__PeerListRow *peers = apply_peers(a);
 
-    return peers->n_ids > 0 || peers->has_federation ? routing_peer(a->view, apply_default_domain(a), address)
-                                     : 0;
+    return peers->n_ids > 0 || peers->has_federation
+               ? routing_peer(a->view, apply_default_domain(a), address)
+               : 0;
 }
 
 bool apply_serves(struct apply *a, struct span address)

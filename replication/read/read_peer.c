@@ -75,7 +75,8 @@ Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct ar
 
 Store__FederationRow *read_peer_federation(const struct statedb_view *view, struct arena *arena)
 {
-    return peer_row_get(view, READ_PEER_FEDERATION, 0, &store__federation_row__descriptor, arena);
+    return peer_row_get(view, READ_PEER_FEDERATION, 0, &store__federation_row__descriptor,
+                        arena);
 }
 
 Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena)

@@ -54,7 +54,8 @@ void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEn
 
 /* NULL: there is none. */
 Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena);
-Store__FederationRow *read_peer_federation(const struct statedb_view *view, struct arena *arena);
+Store__FederationRow *read_peer_federation(const struct statedb_view *view,
+                                           struct arena *arena);
 Store__PeerRow *read_peer(const struct statedb_view *view, uint64_t peer, struct arena *arena);
 Store__PeerQueueRow *read_peer_queue(const struct statedb_view *view, uint64_t peer,
                                      struct arena *arena);

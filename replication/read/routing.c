@@ -45,7 +45,8 @@ bool routing_is_service(struct span own, struct span domain)
     const struct span label = span_first(domain, dot);
 
     return dot < domain.size && span_equal(span_from(domain, dot + 1), own) &&
-           (span_is(label, "conference") || span_is(label, "upload") || span_is(label, "pubsub"));
+           (span_is(label, "conference") || span_is(label, "upload") ||
+            span_is(label, "pubsub"));
 }
 
 uint64_t routing_peer(const struct statedb_view *view, struct span own, struct span address)

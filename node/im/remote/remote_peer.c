@@ -6,10 +6,10 @@
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
+#include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
-#include "node/im/core/session_state.h"
 #include "node/im/stream/session_output.h"
 
 /* An available remote resource that a local user was shown. */

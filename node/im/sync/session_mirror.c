@@ -320,7 +320,8 @@ void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t 
         live_send_taken(w, l, n, by);
 }
 
-static void session_mirror_hear_taken(struct im_worker *w, struct span user, const Live__Taken *m)
+static void session_mirror_hear_taken(struct im_worker *w, struct span user,
+                                      const Live__Taken *m)
 {
     if (m->spool_sequence)
         spool_backlog_confirm(w, user, w->im->config.node_id, m->spool_sequence);

@@ -212,9 +212,10 @@ struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
 
     if (p->kind == PACKET_ROOM)
         feed = store__feed_row__unpack(NULL, p->body.size, (const uint8_t *)p->body.ptr);
-    n = feed ? muc_render_event(arena, p, feed, row) : muc_render_stored(arena, p, muc_secret(row));
+    n = feed ? muc_render_event(arena, p, feed, row)
+             : muc_render_stored(arena, p, muc_secret(row));
     xml_node_set(arena, n, "to", session_info_address(f->session));
-    *ret_kind = span_is(n->name, "presence") ? STANZA_PRESENCE
+    *ret_kind = span_is(n->name, "presence")   ? STANZA_PRESENCE
                 : feed || packet_is_message(p) ? STANZA_MESSAGE
                                                : STANZA_IQ;
     if (feed)

@@ -17,8 +17,8 @@ struct xmpp_front;
 struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
                             const struct packet *p, enum stanza_kind *ret_kind);
 
-/* Renders a room's feed row, without `to`. Only room, is_own and is_address_shown of p are used.
- * row may be NULL. */
+/* Renders a room's feed row, without `to`. Only room, is_own and is_address_shown of p are
+ * used. row may be NULL. */
 struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
                                   const Store__FeedRow *feed, const Store__RoomRow *row);
 

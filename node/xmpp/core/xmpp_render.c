@@ -89,7 +89,8 @@ static struct xml_node *render_pubsub_event(struct arena *arena, const struct pa
 /* XEP-0163, 4.3: from the account, to the resource that wishes it. */
 struct xml_node *xmpp_render_event(struct arena *arena, const struct packet *p, struct span to)
 {
-    struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_HEADLINE, p->from, to, SPAN_NONE);
+    struct xml_node *n =
+        stanza_new(arena, STANZA_MESSAGE, STANZA_HEADLINE, p->from, to, SPAN_NONE);
     struct xml_node *event = render_pubsub_event(arena, p);
     if (event)
         xml_node_add(n, event);
@@ -142,8 +143,9 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
     const struct span owner = span_text(f->user);
     const bool is_of_room = !span_is_none(p->room);
     enum stanza_kind kind = render_kinds[p->kind].kind;
-    struct xml_node *n = is_of_room                ? muc_render(&arena, f, p, &kind)
-                         : p->kind == PACKET_EVENT ? xmpp_render_event(&arena, p, session_info_address(f->session))
+    struct xml_node *n = is_of_room ? muc_render(&arena, f, p, &kind)
+                         : p->kind == PACKET_EVENT
+                             ? xmpp_render_event(&arena, p, session_info_address(f->session))
                          : p->kind == PACKET_ANNOUNCEMENT
                              ? render_announcement(&arena, f, p)
                              : xmpp_render_stored(&arena, p, owner);

@@ -193,7 +193,7 @@ void iq_command_remove_account(struct xmpp_iq *iq)
 enum rpc_role iq_command_role(const struct xmpp_iq *iq)
 {
     Store__UserRow *row = NULL;
-    if (!iq->front->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
+    if (!iq->front || !iq->front->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
         return RPC_ROLE_UNSET;
     const enum rpc_role role = rpc_table_role_parse(span_text(row->role));
     store__user_row__free_unpacked(row, NULL);

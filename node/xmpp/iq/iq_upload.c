@@ -47,7 +47,7 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 {
     struct cluster_settings settings;
     char address[sizeof(UPLOAD_CONFIG_HOST) + 1024];
-    if (!iq->front->uploads)
+    if (!iq->front || !iq->front->uploads)
         return;
     upload_settings(iq, &settings);
     if (upload_max(&settings) == 0)

@@ -62,7 +62,8 @@ static void federated_queue(struct apply *a, Peering__RoomUpdate *update,
 
 /* The messages that the occupant asked for, newest first. Returns their number. */
 static size_t federated_find_history(struct apply *a, const struct apply_roomrow *room,
-                                     const Store__RoomHistory *asked, Peering__Stanza *ret_found)
+                                     const Store__RoomHistory *asked,
+                                     Peering__Stanza *ret_found)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
     size_t count = 0, max = FEDERATED_HISTORY_DEFAULT;
@@ -73,7 +74,8 @@ static size_t federated_find_history(struct apply *a, const struct apply_roomrow
                                                           : FEDERATED_HISTORY_MAX;
     keyspace_user_number(&upper, a->group, room->name, a->index);
     keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
-    const struct apply_list rows = apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), max);
+    const struct apply_list rows =
+        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), max);
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_number(&a->key, a->group, index);
@@ -114,7 +116,8 @@ static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
     federated_queue(a, entered, alone);
     update.event = NULL;
     update.kind = PEERING__ROOM_UPDATE__KIND__HISTORY;
-    for (size_t i = federated_find_history(a, room, entered->event->history, history); i-- > 0;) {
+    for (size_t i = federated_find_history(a, room, entered->event->history, history);
+         i-- > 0;) {
         update.stanza = &history[i];
         federated_queue(a, &update, alone);
     }
@@ -163,7 +166,8 @@ static bool federated_is_meant(const Store__RoomOccupantRow *occupant,
 
 void apply_federated_room_message(struct apply *a, Peering__RoomUpdate *update)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, span_text(update->room));
+    const struct apply_roomrow_list inside =
+        apply_roomrow_occupants(a, span_text(update->room));
     struct apply_roomrow_list recipients = federated_list(a, inside.count + 1);
 
     for (size_t i = 0; i < inside.count; i++)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Queues a room's traffic for its occupants from federated domains. Their servers keep no mirror
- * of the room, so each update names its recipients. There is one update for each domain. */
+/* Queues a room's traffic for its occupants from federated domains. Their servers keep no
+ * mirror of the room, so each update names its recipients. There is one update for each domain.
+ */
 #pragma once
 
 #include "replication/apply/chat/apply_roomrow.h"
 
-/* As apply_roomhost_event(). An occupant who enters also gets the occupants, the history and the
- * subject. */
+/* As apply_roomhost_event(). An occupant who enters also gets the occupants, the history and
+ * the subject. */
 void apply_federated_room_event(struct apply *a, const struct apply_roomrow *room,
                                 Peering__RoomUpdate *update);
 

@@ -88,7 +88,8 @@ void apply_federation_change(struct apply *a, const Store__PeerChange *c)
     } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_SET && c->federation) {
         federation_store_row(a, c->federation);
         federation_switch(a, c->queue_max);
-    } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE && c->item && c->limits) {
+    } else if (c->step == STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE && c->item &&
+               c->limits) {
         a->peer = ROUTING_FEDERATION;
         apply_inbound_item(a, c->item, c->limits);
     } else {

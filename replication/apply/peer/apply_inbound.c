@@ -64,7 +64,7 @@ static void inbound_subscription(struct apply *a, const Peering__Subscription *s
 }
 
 void apply_inbound_item(struct apply *a, const Peering__Item *item,
-                             const Store__PeerLimits *limits)
+                        const Store__PeerLimits *limits)
 {
     switch (item->body_case) {
     case PEERING__ITEM__BODY_STANZA:

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/peer/apply_peer.h"
 
+#include "replication/apply/peer/apply_federation.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_roommirror.h"
 #include "replication/read/read_peer.h"
-#include "replication/apply/peer/apply_federation.h"
 
 /* ---- This cluster ----------------------------------------------------------------------- */
 

@@ -6,11 +6,11 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_federated_room.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/read/read_room.h"
-#include "replication/apply/peer/apply_federated_room.h"
 
 enum { ROOMHOST_HISTORY = 50 }; /* messages that a new mirror begins with */
 
@@ -245,7 +245,8 @@ void apply_roomhost_message(struct apply *a, struct span name, const Store__Mess
 {
     struct apply_roomrow room;
 
-    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) || !apply_roomrow_find(a, name, &room))
+    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) ||
+        !apply_roomrow_find(a, name, &room))
         return;
     Peering__RoomUpdate update = roomhost_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);
     Peering__Stanza stanza = apply_outbox_stanza(c);

@@ -16,7 +16,7 @@ static void negotiation_open(struct load_client *c, enum load_client_stage next)
     strbuf_printf(load_client_out(c),
                   "<?xml version='1.0'?><stream:stream to='%s' version='1.0' "
                   "xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>",
-                  c->crowd->options->domain);
+                  load_options_domain(c->crowd->options, c->account));
     c->stage = next;
 }
 

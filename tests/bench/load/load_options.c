@@ -42,6 +42,7 @@ static const struct option_row rows[] = {
     CHOICE("tls", is_direct, "starttls", "how TLS begins", "starttls", "direct"),
     TEXT("ca", ca, NULL, "PEM file that the server's certificate is held against"),
     TEXT("domain", domain, "localhost", "the XMPP domain"),
+    TEXT("second-domain", second_domain, NULL, "that of the odd accounts, for federation"),
     NUMBER("first", first, "0", 0, 10000000, "number of the first account, u<first>"),
     NUMBER("users", users, "2", 1, 1000000, "accounts in use"),
     TEXT("password", password, "bench", "of every account"),

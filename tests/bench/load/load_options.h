@@ -18,7 +18,7 @@ enum load_options_sm { LOAD_OPTIONS_NO_SM, LOAD_OPTIONS_SM, LOAD_OPTIONS_ACKS };
 struct load_options {
     const char *scenario;
     const char *address, *ca, *domain, *password, *keys_file, *phase_file, *go_file, *watch;
-    const char *homes;
+    const char *homes, *second_domain;
     uint32_t port, first, users, inflight, sm_every, bytes;
     uint32_t is_direct, is_plain, has_sm, has_csi, has_carbons, hint;
     uint32_t seconds_ms, warmup_ms, limit_ms, hold_ms; /* given in seconds */
@@ -36,3 +36,9 @@ struct load_options {
 int load_options_parse(int argc, char **argv, struct load_options *ret_options, FILE *trouble);
 
 void load_options_help(FILE *out);
+
+static inline const char *load_options_domain(const struct load_options *options,
+                                              uint32_t account)
+{
+    return account % 2 && options->second_domain ? options->second_domain : options->domain;
+}

@@ -158,7 +158,7 @@ int load_world_settle(struct load_world *w, uint32_t from, uint32_t count)
         load_client_send(
             &w->clients[from + i],
             "<iq type='get' id='settle' to='%s'><ping xmlns='urn:xmpp:ping'/></iq>",
-            w->options->domain);
+            load_options_domain(w->options, w->clients[from + i].account));
     while (w->settling > 0) {
         const int rc = load_world_turn(w, UINT64_MAX);
         if (rc < 0)
@@ -222,7 +222,8 @@ int load_world_leave(struct load_world *w)
 
 const char *load_world_jid(const struct load_world *w, uint32_t account, char *out)
 {
-    (void)snprintf(out, LOAD_WORLD_JID_MAX, "u%" PRIu32 "@%s", account, w->options->domain);
+    (void)snprintf(out, LOAD_WORLD_JID_MAX, "u%" PRIu32 "@%s", account,
+                   load_options_domain(w->options, account));
     return out;
 }
 

@@ -78,7 +78,21 @@ export function Nodes({ live }: { live: Live }) {
   );
 }
 
+function Federation() {
+  return (
+    <Section title={t("XMPP federation")} command="federation list">
+      <PagedTable<Values> id="FederationService_List" list="streams" topics={[POLL]}
+        rowKey={(stream) => `${String(stream.remoteDomain)} ${String(stream.localDomain)}`}
+        columns={["remoteDomain", "localDomain", "state", "authentication", "waiting", "error"]} />
+    </Section>
+  );
+}
+
 export function Peers() {
+  return <><PeerClusters /><Federation /></>;
+}
+
+function PeerClusters() {
   const tools = (
     <>
       <Action id="PeerService_CreateToken" name={t("Create peering token")} ask={["name"]} result={showToken} />

@@ -11,14 +11,14 @@
 struct test {
     struct tempdir dir;
     struct spool_file file;
-    struct strbuf seen; /* "Mone Mtwo " */
+    struct strbuf seen; /* "M:one M:two " */
     uint64_t damaged_size, second_offset;
 };
 
 static void note_record(const struct spool_file_record *record, void *arg)
 {
     const bool is_text = record->type == SPOOL_FILE_MESSAGE;
-    strbuf_printf(arg, "%c%.*s ", record->type, is_text ? (int)record->payload.size : 0,
+    strbuf_printf(arg, "%c:%.*s ", record->type, is_text ? (int)record->payload.size : 0,
                   record->payload.ptr);
 }
 
@@ -63,7 +63,7 @@ static int teardown(void **state)
 static void records_are_read_back(void **state)
 {
     struct test *t = *state;
-    assert_string_equal(reopen(t), "Mone Mtwo Mthree ");
+    assert_string_equal(reopen(t), "M:one M:two M:three ");
     assert_int_equal(spool_file_read(&t->file, t->second_offset, 3, &t->seen), 0);
     assert_memory_equal(t->seen.data, "two", 3);
 }
@@ -72,9 +72,9 @@ static void an_interrupted_write_is_removed(void **state)
 {
     struct test *t = *state;
     assert_int_equal(ftruncate(t->file.fd, (off_t)t->file.size - 2), 0);
-    assert_string_equal(reopen(t), "Mone Mtwo ");
+    assert_string_equal(reopen(t), "M:one M:two ");
     append(t, "four");
-    assert_string_equal(reopen(t), "Mone Mtwo Mfour ");
+    assert_string_equal(reopen(t), "M:one M:two M:four ");
     assert_int_equal(t->damaged_size, 0);
 }
 
@@ -82,7 +82,7 @@ static void damage_costs_only_its_record(void **state)
 {
     struct test *t = *state;
     assert_int_equal(pwrite(t->file.fd, "x", 1, (off_t)t->second_offset), 1);
-    assert_string_equal(reopen(t), "Mone Mthree ");
+    assert_string_equal(reopen(t), "M:one M:three ");
     assert_int_equal(t->damaged_size, SPOOL_FILE_HEAD_SIZE + 3);
 }
 
@@ -93,7 +93,7 @@ static void a_failed_write_leaves_nothing(void **state)
     (void)spool_file_add(&t->file, SPOOL_FILE_MESSAGE, SPAN("lost"));
     assert_int_equal(spool_file_sync(&t->file), -ENOSPC);
     append(t, "four");
-    assert_string_equal(reopen(t), "Mone Mtwo Mthree Mfour ");
+    assert_string_equal(reopen(t), "M:one M:two M:three M:four ");
 }
 
 static void a_reset_keeps_only_the_base(void **state)
@@ -101,7 +101,7 @@ static void a_reset_keeps_only_the_base(void **state)
     struct test *t = *state;
     assert_int_equal(spool_file_reset(&t->file, 7), 0);
     append(t, "four");
-    assert_string_equal(reopen(t), "B Mfour ");
+    assert_string_equal(reopen(t), "B M:four ");
 }
 
 int main(void)

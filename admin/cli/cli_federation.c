@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cli_verbs.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/federation.pb-c.h"
+
+static void federation_print_streams(const Presenced__Admin__V1__FederationList *list)
+{
+    static const char *const headers[] = {"DOMAIN",      "FROM",     "STATE",
+                                          "VERIFIED BY", ">WAITING", "ERROR"};
+    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+
+    for (size_t i = 0; i < list->n_streams; i++) {
+        const Presenced__Admin__V1__FederationStream *s = list->streams[i];
+        char waiting[CLI_OUTPUT_CELL];
+        const char *cells[] = {s->remote_domain,
+                               s->local_domain,
+                               s->state,
+                               s->authentication,
+                               cli_output_number(waiting, s->waiting),
+                               s->error};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+}
+
+static int federation_run_list(struct cli_command *command)
+{
+    Presenced__Admin__V1__ListFederationRequest request =
+        PRESENCED__ADMIN__V1__LIST_FEDERATION_REQUEST__INIT;
+    CLEANUP(strbuf_done) struct strbuf token = {0};
+    int exit_code = CLI_EXIT_OK;
+
+    do {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__FederationList *list = cli_command_call(
+            command, "/presenced.admin.v1.FederationService/List", &request.base,
+            &presenced__admin__v1__federation_list__descriptor, &exit_code);
+        if (!list)
+            return exit_code;
+        const bool is_printed = cli_command_print(command, list);
+        if (!is_printed && list->enabled)
+            federation_print_streams(list);
+        else if (!is_printed)
+            cli_output_line(
+                "Federation is off: presencectl setting set federation.enabled true");
+        strbuf_clear(&token);
+        strbuf_add_text(&token, list->next_page_token);
+        request.page_token = token.data;
+    } while (token.size);
+    return exit_code;
+}
+
+static const struct cli_verb federation_verbs[] = {
+    {"federation", "list", "", "List the streams to other XMPP servers.",
+     .run = federation_run_list},
+};
+
+const struct cli_verb_table cli_federation_verbs = CLI_VERBS(federation_verbs);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/federation_context.h"
+
+#include "admin/peering/peer_info.h"
+#include "base/net/cidr.h"
+#include "node/im/core/im.h"
+#include "node/im/room/rooms.h"
+#include "proto/auth/address.h"
+#include "replication/read/read_peer.h"
+
+void federation_context_hold(struct federation_context *c)
+{
+    c->holds++;
+}
+
+void federation_context_release(struct federation_context *c)
+{
+    if (--c->holds == 0)
+        c->closed(c->closed_arg);
+}
+
+bool federation_context_serves(const struct federation_context *c, struct span domain)
+{
+    return domain.size && (im_is_local(c->im, domain) ||
+                           (rooms_is(c->im, domain) && !im_peer_of(c->im, domain)));
+}
+
+static bool federation_list_covers(const char *list, struct span domain)
+{
+    struct span rest = span_text(list), name;
+    struct address_part part;
+
+    for (struct span word = cidr_next(&rest); word.size; word = cidr_next(&rest)) {
+        if (address_domain(word, &part, &name) < 0 || name.size > domain.size)
+            continue;
+        const size_t start = domain.size - name.size;
+        if (span_equal(span_from(domain, start), name) &&
+            (start == 0 || domain.ptr[start - 1] == '.'))
+            return true;
+    }
+    return false;
+}
+
+bool federation_context_permits(const struct federation_context *c, struct span domain)
+{
+    const struct cluster_settings_federation *s = &c->settings;
+
+    return s->is_enabled && domain.size && im_peer_of(c->im, domain) == ROUTING_FEDERATION &&
+           !federation_list_covers(s->deny, domain) &&
+           (!s->allow[0] || federation_list_covers(s->allow, domain));
+}
+
+struct span federation_context_secret(const struct federation_context *c, struct arena *arena)
+{
+    const Store__FederationRow *row = read_peer_federation(c->view, arena);
+    return row && row->secret.len ? span_of(row->secret.data, row->secret.len) : SPAN("");
+}
+
+void federation_context_propose(struct federation_context *c, Store__PeerChange *change,
+                                remote_command_fn done, void *arg)
+{
+    const Store__Command command = peer_info_command(change);
+    remote_command_propose(c->worker, &command, done, arg);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the parts of the federation service share (federation_service.h).
+ *
+ * Threads: the service's worker. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "admin/core/cluster_settings.h"
+#include "base/util/arena.h"
+#include "node/federation/federation_tls.h"
+#include "node/im/remote/remote_command.h"
+
+struct im;
+struct loop;
+struct metric;
+struct pool;
+struct statedb_view;
+
+struct federation_context {
+    struct loop *loop;
+    struct im *im;
+    struct im_worker *worker;
+    const struct statedb_view *view;
+    struct cluster_settings_federation settings;
+    char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+    uint64_t stanza_max;
+    struct federation_tls tls;
+    struct pool *resolver; /* NULL until the first lookup */
+    struct metric *sent, *received, *bounced, *refused;
+    struct metric *incoming, *outgoing; /* gauges of streams */
+    size_t holds;
+    bool is_closing;
+    void (*closed)(void *arg);
+    void *closed_arg;
+};
+
+/* Streams and inbound proposals keep the service open. The last release calls closed(). */
+void federation_context_hold(struct federation_context *c);
+void federation_context_release(struct federation_context *c);
+
+/* Whether this cluster speaks for a domain: one with users, or that of its rooms. */
+bool federation_context_serves(const struct federation_context *c, struct span domain);
+
+/* Whether federation is on, the domain is remote, and the allow and deny lists permit it. */
+bool federation_context_permits(const struct federation_context *c, struct span domain);
+
+/* The cluster's dialback secret, in the arena; empty until federation was first enabled. */
+struct span federation_context_secret(const struct federation_context *c, struct arena *arena);
+
+/* done is called exactly once, later. */
+void federation_context_propose(struct federation_context *c, Store__PeerChange *change,
+                                remote_command_fn done, void *arg);

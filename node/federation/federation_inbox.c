@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/federation_inbox.h"
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "node/im/core/packet.h"
+#include "node/im/remote/remote_peer.h"
+#include "node/peering/peering_context.h"
+#include "node/peering/peering_stanza.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/routing.h"
+
+enum { RECEIPT_RETRY_MS = 500 };
+
+enum receipt_state {
+    RECEIPT_NEW,
+    RECEIPT_PROPOSED,
+    RECEIPT_FAILED,
+    RECEIPT_DEFERRED,
+    RECEIPT_DONE
+};
+
+struct federation_work {
+    struct federation_work *next;
+    struct federation_inbox *inbox;
+    Peering__Item *item;
+    size_t slot, size;
+    uint64_t received_ms;
+    enum receipt_state state;
+    bool is_durable;
+};
+
+static void receipt_advance(struct federation_inbox *inbox);
+
+/* ---- Transient items -------------------------------------------------------------------- */
+
+void federation_inbox_flush(struct federation_inbox *inbox)
+{
+    if (inbox->spread.size)
+        remote_peer_spread(inbox->context->worker, ROUTING_FEDERATION,
+                           strbuf_span(&inbox->spread), inbox->last_index);
+    strbuf_done(&inbox->spread);
+}
+
+static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item)
+{
+    Peering__Frame frame = PEERING__FRAME__INIT;
+    const bool is_of_room = item->body_case == PEERING__ITEM__BODY_STANZA &&
+                            packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT;
+
+    if (item->body_case != PEERING__ITEM__BODY_PRESENCE && !is_of_room) {
+        federation_inbox_flush(inbox);
+        peering_stanza_take(inbox->context->worker, item, inbox->last_index);
+        return;
+    }
+    frame.items = &item;
+    frame.n_items = 1;
+    rpc_message_pack(&frame.base, &inbox->spread);
+}
+
+/* ---- Durable items ---------------------------------------------------------------------- */
+
+static void receipt_retry(struct wheel_timer *timer, void *arg);
+
+static void receipt_settle(struct federation_work *work)
+{
+    work->state = RECEIPT_DONE;
+    work->inbox->busy[work->slot]--;
+}
+
+static void receipt_answered(int rc, const Store__Result *result, void *arg)
+{
+    struct federation_work *work = arg;
+    struct federation_inbox *inbox = work->inbox;
+    struct federation_context *c = inbox->context;
+    const Peering__Item *item = work->item;
+    const uint64_t now_ms = loop_now_ms(c->loop);
+
+    if (rc < 0 && !c->is_closing && now_ms - work->received_ms < c->settings.expiry_ms) {
+        work->state = RECEIPT_FAILED;
+        inbox->retry.expired = receipt_retry;
+        inbox->retry.arg = inbox;
+        if (!wheel_is_set(&inbox->retry))
+            wheel_set(loop_wheel(c->loop), &inbox->retry, now_ms + RECEIPT_RETRY_MS);
+    } else {
+        receipt_settle(work);
+    }
+    if (rc < 0 && work->state == RECEIPT_DONE)
+        log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
+    if (rc == 0 && result->index > inbox->last_index)
+        inbox->last_index = result->index;
+    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
+        item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
+        item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
+        peering_stanza_refuse_entry(c->worker, item->room_request, result);
+    receipt_advance(inbox);
+    federation_inbox_flush(inbox);
+    federation_context_release(c);
+}
+
+static void receipt_propose(struct federation_work *work)
+{
+    struct federation_context *c = work->inbox->context;
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    uint8_t secret[APPLY_ROOM_SECRET_SIZE];
+
+    peering_context_limits(c->worker, work->item, secret, &limits);
+    limits.is_approved = limits.may_create = false; /* these are for the enterprise's users */
+    change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
+    change.item = work->item;
+    change.limits = &limits;
+    work->state = RECEIPT_PROPOSED;
+    federation_context_hold(c);
+    federation_context_propose(c, &change, receipt_answered, work);
+}
+
+static void receipt_retry(struct wheel_timer *timer, void *arg)
+{
+    struct federation_inbox *inbox = arg;
+    (void)timer;
+
+    for (struct federation_work *work = inbox->first; work != inbox->next; work = work->next)
+        if (work->state == RECEIPT_FAILED)
+            receipt_propose(work);
+    receipt_advance(inbox);
+    federation_inbox_flush(inbox);
+}
+
+/* ---- Order ------------------------------------------------------------------------------ */
+
+/* Returns false if the work has to wait. */
+static bool receipt_start(struct federation_inbox *inbox, struct federation_work *work)
+{
+    if (work->is_durable && (inbox->deferred[work->slot] || wheel_is_set(&inbox->retry)))
+        return false;
+    if (work->is_durable) {
+        federation_inbox_flush(inbox);
+        inbox->busy[work->slot]++;
+        receipt_propose(work);
+    } else if (inbox->busy[work->slot] || inbox->deferred[work->slot]) {
+        work->state = RECEIPT_DEFERRED;
+        inbox->deferred[work->slot]++;
+    } else {
+        work->state = RECEIPT_DONE;
+        receipt_dispatch(inbox, work->item);
+    }
+    return true;
+}
+
+static void receipt_complete(struct federation_inbox *inbox)
+{
+    struct federation_work *work = inbox->first;
+
+    inbox->first = work->next;
+    inbox->count--;
+    inbox->size -= work->size;
+    if (work->state == RECEIPT_DEFERRED) {
+        inbox->deferred[work->slot]--;
+        receipt_dispatch(inbox, work->item);
+    }
+    peering__item__free_unpacked(work->item, NULL);
+    free(work);
+}
+
+static void receipt_advance(struct federation_inbox *inbox)
+{
+    for (;;) {
+        if (inbox->first && inbox->first->state >= RECEIPT_DEFERRED)
+            receipt_complete(inbox);
+        else if (inbox->next && receipt_start(inbox, inbox->next))
+            inbox->next = inbox->next->next;
+        else
+            break;
+    }
+    if (inbox->was_full && inbox->count < FEDERATION_INBOX_COUNT_MAX / 2 &&
+        inbox->size < FEDERATION_INBOX_SIZE_MAX / 2) {
+        inbox->was_full = false;
+        inbox->resumed(inbox->arg);
+    }
+}
+
+void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
+                          struct span sender, bool is_durable)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+
+    if (!is_durable && !inbox->first) {
+        receipt_dispatch(inbox, item);
+        return;
+    }
+    rpc_message_pack(&item->base, &packed);
+    struct federation_work *work = mem_zeroed(1, sizeof(*work));
+    *work = (struct federation_work){
+        .inbox = inbox,
+        .item = peering__item__unpack(NULL, packed.size, (const uint8_t *)packed.data),
+        .slot = hashmap_hash(sender) % FEDERATION_INBOX_SLOTS,
+        .size = packed.size,
+        .received_ms = loop_now_ms(inbox->context->loop),
+        .is_durable = is_durable};
+    if (!work->item)
+        abort(); /* out of memory */
+    *(inbox->first ? &inbox->last->next : &inbox->first) = work;
+    inbox->last = work;
+    inbox->next = inbox->next ? inbox->next : work;
+    inbox->count++;
+    inbox->size += work->size;
+    receipt_advance(inbox);
+}
+
+bool federation_inbox_is_full(struct federation_inbox *inbox)
+{
+    const bool is_full =
+        inbox->count >= FEDERATION_INBOX_COUNT_MAX || inbox->size >= FEDERATION_INBOX_SIZE_MAX;
+
+    inbox->was_full |= is_full;
+    return is_full;
+}
+
+void federation_inbox_stop(struct federation_inbox *inbox)
+{
+    size_t dropped = 0;
+
+    wheel_cancel(loop_wheel(inbox->context->loop), &inbox->retry);
+    for (struct federation_work *work = inbox->first; work; work = work->next) {
+        if (work->state != RECEIPT_FAILED)
+            continue;
+        receipt_settle(work);
+        dropped++;
+    }
+    if (dropped)
+        log_warn("federation: dropped stanzas that could not be committed",
+                 LOG_U64("count", dropped));
+    receipt_advance(inbox);
+    federation_inbox_flush(inbox);
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Passes stanzas from other servers on, in the order of each sender.
+ *
+ * Messages to store, subscriptions and room requests go through the Raft log. A transient
+ * stanza waits until its sender's earlier ones are committed. A failed proposal is repeated
+ * for federation.expiry, because the other server considers the stanza delivered.
+ *
+ * Threads: the service's worker. */
+#pragma once
+
+#include "base/event/wheel.h"
+#include "node/federation/federation_context.h"
+
+enum {
+    FEDERATION_INBOX_SLOTS =
+        1024, /* senders are told apart by a hash; a collision only delays */
+    FEDERATION_INBOX_COUNT_MAX = 2048,
+    FEDERATION_INBOX_SIZE_MAX = 16 << 20,
+};
+
+struct federation_work;
+
+/* Ready when context, resumed and arg are set. */
+struct federation_inbox {
+    struct federation_context *context;
+    void (*resumed)(void *arg); /* it was full, and is half empty now */
+    void *arg;
+    struct federation_work *first, *last;
+    struct federation_work *next; /* the first that is new */
+    size_t count, size;
+    uint32_t busy[FEDERATION_INBOX_SLOTS], deferred[FEDERATION_INBOX_SLOTS];
+    uint64_t last_index;  /* of the log entry that was answered last */
+    struct strbuf spread; /* packed frames for all nodes, which concatenate */
+    struct wheel_timer retry;
+    bool was_full;
+};
+
+/* Copies the item. sender: the bare JID. */
+void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
+                          struct span sender, bool is_durable);
+
+/* Call after a batch of additions. */
+void federation_inbox_flush(struct federation_inbox *inbox);
+
+bool federation_inbox_is_full(struct federation_inbox *inbox);
+
+/* The service is closing: failed proposals are given up. */
+void federation_inbox_stop(struct federation_inbox *inbox);

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/federation_input.h"
+
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "node/federation/federation_room_input.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/presence.h"
+#include "node/im/room/rooms.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/iq/iq_router.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/delay.h"
+#include "proto/xmpp/core/stanza_id.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/im/carbons.h"
+#include "proto/xmpp/im/csi.h"
+#include "proto/xmpp/im/message_class.h"
+#include "proto/xmpp/im/presence_stanza.h"
+#include "replication/read/read_item.h"
+
+enum { FOREIGN_PEP_NODES_MAX = 64 }; /* whose last items answer a probe */
+
+char *federation_input_text(const struct federation_input *in, struct span text)
+{
+    return arena_text(in->arena, text.size ? text : SPAN(""));
+}
+
+ProtobufCBinaryData federation_input_content(const struct federation_input *in,
+                                             const struct xml_node *node)
+{
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+
+    xml_writer_children(&body, node, SPAN(XMPP_NS_CLIENT));
+    return (ProtobufCBinaryData){body.size,
+                                 (uint8_t *)federation_input_text(in, strbuf_span(&body))};
+}
+
+Peering__Stanza federation_input_stanza(const struct federation_input *in, struct packet traits)
+{
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+    const struct span origin_id = stanza_id_origin(in->stanza.node);
+
+    traits.kind = xmpp_render_kind_of(&in->stanza);
+    traits.is_important = in->stanza.kind == STANZA_IQ || csi_weigh(&in->stanza) == CSI_SEND;
+    stanza.kind = packet_stored_kind(&traits);
+    stanza.from = federation_input_text(in, in->stanza.from);
+    stanza.to = federation_input_text(in, in->stanza.to);
+    stanza.body = federation_input_content(in, in->stanza.node);
+    stanza.id = federation_input_text(in, in->stanza.id);
+    stanza.lang = federation_input_text(in, in->stanza.lang);
+    stanza.origin_id =
+        federation_input_text(in, span_is_none(origin_id) ? in->stanza.id : origin_id);
+    stanza.is_private = traits.is_private;
+    stanza.is_archived = traits.class == PACKET_KEEP;
+    return stanza;
+}
+
+/* ---- Answers ---------------------------------------------------------------------------- */
+
+static struct xmpp_iq foreign_request(const struct federation_input *in)
+{
+    return (struct xmpp_iq){.worker = in->context->worker,
+                            .asker = address_bare(&in->from),
+                            .arena = in->arena,
+                            .stanza = &in->stanza,
+                            .to = in->to};
+}
+
+void federation_input_acknowledge(const struct federation_input *in)
+{
+    const struct xmpp_iq iq = foreign_request(in);
+    xmpp_iq_result(&iq, NULL);
+}
+
+void federation_input_refuse(const struct federation_input *in,
+                             enum stanza_error_condition condition)
+{
+    struct stanza stanza = in->stanza;
+    struct xmpp_iq iq = foreign_request(in);
+
+    stanza.from = address_full(&in->from);
+    stanza.to = address_full(&in->to);
+    iq.stanza = &stanza;
+    if (!stanza_may_answer(&stanza) || (stanza.kind == STANZA_IQ && stanza.id.size == 0))
+        return;
+    if (stanza.kind != STANZA_PRESENCE) {
+        xmpp_iq_fail(&iq, condition);
+        return;
+    }
+    const ProtobufCBinaryData error =
+        federation_input_content(in, stanza_error_reply(in->arena, &stanza, condition, NULL));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,
+                                                  .from = stanza.to,
+                                                  .to = stanza.from,
+                                                  .id = stanza.id,
+                                                  .body = span_of(error.data, error.len)});
+    actor_msg_add_user(n, iq.asker);
+    actor_msg_send(iq.worker, n);
+}
+
+/* The server tells other domains only what it is and which services it has. */
+static void foreign_to_server(const struct federation_input *in)
+{
+    const struct xml_node *payload =
+        in->stanza.type == STANZA_GET ? stanza_payload(&in->stanza) : NULL;
+    struct xmpp_iq iq = foreign_request(in);
+
+    if (payload && address_is_bare(&in->to) &&
+        (xml_node_is(payload, "ping", XMPP_NS_PING) ||
+         xml_node_is(payload, "query", XMPP_NS_DISCO_INFO) ||
+         xml_node_is(payload, "query", XMPP_NS_DISCO_ITEMS)))
+        iq_router_handle(&iq);
+    else if (in->stanza.kind != STANZA_PRESENCE)
+        federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+}
+
+/* ---- To a user -------------------------------------------------------------------------- */
+
+static void foreign_message_or_iq(const struct federation_input *in)
+{
+    struct message_class class = {.kind = MESSAGE_CLASS_PASS};
+    Peering__Item item = PEERING__ITEM__INIT;
+
+    if (in->stanza.kind == STANZA_MESSAGE)
+        message_class_of(&in->stanza, &class);
+    if (in->stanza.kind == STANZA_MESSAGE &&
+        !im_worker_settings(in->context->worker)->has_messages) {
+        federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+        return;
+    }
+    Peering__Stanza stanza = federation_input_stanza(
+        in,
+        (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE,
+                        .is_private = class.is_private,
+                        .is_carbon_received = class.is_carbon_received});
+    item.body_case = PEERING__ITEM__BODY_STANZA;
+    item.stanza = &stanza;
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from),
+                         class.kind != MESSAGE_CLASS_PASS);
+}
+
+static void foreign_subscription(const struct federation_input *in)
+{
+    static const Store__SubscribeKind kinds[] = {
+        [STANZA_SUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
+        [STANZA_SUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT,
+        [STANZA_UNSUBSCRIBE] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
+        [STANZA_UNSUBSCRIBED] = STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY};
+    Peering__Subscription subscription = PEERING__SUBSCRIPTION__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+
+    subscription.from = federation_input_text(in, address_bare(&in->from));
+    subscription.to = federation_input_text(in, address_bare(&in->to));
+    subscription.kind = kinds[in->stanza.type];
+    subscription.body = federation_input_content(in, in->stanza.node);
+    item.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
+    item.subscription = &subscription;
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), true);
+}
+
+struct foreign_nodes {
+    const struct federation_input *in;
+    char *names[FOREIGN_PEP_NODES_MAX];
+    size_t count;
+};
+
+static bool foreign_add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+{
+    struct foreign_nodes *nodes = arg;
+
+    if (row->options && row->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE)
+        nodes->names[nodes->count++] = federation_input_text(nodes->in, node);
+    return nodes->count < FOREIGN_PEP_NODES_MAX;
+}
+
+/* A probe says that a contact has come online (XEP-0163, 4.3.4). */
+static void foreign_ask_last_items(const struct federation_input *in)
+{
+    Peering__LastItemsRequest request = PEERING__LAST_ITEMS_REQUEST__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    struct foreign_nodes nodes = {.in = in};
+
+    (void)read_item_nodes(in->context->view, address_bare(&in->to), foreign_add_node, &nodes);
+    request.from = federation_input_text(in, in->stanza.from);
+    request.to = federation_input_text(in, address_bare(&in->to));
+    request.nodes = nodes.names;
+    request.n_nodes = nodes.count;
+    item.body_case = PEERING__ITEM__BODY_LAST_ITEMS;
+    item.last_items = &request;
+    if (nodes.count)
+        federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
+}
+
+static void foreign_presence(const struct federation_input *in)
+{
+    static const Peering__Presence__Kind kinds[] = {
+        [STANZA_AVAILABLE] = PEERING__PRESENCE__KIND__AVAILABLE,
+        [STANZA_UNAVAILABLE] = PEERING__PRESENCE__KIND__UNAVAILABLE,
+        [STANZA_PROBE] = PEERING__PRESENCE__KIND__PROBE,
+        [STANZA_ERROR] = PEERING__PRESENCE__KIND__ERROR};
+    Peering__Presence presence = PEERING__PRESENCE__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+    struct presence_stanza parsed = {0};
+    char *to = federation_input_text(in, in->stanza.to);
+
+    if (in->stanza.type == STANZA_AVAILABLE &&
+        presence_stanza_parse(&in->stanza, in->arena, &parsed) < 0) {
+        federation_input_refuse(in, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    presence.kind = kinds[in->stanza.type];
+    presence.from = federation_input_text(in, in->stanza.from);
+    presence.to = &to;
+    presence.n_to = 1;
+    presence.body = federation_input_content(in, in->stanza.node);
+    presence.priority = (int32_t)parsed.priority;
+    presence.id = federation_input_text(in, in->stanza.id);
+    presence.lang = federation_input_text(in, in->stanza.lang);
+    presence.stamp_us = monoclock_wall_us();
+    item.body_case = PEERING__ITEM__BODY_PRESENCE;
+    item.presence = &presence;
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
+    if (in->stanza.type == STANZA_PROBE)
+        foreign_ask_last_items(in);
+}
+
+/* ---- Dispatch --------------------------------------------------------------------------- */
+
+static bool foreign_is_our_domain(struct span domain, void *arg)
+{
+    const struct federation_context *c = arg;
+    return im_peer_of(c->im, domain) != ROUTING_FEDERATION;
+}
+
+void federation_input_take(struct federation_input *in)
+{
+    struct federation_context *c = in->context;
+
+    metric_add(c->received, 1);
+    in->stanza.from = address_full(&in->from);
+    in->stanza.to = address_full(&in->to);
+    (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
+    (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
+    (void)carbons_strip(in->stanza.node);
+    /* A peer cluster takes stanzas only from the users that this cluster is home to. */
+    if (im_peer_of(c->im, in->stanza.to) ||
+        im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
+        federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (rooms_is(c->im, in->stanza.to))
+        federation_room_input_take(in);
+    else if (span_is_none(in->to.local))
+        foreign_to_server(in);
+    else if (in->stanza.kind != STANZA_PRESENCE)
+        foreign_message_or_iq(in);
+    else if (presence_stanza_is_subscription(in->stanza.type))
+        foreign_subscription(in);
+    else
+        foreign_presence(in);
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns a stanza from another server into an item for the inbox, or answers it.
+ *
+ * Threads: the service's worker. */
+#pragma once
+
+#include "node/federation/federation_inbox.h"
+#include "node/im/core/packet.h"
+#include "proto/auth/address.h"
+#include "proto/xmpp/core/stanza.h"
+
+/* A stanza in jabber:client. Its stream has proved the sender's domain, and the recipient's
+ * domain is ours. */
+struct federation_input {
+    struct federation_context *context;
+    struct federation_inbox *inbox;
+    struct arena *arena;
+    struct stanza stanza;
+    struct address from, to;
+};
+
+void federation_input_take(struct federation_input *in);
+
+/* Answers with an error, unless the stanza is itself an answer. */
+void federation_input_refuse(const struct federation_input *in,
+                             enum stanza_error_condition condition);
+
+/* For federation_room_input.c. All results are in the arena. */
+char *federation_input_text(const struct federation_input *in, struct span text);
+/* The children of an element. */
+ProtobufCBinaryData federation_input_content(const struct federation_input *in,
+                                             const struct xml_node *node);
+/* The message or IQ, with the flags and the class of `traits`. */
+Peering__Stanza federation_input_stanza(const struct federation_input *in,
+                                        struct packet traits);
+/* Answers an IQ with an empty result. */
+void federation_input_acknowledge(const struct federation_input *in);

@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/federation_route.h"
+
+#include "base/event/loop.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/message/delivery.h"
+#include "replication/read/read_peer.h"
+
+enum {
+    EGRESS_WINDOW = 1 << 20, /* unacknowledged bytes */
+    EGRESS_POLL_MS = 10,     /* for acknowledgements */
+    EGRESS_BACKOFF_MIN_MS = 250,
+    EGRESS_BACKOFF_MAX_MS = 30000,
+    EGRESS_IDLE_MS = 10 * 60 * 1000,
+    EGRESS_TRANSIENT_MAX = 64 << 20, /* bytes, in all routes */
+    EGRESS_QUEUE_SHARE = 10,         /* an unreachable domain gets this part of the queue */
+};
+
+struct federation_entry {
+    struct federation_entry *next;
+    uint64_t position; /* in the replicated queue; 0: transient */
+    uint64_t queued_us;
+    uint64_t end; /* the route's `written` after it */
+    struct packet *packet;
+    struct presence *presence;
+    size_t size;
+    char bytes[]; /* of a transient stanza */
+};
+
+static void egress_run(struct federation_route *r);
+
+static uint64_t egress_now(const struct federation_route *r)
+{
+    return loop_now_ms(r->owner->context->loop);
+}
+
+static void egress_set_status(struct federation_route *r, const char *authentication,
+                              const char *error)
+{
+    if (r->authentication == authentication && span_is(strbuf_span(&r->error), error))
+        return;
+    if (error[0])
+        log_warn("federation: cannot reach a domain", LOG_STR("domain", r->remote),
+                 LOG_STR("from", r->local), LOG_STR("why", error));
+    else if (authentication)
+        log_info("federation: outgoing stream authenticated", LOG_STR("domain", r->remote),
+                 LOG_STR("from", r->local), LOG_STR("by", authentication));
+    r->authentication = authentication;
+    strbuf_clear(&r->error);
+    strbuf_add_text(&r->error, error);
+    r->changed_us = monoclock_wall_us();
+    r->owner->has_changed = true;
+}
+
+/* ---- Entries ---------------------------------------------------------------------------- */
+
+void federation_route_bounce(struct federation_context *c,
+                             const struct federation_transient *stanza, const char *reason)
+{
+    const struct presence *p = stanza->presence;
+
+    if (stanza->packet) {
+        struct packet *copy = packet_new(stanza->packet);
+        delivery_bounce(c->worker, copy, reason);
+        packet_unref(copy);
+    }
+    if (!p)
+        return;
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    n->presence = presence_new(&(struct presence){
+        .kind = PRESENCE_FAULT, .from = p->to, .to = p->from, .id = p->id, .reason = reason});
+    n->is_directed = true;
+    actor_msg_add_user(n, im_bare(p->from));
+    actor_msg_send(c->worker, n);
+}
+
+static void egress_free_entry(struct federation_route *r, struct federation_entry *e)
+{
+    r->count--;
+    r->owner->transient_size -= e->size;
+    packet_unref(e->packet);
+    presence_unref(e->presence);
+    free(e);
+}
+
+/* error: NULL if it was delivered. */
+static void egress_finish(struct federation_route *r, struct federation_entry *e,
+                          const char *error)
+{
+    struct federation_context *c = r->owner->context;
+
+    metric_add(error ? c->bounced : c->sent, 1);
+    if (e->position)
+        r->owner->finished(r->owner, e->position, error);
+    else if (error)
+        federation_route_bounce(
+            c, &(struct federation_transient){.packet = e->packet, .presence = e->presence},
+            error);
+    egress_free_entry(r, e);
+}
+
+static struct federation_entry *egress_pop(struct federation_route *r)
+{
+    struct federation_entry *e = r->first;
+
+    r->first = e->next;
+    if (r->unsent == e)
+        r->unsent = e->next;
+    return e;
+}
+
+static void egress_append(struct federation_route *r, struct federation_entry *e)
+{
+    e->next = NULL;
+    *(r->first ? &r->last->next : &r->first) = e;
+    r->last = e;
+    r->unsent = r->unsent ? r->unsent : e;
+}
+
+/* Without a stream. Somebody waits for the answer to a request or to the joining of a room. */
+static void egress_fail(struct federation_route *r, const char *error, bool is_all)
+{
+    struct federation_entry *next = STEAL(r->first);
+
+    r->unsent = NULL;
+    for (struct federation_entry *e = next; e; e = next) {
+        next = e->next;
+        if (is_all || e->packet || e->presence)
+            egress_finish(r, e, error);
+        else
+            egress_append(r, e);
+    }
+}
+
+/* ---- Sending ---------------------------------------------------------------------------- */
+
+static void egress_write(struct federation_route *r, struct span bytes)
+{
+    federation_client_write(r->client, bytes);
+    r->written += bytes.size;
+    r->unsent->end = r->written;
+    r->unsent = r->unsent->next;
+}
+
+static void egress_write_item(struct federation_route *r, const Peering__Item *item)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+
+    if (item && item->position == r->unsent->position)
+        federation_render_item(r->owner->context->view, item, &out);
+    egress_write(r, strbuf_span(&out));
+}
+
+static bool egress_take_item(Peering__Item *item, size_t size, void *arg)
+{
+    (void)size;
+    *(const Peering__Item **)arg = item;
+    return false;
+}
+
+static bool egress_may_write(const struct federation_route *r)
+{
+    return r->authentication && r->unsent &&
+           (r->unsent == r->first || r->written - r->first->end < EGRESS_WINDOW);
+}
+
+static void egress_confirm(void *arg)
+{
+    struct federation_route *r = arg;
+    const size_t unsent = r->first != r->unsent ? federation_client_unsent(r->client) : 0;
+
+    while (r->first && r->first != r->unsent && r->written - r->first->end >= unsent) {
+        egress_finish(r, egress_pop(r), NULL);
+        r->backoff_ms = 0;
+    }
+}
+
+static void egress_send(struct federation_route *r)
+{
+    while (egress_may_write(r)) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        const Peering__Item *item = NULL;
+        if (!r->unsent->position) {
+            egress_write(r, span_of(r->unsent->bytes, r->unsent->size));
+            continue;
+        }
+        read_peer_outbox(r->owner->context->view, ROUTING_FEDERATION, r->unsent->position - 1,
+                         &arena, egress_take_item, (void *)&item);
+        egress_write_item(r, item);
+    }
+}
+
+/* ---- The stream ------------------------------------------------------------------------- */
+
+static void egress_ready(const char *authentication, void *arg)
+{
+    struct federation_route *r = arg;
+
+    egress_set_status(r, authentication, "");
+    egress_run(r);
+}
+
+static void egress_ended(enum federation_client_outcome outcome, const char *why, void *arg)
+{
+    struct federation_route *r = arg;
+    const bool was_ready = outcome == FEDERATION_CLIENT_CLOSED;
+
+    r->client = NULL;
+    r->unsent = r->first;
+    r->retry_ms = egress_now(r) + r->backoff_ms;
+    r->backoff_ms = r->backoff_ms < EGRESS_BACKOFF_MIN_MS       ? EGRESS_BACKOFF_MIN_MS
+                    : 2 * r->backoff_ms < EGRESS_BACKOFF_MAX_MS ? 2 * r->backoff_ms
+                                                                : EGRESS_BACKOFF_MAX_MS;
+    egress_set_status(r, NULL, was_ready && !r->first ? "" : why);
+    if (outcome == FEDERATION_CLIENT_NO_SUCH_DOMAIN)
+        egress_fail(r, "remote-server-not-found", true);
+    else if (!was_ready)
+        egress_fail(r, "remote-server-timeout", false);
+    egress_run(r);
+}
+
+static void egress_connect(struct federation_route *r)
+{
+    r->client = federation_client_start(
+        r->owner->context, &(struct federation_client_config){.local = span_text(r->local),
+                                                              .remote = span_text(r->remote),
+                                                              .ready = egress_ready,
+                                                              .ending = egress_confirm,
+                                                              .ended = egress_ended,
+                                                              .arg = r});
+    r->retry_ms = egress_now(r) + EGRESS_BACKOFF_MIN_MS;
+}
+
+static void egress_disconnect(struct federation_route *r, const char *why)
+{
+    if (r->authentication)
+        egress_confirm(r);
+    federation_client_close(STEAL(r->client));
+    r->unsent = r->first;
+    egress_set_status(r, NULL, why);
+}
+
+static void egress_run(struct federation_route *r)
+{
+    struct wheel *wheel = loop_wheel(r->owner->context->loop);
+
+    if (r->first && !r->client && egress_now(r) >= r->retry_ms)
+        egress_connect(r);
+    egress_send(r);
+    if (r->first && !r->client)
+        wheel_set(wheel, &r->timer, r->retry_ms);
+    else if (r->first && r->authentication && !wheel_is_set(&r->timer))
+        wheel_set(wheel, &r->timer, egress_now(r) + EGRESS_POLL_MS);
+    else if (!r->authentication)
+        wheel_cancel(wheel, &r->timer);
+}
+
+static void egress_timer(struct wheel_timer *timer, void *arg)
+{
+    struct federation_route *r = arg;
+    (void)timer;
+    if (r->authentication)
+        egress_confirm(r);
+    egress_run(r);
+}
+
+/* ---- The route -------------------------------------------------------------------------- */
+
+static bool egress_is_full(const struct federation_route *r)
+{
+    const uint32_t max = r->owner->context->settings.queue_max;
+    return r->count >= (r->error.size ? max / EGRESS_QUEUE_SHARE : max);
+}
+
+static void egress_add(struct federation_route *r, struct federation_entry *e)
+{
+    egress_append(r, e);
+    r->count++;
+    r->used_ms = egress_now(r);
+    r->owner->has_changed |= r->error.size > 0;
+}
+
+void federation_route_add_item(struct federation_route *r, const Peering__Item *item)
+{
+    if (r->error.size && egress_is_full(r)) {
+        metric_add(r->owner->context->bounced, 1);
+        r->owner->finished(r->owner, item->position, "queue-full");
+        return;
+    }
+    struct federation_entry *e = mem_zeroed(1, sizeof(*e));
+    e->position = e->queued_us = item->position;
+    egress_add(r, e);
+    if (r->unsent == e && egress_may_write(r))
+        egress_write_item(r, item);
+    egress_run(r);
+}
+
+void federation_route_add_transient(struct federation_route *r,
+                                    const struct federation_transient *stanza)
+{
+    if (egress_is_full(r) || r->owner->transient_size >= EGRESS_TRANSIENT_MAX) {
+        metric_add(r->owner->context->bounced, 1);
+        federation_route_bounce(r->owner->context, stanza, "resource-constraint");
+        return;
+    }
+    struct federation_entry *e = mem_zeroed(1, sizeof(*e) + stanza->bytes.size);
+    e->queued_us = monoclock_wall_us();
+    e->packet = stanza->packet ? packet_new(stanza->packet) : NULL;
+    e->presence = stanza->presence ? presence_new(stanza->presence) : NULL;
+    e->size = stanza->bytes.size;
+    memcpy(e->bytes, stanza->bytes.ptr, e->size);
+    r->owner->transient_size += e->size;
+    egress_add(r, e);
+    egress_run(r);
+}
+
+bool federation_route_tick(struct federation_route *r)
+{
+    const uint64_t expiry_us = r->owner->context->settings.expiry_ms * 1000;
+    const uint64_t now_us = monoclock_wall_us();
+
+    /* After a change of leader, old items get one attempt. */
+    while (r->first && r->first == r->unsent && r->first->queued_us + expiry_us < now_us &&
+           (r->error.size || egress_now(r) - r->used_ms > expiry_us / 1000)) {
+        egress_finish(r, egress_pop(r), "remote-server-timeout");
+        r->owner->has_changed = true;
+    }
+    return r->first || egress_now(r) - r->used_ms < EGRESS_IDLE_MS;
+}
+
+void federation_route_reconsider(struct federation_route *r)
+{
+    const struct federation_context *c = r->owner->context;
+
+    r->retry_ms = r->backoff_ms = 0;
+    if (!federation_context_permits(c, span_text(r->remote))) {
+        egress_disconnect(r, "");
+        egress_fail(r, "remote-server-not-found", true);
+    } else if (r->authentication && strcmp(r->authentication, "dialback") == 0 &&
+               !c->settings.accepts_dialback) {
+        egress_disconnect(r, "");
+    }
+    egress_run(r);
+}
+
+struct federation_route *federation_route_new(struct federation_route_owner *owner,
+                                              struct federation_pair pair)
+{
+    struct federation_route *r = mem_zeroed(1, sizeof(*r));
+
+    r->owner = owner;
+    r->local = mem_text(pair.local.ptr, pair.local.size);
+    r->remote = mem_text(pair.remote.ptr, pair.remote.size);
+    r->changed_us = monoclock_wall_us();
+    r->timer = (struct wheel_timer){.expired = egress_timer, .arg = r};
+    return r;
+}
+
+void federation_route_free(struct federation_route *r)
+{
+    egress_disconnect(r, "");
+    while (r->first)
+        egress_free_entry(r, egress_pop(r));
+    wheel_cancel(loop_wheel(r->owner->context->loop), &r->timer);
+    r->owner->has_changed = true;
+    strbuf_done(&r->error);
+    free(r->local);
+    free(r->remote);
+    free(r);
+}

@@ -1,0 +1,264 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""XMPP federation between two clusters, and what an incoming stream may and may not do."""
+
+import base64
+import contextlib
+import functools
+import pathlib
+import ssl
+import sys
+import types
+import uuid
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import federated_cases
+import occupant
+from cases import case, expect, wait_for
+from federated import Client, Presenced, certify, dns_of, records
+from federated_cases import WANTS_TUNE, word
+from people import chat, condition, presence_of
+from provisioning import findings
+from server import DOMAIN, PASSWORD, free_address, make_authority
+from wire import CLIENT, SASL, TLS, Wire, show, stream_error
+
+OTHER, DEAD, CALLER = "other.test", "dead.test", "caller.test"
+DIALBACK = "{jabber:server:dialback}"
+stack = contextlib.ExitStack()
+
+
+def new_node(**options):
+    node = Presenced(**options)
+    stack.callback(node.close)
+    return node
+
+
+@functools.cache
+def world():
+    """The other cluster is reached with direct TLS, and ours with STARTTLS."""
+    ours = new_node().start()
+    theirs = new_node(domain=OTHER, name="o1", pki=ours.pki).start()
+    dead = types.SimpleNamespace(domain=DEAD, address=free_address())
+    dns = dns_of(stack, records(ours), records(theirs, True), records(dead))
+    for node in (ours, theirs):
+        node.federate(dns)
+    certify(ours.pki, CALLER, CALLER)
+    return ours, theirs
+
+
+def client(node, **options):
+    name = f"u{uuid.uuid4().hex[:8]}"
+    node.ctl("user", "add", name, "--password-stdin", stdin=PASSWORD.format(name))
+    return Client(node, name, **options)
+
+
+@contextlib.contextmanager
+def setting(node, name, value):
+    node.set(name, value)
+    try:
+        yield
+    finally:
+        node.set(name, node.pki / "ca.pem" if name == "federation.ca_file" else "--default")
+
+
+def bounce_of(sender, to):
+    number = sender.message(to, "hello")
+    return condition(sender.until(lambda e: e.get("id") == number))
+
+
+class Caller(Wire):
+    """A server that connects to ours, with the certificate NAME of a CA's folder."""
+
+    ports = (5269, 5270)
+
+    def __init__(self, pki=None, name=CALLER, sender=CALLER, is_direct=True):
+        self.certificate = pki and (pki / f"{name}.pem", pki / f"{name}.key")
+        self.sender = sender
+        super().__init__(world()[0], is_direct)
+        self.open()
+
+    def wrap(self, alpn="xmpp-server"):
+        context = ssl.create_default_context(cafile=str(self.server.pki / "ca.pem"))
+        context.set_alpn_protocols([alpn])
+        if self.certificate:
+            context.load_cert_chain(*self.certificate)
+        self.socket = context.wrap_socket(self.socket, server_hostname=self.domain)
+
+    def open(self, to=DOMAIN):
+        self.new_parser()
+        self.send(
+            f"<stream:stream xmlns='jabber:server' xmlns:db='jabber:server:dialback' to='{to}' "
+            f"xmlns:stream='http://etherx.jabber.org/streams' from='{self.sender}' version='1.0'>"
+        )
+        expect(self.event()[0] == "open")
+
+    def authenticate(self, identity=CALLER):
+        self.features()
+        text = base64.b64encode(identity.encode()).decode()
+        self.send(f"<auth xmlns='{SASL[1:-1]}' mechanism='EXTERNAL'>{text}</auth>")
+        if self.next().tag != SASL + "success":
+            return False
+        self.open()
+        self.features()
+        return True
+
+    def claim(self, domain):
+        self.send(f"<db:result from='{domain}' to='{DOMAIN}'>{'0' * 64}</db:result>")
+        return self.until(lambda e: e.tag == DIALBACK + "result").get("type")
+
+
+@case
+def users_see_each_other_chat_and_share_rooms():
+    ours, theirs = world()
+    one, other = client(ours, features=WANTS_TUNE), client(theirs, features=WANTS_TUNE)
+    federated_cases.see_and_chat(one, other)
+    federated_cases.publish_and_notify(one, other)
+    room = federated_cases.share_room(one, other)
+    for to in (f"{room}/Guest", room, f"conference.{DOMAIN}"):
+        expect(other.ask("<ping xmlns='urn:xmpp:ping'/>", to=to).get("type") == "result", to)
+    for asker, nick in ((other, "Owner"), (one, "Guest")):
+        asker.send(f"<iq type='get' id='who' to='{room}/{nick}'><query xmlns='a:b'/></iq>")
+        request = (one if asker is other else other).until(lambda e: e.get("id") == "who")
+        expect(request.get("from").startswith(room), show(request))
+    services = other.ask("<query xmlns='http://jabber.org/protocol/disco#items'/>", to=DOMAIN)
+    expect(f"conference.{DOMAIN}" in show(services), show(services))
+    search = other.ask("<query xmlns='jabber:iq:search'/>", to=DOMAIN)
+    expect(condition(search) == "service-unavailable", show(search))
+    expect(occupant.enter(other, occupant.new_room(), "Guest").error == "not-allowed")
+    federated_cases.log_out(other, one, room)
+
+    one.message(other.bare, text := word())
+    again = Client(theirs, other.bare.partition("@")[0])
+    again.expect_body(one.jid, text)
+    presence_of(again, one.jid)
+    again.until(lambda e: e.find(f".//{{{federated_cases.TUNE}}}title") is not None)
+    for wire in (one, again):
+        archived = [message.findtext(CLIENT + "body") for _, message in wire.archive()]
+        expect(archived.count(text) == 1, archived)
+    expect(ours.wait_stream(OTHER, "up")["authentication"] == "certificate")
+    ours.wait_drained()
+    expect(not findings(ours, "federation"), findings(ours, "federation"))
+    expect(f"_xmpp-server._tcp.conference.{DOMAIN}." in ours.ctl("dns").stdout)
+
+
+@case
+def an_unreachable_domain_bounces():
+    ours, _ = world()
+    sender = client(ours)
+    expect(bounce_of(sender, "a@unknown.test") == "remote-server-not-found")
+    expect(occupant.enter(sender, f"r@conference.{DEAD}", "Me").error == "remote-server-timeout")
+    expect(condition(sender.ask("<query xmlns='a:b'/>", to=DEAD)) == "remote-server-timeout")
+    number = sender.message(f"a@{DEAD}", "hello")
+    wait_for(
+        "finding", lambda: DEAD in findings(ours, "federation").get("federation.stream", ""), 60
+    )
+    with setting(ours, "federation.expiry", "1s"):
+        expect(condition(sender.until(lambda e: e.get("id") == number)) == "remote-server-timeout")
+    ours.wait_drained()
+
+
+@case
+def a_stream_speaks_only_for_the_domains_it_has_proved():
+    ours, _ = world()
+    user = client(ours)
+
+    def message(sender, to=user.bare, inner=""):
+        return (
+            f"<message from='{sender}' to='{to}' type='chat'><body>{sender}</body>{inner}</message>"
+        )
+
+    for stanza, wanted in (
+        (message(f"a@{OTHER}"), "invalid-from"),
+        (message(f"a@{DOMAIN}"), "invalid-from"),
+        (message(f"a@conference.{CALLER}"), "invalid-from"),
+        (message(f"a@{CALLER}", f"b@{OTHER}"), "host-unknown"),
+        (f"<message to='{user.bare}'/>", "improper-addressing"),
+        (message(f"a@{CALLER}", inner="x" * 400000), "policy-violation"),
+    ):
+        caller = Caller(ours.pki)
+        expect(caller.authenticate())
+        with contextlib.suppress(OSError):
+            caller.send(stanza)
+        expect(stream_error(caller) == wanted, wanted)
+    caller = Caller(ours.pki)
+    caller.send(message(f"a@{CALLER}"))
+    expect(stream_error(caller) == "not-authorized")
+    plain = Caller(is_direct=False)
+    expect(plain.features().find(f"{TLS}starttls/{TLS}required") is not None)
+    plain.send(f"<db:result from='{CALLER}' to='{DOMAIN}'>0</db:result>")
+    expect(stream_error(plain) == "policy-violation")
+    expect(not Caller(ours.pki).authenticate(OTHER) and not Caller().authenticate())
+    expect(stream_error(Caller(ours.pki, "n1", DOMAIN)) == "policy-violation")
+
+    caller = Caller(ours.pki)
+    expect(caller.authenticate() and caller.claim(f"conference.{CALLER}") == "valid")
+    expect(caller.claim(OTHER) == "invalid")
+    forged = f"<stanza-id xmlns='urn:xmpp:sid:0' by='{user.bare}' id='forged'/>"
+    caller.send(message(f"b@conference.{CALLER}", inner=forged))
+    first = user.until(lambda e: e.tag == CLIENT + "message")
+    expect(
+        first.get("from") == f"b@conference.{CALLER}" and "forged" not in show(first), show(first)
+    )
+
+
+@case
+def the_lists_apply_to_open_streams():
+    ours, theirs = world()
+    one, other = client(ours), client(theirs)
+    expect(
+        "not a valid domain"
+        in ours.ctl("setting", "set", "federation.deny", "a@b", may_fail=True).stderr
+    )
+    caller = Caller(ours.pki)
+    expect(caller.authenticate())
+    with setting(ours, "federation.allow", f"{OTHER} er.test"):
+        expect(stream_error(caller, 60) == "policy-violation")
+        one.message(other.bare, text := word())
+        other.wait_message(text)
+    caller = Caller(ours.pki)
+    expect(caller.authenticate())
+    with setting(ours, "federation.deny", "Test"):
+        expect(stream_error(caller, 60) == "policy-violation")
+        expect(bounce_of(one, other.bare) == "remote-server-not-found")
+
+
+@case
+def dialback_is_accepted_only_by_policy():
+    ours, theirs = world()
+    one, other = client(ours), client(theirs)
+    make_authority(ours.folder / "unrelated")
+    with setting(ours, "federation.ca_file", ours.folder / "unrelated/ca.pem"):
+        for node in (ours, theirs):
+            node.set("federation.enabled", "false")
+            wait_for("closed ports", lambda node=node: not node.accepts_servers(), 60)
+            expect(bounce_of(one, other.bare) == "remote-server-not-found")
+        for node in (ours, theirs):
+            node.set("federation.enabled", "true")
+            node.wait_ports()
+        one.message(other.bare, there := word())
+        other.message(one.bare, back := word())
+        expect("certificate is not valid" in ours.wait_stream(OTHER, "down")["error"])
+        expect("nor dialback" in theirs.wait_stream(DOMAIN, "down")["error"])
+        with setting(ours, "federation.dialback", "true"):
+            other.wait_message(there)
+            one.wait_message(back)
+            expect(ours.wait_stream(OTHER, "up")["authentication"] == "dialback")
+            expect(Caller(sender=OTHER).claim(OTHER) == "invalid")
+
+
+@case
+def a_node_stops_cleanly_with_waiting_stanzas():
+    ours, _ = world()
+    sender = client(ours)
+    chat(sender, f"a@{DEAD}", "<body>kept</body>", number="kept")
+    ours.wait_stream(DEAD, "down")
+    wait_for("waiting stanza", lambda: ours.streams()[DEAD, DOMAIN].get("waiting"), 60)
+    expect(ours.stop() == 0)
+    ours.start().set("federation.expiry", "1s")
+    again = Client(ours, sender.bare.partition("@")[0])
+    expect(condition(again.until(lambda e: e.get("id") == "kept")) == "remote-server-timeout")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(stack.close))

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What two users of federated domains must be able to do, whichever servers they have."""
+
+import uuid
+
+import occupant
+from cases import expect
+from peers import subscribe
+from people import chat, condition, presence_of, roster, state
+from wire import CLIENT, show
+
+TUNE = "http://jabber.org/protocol/tune"
+PUBSUB = "http://jabber.org/protocol/pubsub"
+WANTS_TUNE = (f"{TUNE}+notify",)
+
+
+def word():
+    return uuid.uuid4().hex
+
+
+def see_and_chat(one, other):
+    subscribe(one, other)
+    for sender, receiver in ((one, other), (other, one)):
+        expect(roster(sender)[receiver.bare].get("subscription") == "both")
+        text = word()
+        sender.send(f"<presence><status>{text}</status>{sender.caps()}</presence>")
+        receiver.until(lambda e, text=text: e.findtext(CLIENT + "status") == text)
+        chat(sender, receiver.jid, state())
+        sender.message(receiver.bare, f"&lt;{text}&amp;")
+        receiver.expect_body(sender.jid, f"<{text}&")
+        receiver.until(lambda e: any(child.tag.endswith("}composing") for child in e))
+        pong = sender.ask("<ping xmlns='urn:xmpp:ping'/>", to=receiver.domain)
+        expect(pong.get("type") == "result", show(pong))
+        number = sender.message(f"nobody@{receiver.domain}", text)
+        bounce = sender.until(lambda e, number=number: e.get("id") == number)
+        expect(condition(bounce) == "service-unavailable", show(bounce))
+
+
+def publish_and_notify(publisher, contact):
+    """The contact asked for tunes, and is subscribed to the publisher."""
+    title = word()
+    item = f"<item id='now'><tune xmlns='{TUNE}'><title>{title}</title></tune></item>"
+    done = publisher.ask(
+        f"<pubsub xmlns='{PUBSUB}'><publish node='{TUNE}'>{item}</publish></pubsub>", "set"
+    )
+    expect(done.get("type") == "result", show(done))
+    # The other server may have to ask for the contact's capabilities first.
+    event = contact.until(lambda e: e.findtext(f".//{{{TUNE}}}title") == title)
+    expect(event.get("from") == publisher.bare, show(event))
+    items = contact.ask(
+        f"<pubsub xmlns='{PUBSUB}'><items node='{TUNE}'/></pubsub>", to=publisher.bare
+    )
+    expect(items.findtext(f".//{{{TUNE}}}title") == title, show(items))
+
+
+def open_room(owner):
+    room = f"r{word()[:8]}@conference.{owner.domain}"
+    occupant.entered(owner, room, "Owner")
+    expect(occupant.configure(owner, room).get("type") == "result")
+    return room
+
+
+def hear(listener, room, nick, text):
+    listener.until(
+        lambda e: e.get("from") == f"{room}/{nick}" and e.findtext(CLIENT + "body") == text
+    )
+
+
+def share_room(owner, guest):
+    """The room is on the owner's server."""
+    room, earlier = open_room(owner), word()
+    occupant.say(owner, room, earlier)
+    hear(owner, room, "Owner", earlier)
+    owner.send(f"<message to='{room}' type='groupchat'><subject>Plans</subject></message>")
+    owner.until(lambda e: e.findtext(CLIENT + "subject") == "Plans")
+    owner.send(
+        f"<message to='{room}'><x xmlns='{occupant.MUC}#user'><invite to='{guest.bare}'/></x>"
+        "</message>"
+    )
+    guest.until(lambda e: e.get("from") == room and e.find(f".//{occupant.USER}invite") is not None)
+    expect(occupant.enter(guest, room, "Owner").error == "conflict")
+    welcome = occupant.entered(guest, room, "Guest")
+    expect("Owner" in welcome.others and welcome.subject == "Plans", vars(welcome))
+    expect([m.findtext(CLIENT + "body") for m in welcome.history] == [earlier], vars(welcome))
+    expect(not occupant.item(welcome.others["Owner"]).get("jid"), "a real JID is shown")
+    expect(occupant.item(occupant.told(owner, room, "Guest")).get("jid") == guest.jid)
+    for speaker, nick in ((owner, "Owner"), (guest, "Guest")):
+        text = word()
+        occupant.say(speaker, room, text)
+        for listener in (owner, guest):
+            hear(listener, room, nick, text)
+    text = word()
+    guest.message(f"{room}/Owner", text)
+    hear(owner, room, "Guest", text)
+    owner.message(f"{room}/Guest", text)
+    hear(guest, room, "Owner", text)
+    guest.send(f"<presence to='{room}/Visitor'/>")
+    expect(303 in occupant.codes(occupant.told(guest, room, "Guest", "unavailable")))
+    occupant.told(owner, room, "Visitor")
+    expect(occupant.administrate(owner, room, "nick='Visitor' role='none'").get("type") == "result")
+    expect(307 in occupant.codes(occupant.told(guest, room, "Visitor", "unavailable")))
+    guest.passed.clear()
+    occupant.entered(guest, room, "Guest")
+    return room
+
+
+def log_out(leaver, contact, room):
+    """The leaver is Guest in the contact's room."""
+    contact.passed.clear()
+    leaver.leave()
+    presence_of(contact, leaver.jid, "unavailable")
+    occupant.told(contact, room, "Guest", "unavailable")
