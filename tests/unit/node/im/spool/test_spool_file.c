@@ -101,7 +101,7 @@ static void a_reset_keeps_only_the_base(void **state)
     struct test *t = *state;
     assert_int_equal(spool_file_reset(&t->file, 7), 0);
     append(t, "four");
-    assert_string_equal(reopen(t), "B M:four ");
+    assert_string_equal(reopen(t), "B: M:four ");
 }
 
 int main(void)
