@@ -79,7 +79,7 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
-    LISTENER_KEYS(peering, "true", "7400", "peer clusters, once peering is set up",
+    LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up",
                   LISTENER_FIRST),
     LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled", LISTENER_FIRST),
     LISTENER_KEYS(federation_tls, "true", "5270", "XMPP servers with direct TLS, while federation is enabled", LISTENER_FIRST),
@@ -253,7 +253,6 @@ static void config_apply_kind(struct node_config *config)
         return;
     config->listeners.xmpp.is_enabled = config->listeners.xmpps.is_enabled = false;
     config->listeners.web.is_enabled = config->listeners.component.is_enabled = false;
-    config->listeners.peering.is_enabled = false;
     config->listeners.federation.is_enabled = config->listeners.federation_tls.is_enabled = false;
     config->listeners.pws.is_enabled = config->listeners.pws_http.is_enabled = false;
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;

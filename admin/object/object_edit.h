@@ -46,6 +46,9 @@ struct object_hooks {
     /* After the field rules. Checks what they cannot, calls object_edit_put(), and may add
      * operations after that. Returns false with edit->error set and nothing added. */
     bool (*stage)(struct object_edit *edit);
+    /* After stage, for a change through the API that another server must accept first. It calls
+     * object_rpc_proceed(), now or later, and may change the batch until then. Admin loop. */
+    void (*approve)(struct rpc_call *call, struct object_edit *edit);
     /* Adds computed fields to an object that the API returns. Admin loop. */
     void (*complete)(struct admin_api *api, void *object, struct arena *arena);
     /* After a change through the API is applied. It ends the call, now or later, with

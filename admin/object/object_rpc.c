@@ -242,19 +242,31 @@ static bool object_call_has_password(struct rpc_call *call, struct object_call *
     return true;
 }
 
-static void object_call_attempt(struct rpc_call *call)
+void object_rpc_proceed(struct rpc_call *call, bool is_approved)
 {
     struct object_call *c = call->user;
 
-    if (!c->prepare(call, &c->edit) || !object_call_has_password(call, c))
-        return;
-    if (!object_edit_stage(&c->edit)) {
+    if (!is_approved) {
         object_batch_done(&c->batch);
         object_rpc_fail(call, &c->edit.error);
         return;
     }
     admin_propose_for(admin_api_of(call), object_batch_command(&c->batch), object_call_applied,
                       call);
+}
+
+static void object_call_attempt(struct rpc_call *call)
+{
+    struct object_call *c = call->user;
+    const struct object_hooks *hooks = admin_module_hooks(c->edit.kind);
+
+    if (!c->prepare(call, &c->edit) || !object_call_has_password(call, c))
+        return;
+    const bool is_staged = object_edit_stage(&c->edit);
+    if (is_staged && hooks->approve)
+        hooks->approve(call, &c->edit);
+    else
+        object_rpc_proceed(call, is_staged);
 }
 
 static void object_call_begin(struct rpc_call *call,

@@ -16,6 +16,9 @@ size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
  */
 void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit);
 
+/* Ends object_hooks.approve: proposes the change, or fails the call with the edit's error. */
+void object_rpc_proceed(struct rpc_call *call, bool is_approved);
+
 /* Ends a call with the error. */
 void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
 

@@ -158,6 +158,7 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct are
     uds.is_remote = uds.count > 0;
     uds.names = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
     uds.hosts = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(char *));
+    uds.is_fallback = arena_zeroed(arena, (uds.count + PLACEMENT_NODES_MAX) * sizeof(bool));
     for (size_t i = 0; i < uds.count; i++) {
         char *label = object_rules_fold(span_first(span_text(clusters[i]->name), 63), arena);
         for (char *c = label; *c; c++)
@@ -165,6 +166,8 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct are
                 *c = '-';
         uds.names[i] = label;
         uds.hosts[i] = clusters[i]->address;
+        uds.is_fallback[i] =
+            clusters[i]->learned_from[0] || strcmp(clusters[i]->ils_role, "spoke") == 0;
     }
     if (!uds.is_remote && (api->node->kind == NODE_CONFIG_TELEPHONY || settings.oauth_enabled ||
                            profile_count > 0))
@@ -185,8 +188,9 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
         strbuf_printf(&host, "%s.", is_address ? uds->names[i] : uds->hosts[i]);
         if (is_address || !strchr(uds->hosts[i], '.'))
             strbuf_printf(&host, "%s.", list->domain);
-        strbuf_printf(&value, "%d %d %d %s", ADMIN_DNS_FIRST, DNS_WEIGHT, UDS_SRV_CHECK_PORT,
-                      host.data);
+        strbuf_printf(&value, "%d %d %d %s",
+                      uds->is_fallback[i] ? ADMIN_DNS_SECOND : ADMIN_DNS_FIRST, DNS_WEIGHT,
+                      UDS_SRV_CHECK_PORT, host.data);
         for (size_t k = 0; k < domains->count; k++) {
             CLEANUP(strbuf_done) struct strbuf name = {0};
             strbuf_printf(&name, UDS_SRV_CHECK_SERVICE ".%s.", domains->names[k]);

@@ -27,6 +27,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
  * profile and no OAuth, and so no client that uses UDS. In the arena; threads: any. */
 struct admin_dns_uds {
     const char **names, **hosts; /* cluster or node names; their host names or addresses */
+    bool *is_fallback;           /* an ILS cluster that clients ask while the hub is down */
     size_t count;
     bool is_remote;
 };

@@ -8,6 +8,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
+#include "admin/ils/ils_store.h"
 #include "admin/system/admin_component.h"
 #include "base/net/cidr.h"
 #include "base/sys/log.h"
@@ -244,11 +245,28 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
     return true;
 }
 
+/* The other clusters of an ILS network know this one by its ID. */
+static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_key *key,
+                                   const char *value)
+{
+    if (strcmp(key->name, "cluster.id") != 0)
+        return false;
+    const struct ils_network network =
+        ils_store_read(replica_view(admin_api_of(call)->replica), &call->arena);
+    return network.own && strcmp(network.own->member->cluster_id, value) != 0;
+}
+
 /* Fails the call if not. The empty value restores the default. */
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
                             const char *value)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (setting_changes_ils_id(call, key, value)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl ils update --role standalone",
+                      "the cluster ID cannot change while ILS is active");
+        return false;
+    }
     if (!value[0] || (settings_check(&cluster_settings_table, span_text(key->name),
                                      span_text(value), &why) == 0 &&
                       setting_is_meant(key, value, &why)))

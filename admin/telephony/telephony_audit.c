@@ -242,6 +242,8 @@ static void audit_got_services(const struct telephony_remote_reply *reply, void 
 
 static bool audit_start(const void *object, void *arg)
 {
+    if (!object_value_is_empty(object, "learned_from"))
+        return true; /* there are no AXL credentials for it */
     struct audit *a = mem_zeroed(1, sizeof(*a));
     a->check = arg;
     if (object_store_read(audit_view(a), &kinds_telephony_cluster,

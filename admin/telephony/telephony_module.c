@@ -12,6 +12,7 @@
 #include "admin/telephony/service_profile.h"
 #include "admin/telephony/telephony_audit.h"
 #include "admin/telephony/telephony_check.h"
+#include "admin/telephony/telephony_learned.h"
 #include "admin/telephony/telephony_remote.h"
 #include "admin/telephony/telephony_sync.h"
 #include "base/util/cleanup.h"
@@ -22,14 +23,28 @@
 
 /* ---- Telephony clusters ----------------------------------------------------------------- */
 
+/* Whether the next sync of a hub would bring the entry back. */
+static bool telephony_has_hub(const struct object_edit *edit,
+                              const Presenced__Admin__V1__TelephonyCluster *cluster)
+{
+    return cluster->learned_from[0] && cluster->key_count > 0 &&
+           telephony_learned_hub(edit->view, cluster, edit->arena);
+}
+
 static bool telephony_stage_cluster(struct object_edit *edit)
 {
     Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
     const Presenced__Admin__V1__TelephonyCluster *former = edit->former;
     if (!phone_setup_check_order(edit))
         return false;
+    if (!cluster && telephony_has_hub(edit, former))
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                 "take it out of the ILS network, or remove the hub here",
+                                 "%s is learned from the ILS hub %s", former->name,
+                                 former->learned_from);
     if (!cluster) {
         (void)object_edit_put(edit);
+        (void)telephony_learned_stage(edit->view, former, NULL, edit->batch);
         const int rc = oauth_keys_stage_drop(edit->view, span_text(former->uuid), edit->batch);
         return rc >= 0 || object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
                                             "the store cannot be read: %s", err_name(rc));
@@ -48,6 +63,7 @@ static bool telephony_stage_cluster(struct object_edit *edit)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
                                  "give the certificate alone",
                                  "ca_certificate holds a private key");
+    cluster->learned_from = arena_text(edit->arena, SPAN("")); /* it has credentials now */
     cluster->status = arena_text(
         edit->arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
     cluster->reason = arena_text(edit->arena, SPAN("the first sync has not finished"));
@@ -152,6 +168,7 @@ static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage 
     answer.version = arena_text(&call->arena, span_text(api->version));
     answer.key_count = (uint32_t)rc;
     answer.keys = keys.data;
+    telephony_learned_export(view, &answer, &call->arena);
     rpc_call_finish(call, &answer.base);
 }
 

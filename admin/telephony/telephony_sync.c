@@ -9,6 +9,7 @@
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
 #include "admin/telephony/service_profile.h"
+#include "admin/telephony/telephony_learned.h"
 #include "admin/telephony/telephony_module.h"
 #include "admin/telephony/telephony_remote.h"
 #include "base/event/loop.h"
@@ -30,6 +31,7 @@ enum {
     KEYSYNC_TIMEOUT_MS = 5000,
     KEYSYNC_STAMP_SECONDS = 3600, /* a sync that changes nothing is stored this often */
     KEYSYNC_ATTEMPTS_MAX = 4,
+    KEYSYNC_HUB_REPEATS = 2, /* a spoke's new key may still be on its way to the hub */
     KEYSYNC_UUID_SIZE = 40,
     KEYSYNC_STATUSES = TELEPHONY_REMOTE_UNSUPPORTED + 1,
 };
@@ -39,6 +41,7 @@ struct keysync_schedule {
     struct keysync_schedule *next;
     char uuid[KEYSYNC_UUID_SIZE];
     uint64_t started_ms; /* 0: never */
+    unsigned repeats;    /* further syncs after the wanted one */
     bool is_wanted, is_running, is_seen;
 };
 
@@ -57,6 +60,7 @@ struct keysync_run {
     uint64_t version; /* of the cluster object when the request was sent */
     unsigned attempts;
     bool is_background;
+    bool has_more; /* not all clusters of a hub have fitted the command */
     telephony_sync_done_fn done;
     void *arg;
 };
@@ -87,6 +91,9 @@ static Presenced__Admin__V1__TelephonyCluster *keysync_read(struct keysync_run *
     else if (object_store_find(replica_view(run->sync->api->replica), &kinds_telephony_cluster,
                                "uuid", span_text(run->uuid), arena, &cluster) != 1)
         keysync_end(run, RPC_STATUS_NOT_FOUND, "the telephony cluster was removed");
+    else if (!(cluster = telephony_learned_hub(replica_view(run->sync->api->replica), cluster,
+                                               arena)))
+        keysync_end(run, RPC_STATUS_NOT_FOUND, "its ILS hub was removed");
     else
         return cluster;
     return NULL;
@@ -105,6 +112,7 @@ static void keysync_attempt(struct keysync_run *run)
     const Presenced__Admin__V1__TelephonyCluster *cluster = keysync_read(run, &arena);
     if (!cluster)
         return;
+    (void)snprintf(run->uuid, sizeof(run->uuid), "%s", cluster->uuid);
     run->version = cluster->version;
     telephony_remote_ask(run->sync->client, cluster, "getTokenKeys", "", KEYSYNC_TIMEOUT_MS,
                          keysync_fetched, run);
@@ -112,8 +120,10 @@ static void keysync_attempt(struct keysync_run *run)
 
 static void keysync_stored(int rc, const Store__Result *result, void *arg)
 {
+    const struct keysync_run *run = arg;
     char text[128];
-    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE) {
+    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__DONE &&
+        (!run->has_more || run->attempts == KEYSYNC_ATTEMPTS_MAX)) {
         keysync_end(arg, RPC_STATUS_OK, NULL);
     } else if (rc == 0 && result->outcome != STORE__RESULT__OUTCOME__MALFORMED) {
         keysync_attempt(arg);
@@ -138,6 +148,8 @@ keysync_take_keys(const struct statedb_view *view, const struct xml_node *result
         telephony_remote_printable(telephony_remote_text(result, "clusterId"), arena);
     cluster->remote_version =
         telephony_remote_printable(telephony_remote_text(result, "version"), arena);
+    cluster->ils_role =
+        telephony_remote_printable(telephony_remote_text(result, "ilsRole"), arena);
     if (strcmp(telephony_remote_text(result, "clusterKind"), "central") == 0) {
         strbuf_add_text(reason, "unsupported: it is a central cluster");
         return TELEPHONY_REMOTE_UNSUPPORTED;
@@ -198,6 +210,7 @@ static bool keysync_is_news(const Presenced__Admin__V1__TelephonyCluster *old,
     return strcmp(old->status, now->status) != 0 || old->gets_profile != now->gets_profile ||
            (status != TELEPHONY_REMOTE_UNREACHABLE && strcmp(old->reason, now->reason) != 0) ||
            strcmp(old->cluster_id, now->cluster_id) != 0 ||
+           strcmp(old->ils_role, now->ils_role) != 0 ||
            strcmp(old->remote_version, now->remote_version) != 0 ||
            now->synchronized_us - old->synchronized_us >
                (uint64_t)KEYSYNC_STAMP_SECONDS * 1000000;
@@ -225,6 +238,9 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     if (status == TELEPHONY_REMOTE_OK)
         status =
             keysync_take_keys(replica_view(api->replica), reply->result, &now, &batch, &reason);
+    run->has_more =
+        reply->status == TELEPHONY_REMOTE_OK &&
+        !telephony_learned_stage(replica_view(api->replica), &now, reply->result, &batch);
     if (reply->status == TELEPHONY_REMOTE_OK)
         now.gets_profile =
             strcmp(telephony_remote_text(reply->result, "clusterKind"), "telephony") == 0 &&
@@ -294,6 +310,24 @@ static struct keysync_schedule *keysync_schedule_of(struct keysync *sync, const 
     return s;
 }
 
+/* A learned cluster is synced through its hub. */
+static const char *keysync_redirect_to_hub(struct keysync *sync, const char *uuid,
+                                           struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(sync->api->replica);
+    const Presenced__Admin__V1__TelephonyCluster *cluster = NULL;
+    if (!uuid || !uuid[0] ||
+        object_store_find(view, &kinds_telephony_cluster, "uuid", span_text(uuid), arena,
+                          &cluster) != 1 ||
+        !cluster->learned_from[0])
+        return uuid;
+    cluster = telephony_learned_hub(view, cluster, arena);
+    if (!cluster)
+        return NULL;
+    keysync_schedule_of(sync, cluster->uuid)->repeats = KEYSYNC_HUB_REPEATS;
+    return cluster->uuid;
+}
+
 /* Starts the syncs that are due. wanted: a uuid, "" for all, or NULL for none. */
 static void keysync_look(struct keysync *sync, const char *wanted)
 {
@@ -306,7 +340,10 @@ static void keysync_look(struct keysync *sync, const char *wanted)
     replica_status(sync->api->replica, &status);
     if (object_store_all(view, &kinds_telephony_cluster, &arena, &all, &count) < 0)
         return;
+    wanted = keysync_redirect_to_hub(sync, wanted, &arena);
     for (size_t i = 0; i < count; i++) {
+        if (all[i]->learned_from[0])
+            continue;
         struct keysync_schedule *s = keysync_schedule_of(sync, all[i]->uuid);
         const uint64_t since_ms = s->started_ms ? now_ms - s->started_ms : UINT64_MAX;
         /* Strangers' tokens must not get the AXL user locked out. */
@@ -318,7 +355,8 @@ static void keysync_look(struct keysync *sync, const char *wanted)
             !((s->is_wanted && since_ms >= KEYSYNC_GAP_MS) ||
               (status.is_leader && since_ms >= KEYSYNC_PERIOD_MS)))
             continue;
-        s->is_wanted = false;
+        s->is_wanted = s->repeats > 0 && !is_refused;
+        s->repeats = s->is_wanted ? s->repeats - 1 : 0;
         s->is_running = true;
         s->started_ms = now_ms;
         keysync_start(sync, s->uuid, true, keysync_scheduled_done, s);

@@ -191,6 +191,11 @@ int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **
     return 0;
 }
 
+struct bytestream *nodeclient_stream(const struct nodeclient *n)
+{
+    return n->endpoint.stream;
+}
+
 struct rpc_client *nodeclient_call(struct nodeclient *n, const char *path, uint32_t timeout_ms,
                                    size_t message_max, const struct rpc_client_events *events,
                                    void *arg)

@@ -15,6 +15,7 @@
 #include "cluster/pki/node_subject.h"
 #include "proto/rpc/rpc_client.h"
 
+struct bytestream;
 struct nodeclient; /* opaque */
 struct tlsctx;
 
@@ -53,6 +54,9 @@ int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **
 struct rpc_client *nodeclient_call(struct nodeclient *n, const char *path, uint32_t timeout_ms,
                                    size_t message_max, const struct rpc_client_events *events,
                                    void *arg);
+
+/* For the TLS session, after opened(). Borrowed. */
+struct bytestream *nodeclient_stream(const struct nodeclient *n);
 
 /* Closes it. In a later loop iteration its calls end, then closed() gets rc and why. */
 void nodeclient_close(struct nodeclient *n, int rc, const char *why);

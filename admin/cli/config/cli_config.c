@@ -146,6 +146,13 @@ static void cli_config_describe(struct config_file_item *item, const struct obje
     }
 }
 
+/* What a central cluster has learned from an ILS hub is not configuration. */
+static bool cli_config_is_learned(const void *object)
+{
+    return object_value_field(object, "learned_from") &&
+           !object_value_is_empty(object, "learned_from");
+}
+
 int cli_config_read_kind(struct cli_command *command, const struct object_kind *kind,
                          struct arena *arena, struct config_file_section *ret_section)
 {
@@ -163,8 +170,10 @@ int cli_config_read_kind(struct cli_command *command, const struct object_kind *
             return cli_config_fail(kind->noun, &reply);
         void **objects = kind->list ? *(void ***)object_value_at(page, "objects") : &page;
         for (size_t i = 0; i < (kind->list ? object_value_count(page, "objects") : 1); i++)
-            cli_config_describe(cli_config_append(&last, *object_value_name(objects[i]), arena),
-                                kind, objects[i], arena);
+            if (!cli_config_is_learned(objects[i]))
+                cli_config_describe(
+                    cli_config_append(&last, *object_value_name(objects[i]), arena), kind,
+                    objects[i], arena);
         if (kind->list)
             request.page_token = *(char **)object_value_at(page, "next_page_token");
     } while (request.page_token[0]);

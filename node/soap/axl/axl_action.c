@@ -132,6 +132,19 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf_number(&call->out, "keyCount", export->key_count);
     xml_builder_leaf(&call->out, "keys", export->keys);
     xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);
+    xml_builder_leaf(&call->out, "ilsRole", export->ils_role);
+    for (size_t i = 0; i < export->n_ils_clusters; i++) {
+        const Presenced__Admin__V1__IlsKeyExport *one = export->ils_clusters[i];
+        xml_builder_open(&call->out, "ilsCluster");
+        xml_builder_leaf(&call->out, "clusterId", one->cluster_id);
+        xml_builder_leaf(&call->out, "role", one->role);
+        xml_builder_leaf(&call->out, "address", one->address);
+        xml_builder_leaf_number(&call->out, "port", one->port);
+        xml_builder_leaf(&call->out, "version", one->version);
+        xml_builder_leaf(&call->out, "keys", one->keys);
+        xml_builder_leaf(&call->out, "reason", one->reason);
+        xml_builder_close(&call->out);
+    }
     axl_call_finish(call);
 }
 

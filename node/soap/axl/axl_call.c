@@ -134,7 +134,7 @@ static void axl_send_fault(struct axl_call *call, int status, enum soap_envelope
     axl_send(call, status ? status : usual);
 }
 
-void axl_call_begin(struct axl_call *call)
+void axl_call_begin_with(struct axl_call *call, const char *element)
 {
     const struct xml_node *operation = call->arguments;
     const size_t size = operation->name.size + sizeof("ns:Response");
@@ -146,7 +146,12 @@ void axl_call_begin(struct axl_call *call)
     uint64_t sequence = 0;
     if (decimal_u64(xml_node_attr(operation, "sequence"), &sequence) == 0)
         xml_builder_attr_number(&call->out, "sequence", sequence);
-    xml_builder_open(&call->out, "return");
+    xml_builder_open(&call->out, element);
+}
+
+void axl_call_begin(struct axl_call *call)
+{
+    axl_call_begin_with(call, "return");
 }
 
 void axl_call_finish(struct axl_call *call)

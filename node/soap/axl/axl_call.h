@@ -89,6 +89,7 @@ void axl_call_ask(struct axl_call *call, const char *service, const char *method
 
 /* Opens the response and its `return` element in call->out. */
 void axl_call_begin(struct axl_call *call);
+void axl_call_begin_with(struct axl_call *call, const char *element); /* in its place */
 void axl_call_finish(struct axl_call *call);
 
 /* A whole response whose `return` is a text. */

@@ -9,6 +9,7 @@
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_action.h"
 #include "node/soap/axl/axl_group.h"
+#include "node/soap/axl/axl_ils.h"
 #include "node/soap/axl/axl_object.h"
 #include "node/soap/axl/axl_parameter.h"
 #include "node/soap/axl/axl_server.h"
@@ -29,7 +30,7 @@ static void axl_dispatch(struct axl_call *call)
 {
     static const struct axl_operation *const tables[] = {
         axl_action_operations, axl_group_operations, axl_parameter_operations,
-        axl_server_operations, axl_sql_operations};
+        axl_server_operations, axl_sql_operations,   axl_ils_operations};
     const struct xml_node *operation = call->arguments;
     if (!span_has_prefix(operation->ns, SPAN(AXL_CALL_NS_PREFIX))) {
         (void)axl_call_fail(call, AXL_UNKNOWN_REQUEST,

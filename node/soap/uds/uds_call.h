@@ -11,12 +11,14 @@
 #define UDS_CALL_ROOT "/cucm-uds/"
 
 struct statedb_view;
+struct uds_remote;
 
 struct uds_call {
     struct admin_local_call inquiry; /* must stay first */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *search_pool;
+    struct uds_remote *remote;
     struct arena *arena; /* lives as long as the call */
     const struct statedb_view *view;
     const char *base; /* "https://ADDRESS:PORT/cucm-uds/" */

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/uds/uds_discovery.h"
 
+#include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
+#include "admin/ils/ils_directory.h"
 #include "admin/peering/peer_info.h"
 #include "admin/peering/peer_user.h"
 #include "admin/telephony/topology.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
+#include "node/soap/uds/uds_remote.h"
 #include "proto/http/http_params.h"
 
 void uds_discovery_version(struct uds_call *call)
@@ -67,16 +70,12 @@ static void uds_write_home_cluster(struct uds_call *call,
     xml_builder_leaf_bool(out, "adminProvisionMode", false);
 }
 
-/* Answers with the peer cluster that is home to the user, if there is one. */
-static bool uds_answer_with_peer(struct uds_call *call, struct span name)
+static void uds_answer_with_node(struct uds_call *call,
+                                 const Presenced__Admin__V1__EndUser *user,
+                                 const Peering__Endpoint *node)
 {
     CLEANUP(strbuf_done) struct strbuf base = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
-    const uint64_t peer = peer_user_find(call->view, name, call->arena, &user);
-    const Peering__Endpoint *node = peer_info_login(call->view, peer, name, call->arena);
 
-    if (!node || !node->services_port)
-        return false;
     uds_call_begin(call, "clusterUser");
     http_params_origin(&base, "https", node->client_host, (uint16_t)node->services_port);
     strbuf_add_text(&base, UDS_CALL_ROOT);
@@ -85,6 +84,31 @@ static bool uds_answer_with_peer(struct uds_call *call, struct span name)
     xml_builder_attr(&call->out, "found", SPAN("true"));
     uds_write_home_cluster(call, user, node->client_host);
     uds_call_finish(call);
+}
+
+/* Answers with the peer cluster that is home to the user, if there is one. */
+static bool uds_answer_with_peer(struct uds_call *call, struct span name)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const uint64_t peer = peer_user_find(call->view, name, call->arena, &user);
+    const Peering__Endpoint *node = peer_info_login(call->view, peer, name, call->arena);
+
+    if (!node || !node->services_port)
+        return false;
+    uds_answer_with_node(call, user, node);
+    return true;
+}
+
+/* The same for a cluster of the ILS network. */
+static bool uds_answer_with_ils(struct uds_call *call, unsigned keys, struct span name)
+{
+    Presenced__Admin__V1__EndUser user = PRESENCED__ADMIN__V1__END_USER__INIT;
+    struct ils_home home;
+
+    if (!ils_directory_find(call->view, keys, name, call->arena, &home))
+        return false;
+    user.name = arena_text(call->arena, span_text(home.user_id));
+    uds_answer_with_node(call, &user, home.node);
     return true;
 }
 
@@ -102,12 +126,15 @@ void uds_discovery_cluster_user(struct uds_call *call)
         const char *parameter;
         int (*find)(const struct statedb_view *view, struct span value, struct arena *arena,
                     Presenced__Admin__V1__EndUser **ret_user);
-    } lookups[] = {{"username", directory_user_by_id},
-                   {"email", uds_find_by_mail},
-                   {"useridentifier", directory_user_find}};
+        unsigned ils_keys;
+    } lookups[] = {
+        {"username", directory_user_by_id, ILS_DIRECTORY_USER_ID},
+        {"email", uds_find_by_mail, ILS_DIRECTORY_MAIL},
+        {"useridentifier", directory_user_find, ILS_DIRECTORY_USER_ID | ILS_DIRECTORY_MAIL}};
     Presenced__Admin__V1__EndUser *user = NULL;
     struct topology topology;
     struct span name = SPAN_NONE;
+    size_t given = 0;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < sizeof(lookups) / sizeof(lookups[0]); i++) {
         struct span value;
@@ -116,18 +143,24 @@ void uds_discovery_cluster_user(struct uds_call *call)
             value.size == 0)
             continue;
         name = value;
+        given = i;
         rc = lookups[i].find(call->view, value, call->arena, &user);
     }
     if (span_is_none(name)) {
         uds_call_fail(call, 400, "give username, email or useridentifier, once and in UTF-8");
         return;
     }
-    if (rc < 0 || topology_read(call->view, call->arena, &topology) < 0) {
+    const bool is_found = rc == 1 && uds_call_is_home(user);
+    const bool is_central = call->context->node->kind == NODE_CONFIG_CENTRAL;
+    if (rc < 0 || (is_found && topology_read(call->view, call->arena, &topology) < 0)) {
         uds_call_fail_store(call);
         return;
     }
-    const bool is_found = rc == 1 && uds_call_is_home(user);
-    if ((!is_found || !user->im_enabled) && uds_answer_with_peer(call, name))
+    if (is_central && (!is_found || !user->im_enabled) && uds_answer_with_peer(call, name))
+        return;
+    if (!is_central && !is_found &&
+        (uds_answer_with_ils(call, lookups[given].ils_keys, name) ||
+         uds_remote_ask(call, lookups[given].parameter, name)))
         return;
     uds_call_begin(call, "clusterUser");
     xml_builder_open(&call->out, "result");

@@ -11,6 +11,7 @@
 #include "base/util/mem.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/uds/uds_discovery.h"
+#include "node/soap/uds/uds_remote.h"
 #include "node/soap/uds/uds_search.h"
 #include "node/soap/uds/uds_user.h"
 
@@ -52,6 +53,7 @@ static const struct uds_resource {
 struct uds_service {
     struct web_context *context;
     struct pool *search_pool; /* separate, so that no search delays a password check */
+    struct uds_remote *remote;
     struct metric *limited;
     struct token_bucket buckets[UDS_BUCKETS];
 };
@@ -125,6 +127,7 @@ static void uds_handle(struct httpd_request *request)
     struct uds_call *call = uds_call_new(request, service->context);
     const char *allowed = NULL;
     call->search_pool = service->search_pool;
+    call->remote = service->remote;
     if (request->rest.size > 0 && request->rest.ptr[request->rest.size - 1] == '/')
         request->rest.size--;
     for (const struct uds_resource *r = uds_resources; r->method; r++) {
@@ -150,6 +153,7 @@ static void *uds_open(struct web_context *context)
 {
     struct uds_service *service = mem_zeroed(1, sizeof(*service));
     service->context = context;
+    service->remote = uds_remote_new(context->loop);
     service->limited = metric_counter("uds_lookups_limited_total",
                                       "UDS lookups without a login refused by the rate limit.");
     if (pool_new(1, UDS_SEARCH_QUEUE_MAX, &service->search_pool) < 0)
@@ -161,6 +165,7 @@ static void uds_close(void *state)
 {
     struct uds_service *service = state;
     pool_free(service->search_pool);
+    uds_remote_free(service->remote);
     free(service);
 }
 

@@ -141,6 +141,8 @@ static const struct object_field cluster_fields[] = {
     {"remote_version", "The version that it runs.", .flags = OBJECT_READ_ONLY},
     {"gets_profile", "Whether it is given this cluster's default profile.",
      .flags = OBJECT_READ_ONLY},
+    {"ils_role", "Its role in an ILS network.", .flags = OBJECT_READ_ONLY},
+    {"learned_from", "The ILS hub that passes on its keys.", .flags = OBJECT_READ_ONLY},
     {"reason", "Why it is not synchronized.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
 };
 

@@ -3,6 +3,7 @@
 
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/kinds_ils.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_phone.h"
@@ -17,6 +18,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_phone_table,     /* 100 to 119 */
     &kinds_access_table,    /* 140 to 149 */
     &kinds_sso_table,       /* 150 to 169 */
+    &kinds_ils_table,       /* 170 to 179 */
 };
 
 const struct object_kind *object_kind_at(size_t n)
