@@ -167,6 +167,44 @@ step_telephony() {
     finish "t1 with UDS, OAuth and phones, DNS $(dns_server)"
 }
 
+has_learned() { # CLUSTER; whether the central cluster has its keys from the hub
+    ctl_on n1 telephony sync t1 && ctl_on n1 telephony list | grep -E "^$1 .* Synchronized "
+}
+
+knows_cluster() { # NODE CLUSTER
+    ctl_on "$1" ils status | grep -E "^$2 .* Up to Date "
+}
+
+# t1 becomes the hub. The central cluster learns t2 from it.
+step_ils() {
+    local tls=(--use-tls --ca-certificate "$pki/ca.pem")
+    begin ils
+    if [ ! -f "$state/t2/member" ]; then
+        run_on t2 cluster init --domain "$domain"
+        touch "$state/t2/member"
+    fi
+    wait_until ctl_on t2 cluster status
+    configure_login t2
+    run_on t2 setting set dns.servers "$(dns_server)"
+    put t2 enduser heidi --im-enabled=false --directory-uri "heidi@$domain" --password-stdin
+    put n1 enduser heidi --directory-uri "heidi@$domain" --password-stdin
+    run_on n1 user link alice heidi
+    wait_until has_token_keys t2
+
+    run_on t1 setting set cluster.id t1
+    run_on t2 setting set cluster.id t2
+    run_on t1 ils update --role hub "${tls[@]}"
+    run_on t2 ils update --role spoke --registration-server "$(address_of t1)" "${tls[@]}"
+    wait_until knows_cluster t1 t2
+    wait_until knows_cluster t2 t1
+    wait_until has_learned t2
+
+    write_dns
+    stop_node dns TERM
+    start_process dns
+    finish "hub t1, spoke t2 with heidi@$domain"
+}
+
 is_peered() { # NODE PEER; up, and with nothing queued
     ctl_on "$1" peer list | grep -E "^$2 +up +[0-9]+ +0 "
 }

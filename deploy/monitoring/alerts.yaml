@@ -73,6 +73,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.job }} cannot reach its peer {{ $labels.peer }}."}
+      - alert: PresencedIlsClusterUnreachable
+        expr: max by (job) (presenced_ils_clusters{status="unreachable"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} cannot reach a cluster of its ILS network."}
       - alert: PresencedSipOverloaded
         expr: rate(presenced_sip_overloads_total[5m]) > 0
         for: 10m

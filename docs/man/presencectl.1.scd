@@ -199,8 +199,8 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 	An object that another one refers to is not removed.
 
 The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
-*gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*,
-*oauthclient*, *idp*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *sso* and *edge* exist once, and have only *show*
+*gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
+*oauthclient*, *idp*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
@@ -229,6 +229,10 @@ and *update*.
 
 *user move* _USER_ _PEER_
 	Move a user, with roster and archive, to a peer cluster.
+
+*ils status*, *ils sync*, *ils remove* _CLUSTER_
+	On a telephony cluster: show the ILS network (exit status 4 if a cluster is unreachable),
+	compare all data now, or forget an unreachable cluster. *ils update* joins and leaves.
 
 *telephony sync* _NAME_
 	Fetch the token keys of a telephony cluster now; exit status 4 unless it is synchronized.

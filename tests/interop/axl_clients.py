@@ -13,12 +13,13 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import ils_site
 import slapd
 import zeep
 from cases import case, expect, wait_for
 from javascript import library
 from lxml import etree
-from provisioning import add_app_user, login_of, web_session
+from provisioning import Telephony, add_app_user, login_of, web_session
 from server import PASSWORD, Cluster
 from wire import can_sign_in
 
@@ -363,6 +364,57 @@ def npm_cisco_axl():
     expect(rows["result"]["row"] == [{"hostnameorip": "x.test"}], rows)
     expect("not found" in absent["fault"], absent)
     expect(can_sign_in(node(), "nina", "first"))
+
+
+@case
+def ils_and_remote_clusters():
+    def ask(cluster, operation, **tags):
+        service = client().create_service(
+            "{http://www.cisco.com/AXLAPIService/}AXLAPIBinding",
+            f"https://{cluster.address}:8443/axl/",
+        )
+        return zeep.helpers.serialize_object(service[operation](**tags), dict)
+
+    def configure(cluster, role, server=""):
+        ask(cluster, "updateIlsConfig", role=role, registrationServer=server, activateIls=True,
+            synchronizeClustersEvery="30", activatedServers="", deactivatedServers="",
+            useTls=False, enableUsePassword=True, usePassword=ils_site.ILS_PASSWORD)  # fmt: skip
+
+    def config(cluster, **tags):
+        return ask(cluster, "getIlsConfig", returnedTags={}, **tags)["return"]["ilsConfig"]
+
+    def remotes():
+        tags = {"clusterId": "", "fullyQualifiedName": ""}
+        answer = ask(hub, "listRemoteCluster", searchCriteria={"clusterId": "%"}, returnedTags=tags)
+        return {r["clusterId"]: r["fullyQualifiedName"] for r in answer["return"]["remoteCluster"]}
+
+    with contextlib.ExitStack() as stack:
+        hub, spoke = (
+            stack.enter_context(contextlib.closing(Telephony(name, pki=node().pki))).start()
+            for name in ("hub", "spoke")
+        )
+        for cluster in (hub, spoke):
+            add_app_user(ils_site.name_cluster(cluster), "axl", "axl")
+        expect(config(hub)["role"] == "Stand Alone Cluster")
+        configure(hub, "Hub Cluster")
+        configure(spoke, "Spoke Cluster", hub.address)
+        ils_site.wait_up_to_date(hub, spoke)
+        seen = config(hub, clusterId="spoke")
+        expect(holds(seen, {"role": "Spoke Cluster", "syncronizationStatus": "Up to Date"}), seen)
+        expect(seen["lastContactTime"] and seen["lastDataRecieved"], seen)
+        updated = ask(hub, "doUpdateRemoteCluster", server="hub", clusterId="spoke")
+        expect(updated["value"] == "true", updated)
+
+        other = {"clusterId": "other", "fullyQualifiedName": "other.example"}
+        uuid = ask(hub, "addRemoteCluster", remoteCluster=other)["return"]
+        expect(remotes() == {"other": "other.example", "spoke": spoke.address}, remotes())
+        ask(hub, "updateRemoteCluster", clusterId="other", uds={"enabled": False})
+        got = ask(hub, "getRemoteCluster", uuid=uuid)["return"]["remoteCluster"]
+        expect(holds(got, {**other, "uds": {"enabled": False}}), got)
+        expect(ask(hub, "removeRemoteCluster", clusterId="other")["return"] == uuid)
+        expect(list(remotes()) == ["spoke"])
+        configure(spoke, "Stand Alone Cluster")
+        expect(list(ils_site.clusters(hub)) == ["hub"])
 
 
 if __name__ == "__main__":

@@ -180,6 +180,17 @@ tests:
             exp_annotations: {summary: "presenced cannot reach its peer west."}
   - interval: 1m
     input_series:
+      - {series: 'presenced_ils_clusters{job="presenced",instance="a",status="unreachable"}', values: 1x90}
+      - {series: 'presenced_ils_clusters{job="other",instance="b",status="up_to_date"}', values: 3x90}
+    alert_rule_test:
+      - {alertname: PresencedIlsClusterUnreachable, eval_time: 0m}
+      - alertname: PresencedIlsClusterUnreachable
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "presenced cannot reach a cluster of its ILS network."}
+  - interval: 1m
+    input_series:
       - {series: 'presenced_sip_overloads_total{job="presenced",instance="a"}', values: 7x90}
       - {series: 'presenced_sip_overloads_total{job="presenced",instance="b"}', values: 0+5x90}
     alert_rule_test:
