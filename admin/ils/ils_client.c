@@ -27,7 +27,22 @@ struct ils_client {
     const ProtobufCMessageDescriptor *answer; /* of the open call */
     ils_client_fn done;                       /* NULL: closed */
     void *arg;
+    bool is_calling;
 };
+
+/* A call that began while the connection was closing ends after it. */
+static void ils_client_release(struct ils_client *c)
+{
+    c->done = NULL;
+    c->connection = NULL;
+    if (c->is_calling)
+        return;
+    tlsctx_free(c->tls);
+    arena_wipe(&c->arena);
+    strbuf_done(&c->why);
+    admin_api_release(c->api);
+    free(c);
+}
 
 static void ils_client_closed(int rc, const char *why, void *arg)
 {
@@ -40,11 +55,7 @@ static void ils_client_closed(int rc, const char *why, void *arg)
                   why);
     if (c->done)
         c->done(NULL, telephony_remote_printable(text.data, &c->arena), c->arg);
-    tlsctx_free(c->tls);
-    arena_wipe(&c->arena);
-    strbuf_done(&c->why);
-    admin_api_release(c->api);
-    free(c);
+    ils_client_release(c);
 }
 
 static void ils_client_refused(struct wheel_timer *timer, void *arg)
@@ -70,8 +81,12 @@ static void ils_client_answered(const struct nodecall_answer *answer, void *arg)
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct ils_client *c = arg;
     void *message = ils_message_unpack(c->answer, answer->body, &arena);
+    const bool is_open = c->done != NULL;
 
-    if (!c->done)
+    c->is_calling = false;
+    if (!c->connection)
+        ils_client_release(c);
+    if (!is_open)
         return;
     if (answer->status == RPC_STATUS_UNIMPLEMENTED)
         strbuf_add_text(&c->why, "it is not a telephony cluster with ILS");
@@ -91,6 +106,7 @@ void ils_client_call(struct ils_client *c, const char *path, const void *request
                      const ProtobufCMessageDescriptor *answer, uint32_t deadline_ms)
 {
     c->answer = answer;
+    c->is_calling = true;
     nodecall_start(
         nodecall_new(c->api->loop, path, request, deadline_ms, ils_client_answered, c),
         c->connection);
