@@ -13,6 +13,7 @@ import types
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import tokens
+from browser import Browser
 from cases import case, expect, wait_for
 from ils_site import (
     ILS_PASSWORD,
@@ -399,6 +400,24 @@ def a_hub_survives_its_leader_and_a_spoke_changes_its_address():
         spoke.start().address = address
         add_user(spoke, "pia")
         wait_home(others[1], spoke, username="pia")
+
+
+@case
+def the_console_joins_and_shows_a_network():
+    with contextlib.ExitStack() as stack:
+        hub = new_cluster(stack, "hub")
+        spoke = new_cluster(stack, "spoke", hub.pki)
+        join(hub, "hub")
+        page = stack.enter_context(stack.enter_context(contextlib.closing(Browser())).open(spoke))
+        page.go("ils")
+        page.press("section[aria-label='ILS configuration']", "Edit")
+        values = {"Role": "spoke", "Registration server": hub.address, "Use password": True}
+        page.fill("dialog", {**values, "Password": ILS_PASSWORD})
+        expect(not (problem := page.submit()), problem)
+        page.see("section[aria-label='ILS clusters'] .badge.good", "Up to Date")
+        expect(not (violations := page.axe()), violations)
+        hub.kill()
+        page.see("section[aria-label='ILS clusters'] .badge.bad", "Unreachable")
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import ko from "../ko.json";
 export type Text = keyof typeof ko;
 
 const korean: Record<string, string | undefined> = ko;
-const ACRONYMS = /\b(acl|axl|ca|cti|dn|ha|https|id|im|ldap|sip|tls|uc|uri|url|uuid|xmpp)(?=s?\b)/g;
+const ACRONYMS = /\b(acl|axl|ca|cti|dn|ha|https|id|ils|im|ldap|sip|tls|uc|uri|url|uuid|xmpp)(?=s?\b)/g;
 
 export let language = localStorage.getItem("language") ?? (navigator.language.startsWith("ko") ? "ko" : "en");
 document.documentElement.lang = language;
