@@ -16,6 +16,7 @@
 #include "admin/object/object_rpc.h"
 #include "admin/peering/peer_module.h"
 #include "admin/phone/phone_module.h"
+#include "admin/pws/pws_admin.h"
 #include "admin/sip/sip_admin.h"
 #include "admin/sso/sso_module.h"
 #include "admin/telephony/telephony_module.h"
@@ -29,7 +30,7 @@ static const struct admin_module *const modules[] = {
     &peer_module,         &sip_admin_module,
     &phone_module,        &grpc_reflection_module,
     &event_stream_module, &sso_module,
-    &edge_module,
+    &pws_admin_module,    &edge_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -8,6 +8,7 @@
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
+#include "node/web/pws_server.h"
 #include "node/worker_set.h"
 #include "replication/replica.h"
 
@@ -66,6 +67,12 @@ static int node_list_sip(struct sip_admin_query *query, void *arg)
     return node_phase_of(node) == NODE_SERVING ? sip_server_list(node->sip, query) : ERR_CLOSED;
 }
 
+static int node_ask_pws(struct pws_admin_query *query, void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? pws_server_ask(node->pws, query) : ERR_CLOSED;
+}
+
 static void node_login_checked(const struct auth_result *result, void *arg)
 {
     struct admin_hooks_login *login = arg;
@@ -102,5 +109,6 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .read_piece = node_xep0227_read,
                                 .trace = node_trace,
                                 .list_sip = node_list_sip,
+                                .ask_pws = node_ask_pws,
                                 .login = node_login};
 }

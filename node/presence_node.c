@@ -30,6 +30,7 @@
 #include "node/node_report.h"
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
+#include "node/web/pws_server.h"
 #include "node/web/web_server.h"
 #include "node/worker_set.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -69,6 +70,7 @@ static void node_crew_opened(int rc, const char *why, void *arg)
         return;
     }
     sip_server_serve(node->sip, worker_set_im(node->crew), worker_set_domain(node->crew));
+    pws_server_serve(node->pws, worker_set_im(node->crew));
     atomic_cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
     node_notify(node);
@@ -178,7 +180,8 @@ static void node_reload_certificates(void *arg)
     for (size_t i = 0; i < C2S_DOORS; i++)
         if (tlsctx_reload(node->tls[i], &why) < 0)
             rc = ERR_TLS;
-    if (web_server_reload(node->web, &why) < 0 || sip_server_reload(node->sip, &why) < 0)
+    if (web_server_reload(node->web, &why) < 0 || sip_server_reload(node->sip, &why) < 0 ||
+        pws_server_reload(node->pws, &why) < 0)
         rc = ERR_TLS;
     const int admin = admin_server_reload(node->admin, &why);
     if (rc < 0 || admin < 0)
@@ -302,11 +305,12 @@ static void node_front_end_closed(void *arg)
     node->jobs = NULL;
 }
 
-/* The SIP thread calls into the workers, so they stop after it. */
-static void node_sip_closed(void *arg)
+/* The SIP and PWS threads call into the workers, so the workers stop after them. */
+static void node_hub_closed(void *arg)
 {
     struct presence_node *node = arg;
-    worker_set_close(node->crew);
+    if (--node->hub_count == 0)
+        worker_set_close(node->crew);
 }
 
 static void node_stop_overdue(struct wheel_timer *timer, void *arg)
@@ -346,7 +350,9 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
     node->front_end_count = 2;
     web_server_close(node->web, node->main, node_front_end_closed, node);
-    sip_server_close(node->sip, node->main, node_sip_closed, node);
+    node->hub_count = 2;
+    sip_server_close(node->sip, node->main, node_hub_closed, node);
+    pws_server_close(node->pws, node->main, node_hub_closed, node);
 }
 
 /* ---- Starting: from the ground up -------------------------------------------------------- */
@@ -442,7 +448,9 @@ static int node_open_web(struct presence_node *node, struct strbuf *why)
                                         .pool = node->pool,
                                         .credentials = node->credentials,
                                         .version = node->version};
-    return web_server_open(&context, &node->web, why);
+    const int rc = web_server_open(&context, &node->web, why);
+    strbuf_add_text(&node->listener_warning, web_server_warning(node->web));
+    return rc < 0 ? rc : pws_server_open(&context, &node->pws, &node->listener_warning, why);
 }
 
 static int node_open_sip(struct presence_node *node, struct strbuf *why)
@@ -453,8 +461,9 @@ static int node_open_sip(struct presence_node *node, struct strbuf *why)
                                         .admin = node->admin,
                                         .credentials = node->credentials};
     const int rc = sip_server_open(&context, &node->sip, why);
-    const char *web = web_server_warning(node->web), *sip = sip_server_warning(node->sip);
-    strbuf_printf(&node->listener_warning, "%s%s%s", web, web[0] && sip[0] ? "; " : "", sip);
+    const char *sip = sip_server_warning(node->sip);
+    strbuf_printf(&node->listener_warning, "%s%s",
+                  node->listener_warning.size && sip[0] ? "; " : "", sip);
     return rc;
 }
 
@@ -475,6 +484,7 @@ static int node_open_watch(struct presence_node *node)
         node_monitor_add_context(node->watch, node->tls[i]);
     web_server_watch(node->web, node->watch);
     sip_server_watch(node->sip, node->watch);
+    pws_server_watch(node->pws, node->watch);
     return 0;
 }
 
@@ -509,6 +519,7 @@ static void node_done(struct presence_node *node)
 {
     web_server_halt(node->web);
     sip_server_halt(node->sip);
+    pws_server_halt(node->pws);
     admin_server_free(node->admin);
     cluster_halt(node->cluster);
     replica_free(node->replica);
@@ -518,6 +529,7 @@ static void node_done(struct presence_node *node)
     worker_set_free(node->crew);
     web_server_free(node->web);
     sip_server_free(node->sip);
+    pws_server_free(node->pws);
     strbuf_done(&node->listener_warning);
     auth_service_free(node->admin_auth);
     credentials_free(node->credentials);

@@ -42,7 +42,9 @@ struct presence_node {
     struct worker_set *crew;
     struct web_server *web;
     struct sip_server *sip;
-    struct strbuf listener_warning; /* of web and sip; unchanged once they are open */
+    struct pws_server *pws;
+    unsigned hub_count;             /* of sip and pws, those that are still closing */
+    struct strbuf listener_warning; /* of web, pws and sip; unchanged once they are open */
     unsigned front_end_count;       /* of crew and web, those that are still closing */
     struct node_jobs *jobs;         /* while it serves */
 };

@@ -4,11 +4,8 @@
 #include "admin/core/node_config.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
-#include "base/net/listener.h"
 #include "base/net/tlsctx.h"
-#include "base/sys/log.h"
 #include "base/sys/monoclock.h"
-#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_service.h"
 #include "node/loop_call.h"
@@ -20,12 +17,12 @@
 #include "node/soap/sso/sso_service.h"
 #include "node/soap/uds/profile_file.h"
 #include "node/soap/uds/uds_routes.h"
+#include "node/web/web_listener.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum {
     WEB_MAILBOX_MAX = 16384,
-    WEB_IDLE_MS = 120000,
     WEB_LEADER_WAIT_MS = 10000, /* after the start; then the local store is served as it is */
     WEB_THREADS = 2,
     WEB_SERVICES_MAX = 12, /* of one thread */
@@ -122,40 +119,18 @@ static int web_listen(struct web_thread *thread, const char *key,
                       const struct node_config_listener *listener, struct tlsctx *tls,
                       struct strbuf *why)
 {
-    const struct node_config *node = thread->context.node;
-    const struct httpd_config config = {.loop = thread->context.loop,
-                                        .address = listener->bind,
-                                        .port = (uint16_t)listener->port,
-                                        .tls = tls,
+    const struct web_listener shared = {.context = &thread->context,
                                         .mounts = thread->mounts,
                                         .mount_count = thread->service_count,
-                                        .connections_max = node->limits.connections_max,
-                                        .connections_per_address_max =
-                                            node->limits.connections_per_address_max,
-                                        .request_ms = node->limits.header_seconds * 1000,
-                                        .idle_ms = WEB_IDLE_MS,
                                         .unavailable = web_unavailable,
                                         .arg = thread,
-                                        .proxy = &edge_service_hooks,
-                                        .proxy_arg = &thread->context};
-    if (!listener->is_enabled)
-        return 0;
-    int rc = listener_probe(config.address, config.port);
-    if (rc == 0)
-        rc = httpd_open(&config, &thread->ports[thread->port_count]);
-    if (rc == 0) {
-        thread->port_count++;
-        return 0;
-    }
-    struct strbuf *text = listener->is_optional ? &thread->server->warning : why;
-    strbuf_printf(text, "%scannot listen on %s port %u (listeners.%s): %s",
-                  text->size ? "; " : "", config.address, (unsigned)config.port, key,
-                  err_name(rc));
-    if (!listener->is_optional)
-        return rc;
-    log_warn("web: cannot open a default port, starting without it", LOG_STR("listener", key),
-             LOG_STR("address", config.address), LOG_U64("port", config.port), LOG_RC(rc));
-    return 0;
+                                        .warning = &thread->server->warning,
+                                        .why = why};
+    struct httpd *port = NULL;
+    const int rc = web_listener_open(&shared, key, listener, tls, &port);
+    if (port)
+        thread->ports[thread->port_count++] = port;
+    return rc;
 }
 
 int web_server_open(const struct web_context *context, struct web_server **ret_server,
@@ -164,15 +139,10 @@ int web_server_open(const struct web_context *context, struct web_server **ret_s
     const struct node_config *node = context->node;
     struct web_server *server = mem_zeroed(1, sizeof(*server));
     struct web_thread *services = &server->threads[0], *profiles = &server->threads[1];
-    const struct tlsctx_config tls = {.cert_file = node->tls.cert,
-                                      .sni_directory = node->tls.sni_dir,
-                                      .key_file = node->tls.key,
-                                      .alpn = {"http/1.1"},
-                                      .session_id_context = "web-services"};
     *ret_server = server;
     if (node->role == NODE_CONFIG_WITNESS)
         return 0;
-    int rc = tlsctx_new(&tls, &server->tls, why);
+    int rc = web_listener_new_tls(node, &server->tls, why);
     if (rc == 0)
         rc = web_add_thread(server, context, "services", web_main_services);
     if (rc == 0)

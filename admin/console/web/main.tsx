@@ -12,6 +12,7 @@ import { finishSingleSignOn, Login } from "./pages/login";
 import { Nodes, Peers } from "./pages/nodes";
 import { Objects } from "./pages/objects";
 import { Overview } from "./pages/overview";
+import { Applications } from "./pages/pws";
 import { SingleSignOn } from "./pages/sso";
 import { Audit, Checks, Settings } from "./pages/system";
 import { Sessions, Users } from "./pages/users";
@@ -26,7 +27,8 @@ function pages(): Page[] {
     ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers],
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
     ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
-    ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["settings", t("Settings"), Settings],
+    ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["pws", t("Presence Web Service"), Applications],
+    ["settings", t("Settings"), Settings],
   ];
   const needs: Record<string, string> = { audit: "AuditRecordService_List", access: "ApiTokenService_List" };
   return all.filter(([path]) => may(needs[path] ?? "EventService_Watch"));

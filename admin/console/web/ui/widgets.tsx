@@ -8,8 +8,8 @@ import type { Query } from "../core/live";
 export type Tone = "good" | "warn" | "bad" | "plain";
 
 const TONES: [RegExp, Tone][] = [
-  [/^(OK|PASS|Healthy|Done|Normal|Synchronized|succeeded|passed|up)$/, "good"],
-  [/^(DOWN|FAIL|Unreachable|Refused|failed|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
+  [/^(OK|ok|PASS|Healthy|Done|Normal|Synchronized|succeeded|passed|up)$/, "good"],
+  [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
   [/^(Optional|To do|never|cancelled|queued|running|uploading|waiting|create|update)$/, "plain"],
 ];
 

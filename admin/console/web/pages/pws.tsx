@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Presence Web Service.
+import { useState } from "preact/hooks";
+import type { Values } from "../core/api";
+import { t } from "../core/i18n";
+import { POLL, useQuery } from "../core/live";
+import { Action } from "../ui/action";
+import { Table } from "../ui/table";
+import { Loaded, Search, Section } from "../ui/widgets";
+
+interface Status {
+  sessions: Record<string, string>[];
+  endpoints: Values[];
+  subscriptions: Values[];
+  sessionCount: number;
+  subscriptionCount: number;
+}
+
+function Omitted({ count, total }: { count: number; total: number }) {
+  return total > count ? <p class="muted">{t("Only {0} of {1} are shown.", count, total)}</p> : null;
+}
+
+export function Applications() {
+  const [name, setName] = useState("");
+  const query = useQuery<Status>("PwsService_GetStatus", { name }, [POLL]);
+  const logOut = ({ application, user }: Record<string, string>) => (
+    <Action id="PwsService_Logout" name={t("Log out")} subject={user || application} values={{ application, user }}
+            text={t("Its endpoints, subscriptions and presence end too.")} />
+  );
+  return (
+    <>
+      <Section title={t("Sessions")} command="pws sessions" tools={<Search name={t("Application or user")} search={setName} />}>
+        <Loaded query={query}>{({ sessions, sessionCount }) => (
+          <>
+            <Table rows={sessions} columns={["application", "user", "expiresSeconds"]} actions={logOut}
+                   rowKey={({ application, user }) => `${application} ${user}`} />
+            <Omitted count={sessions.length} total={sessionCount} />
+          </>
+        )}</Loaded>
+      </Section>
+      <Section title={t("Endpoints")} command="pws endpoints">
+        <Loaded query={query}>
+          {({ endpoints }) => <Table rows={endpoints} columns={["id", "application", "url", "expiresSeconds", "state", "error"]} />}
+        </Loaded>
+      </Section>
+      <Section title={t("Subscriptions")} command="pws subscriptions">
+        <Loaded query={query}>{({ subscriptions, subscriptionCount }) => (
+          <>
+            <Table rows={subscriptions} columns={["id", "application", "user", "endpoint", "contacts", "expiresSeconds", "node"]} />
+            <Omitted count={subscriptions.length} total={subscriptionCount} />
+          </>
+        )}</Loaded>
+      </Section>
+    </>
+  );
+}

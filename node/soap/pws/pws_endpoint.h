@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Endpoints: the URLs at which an application takes callbacks. Each handler ends the call. */
+#pragma once
+
+#include "node/soap/pws/pws_call.h"
+
+/* Two nodes may give out the same ID at once. The node that loses tries again this often. */
+enum { PWS_ENDPOINT_ID_ATTEMPTS = 16 };
+
+void pws_endpoint_register(struct pws_call *call);
+void pws_endpoint_unregister(struct pws_call *call);
+
+/* The calling application's endpoint; otherwise ends the call and returns NULL. */
+struct pws_entry *pws_endpoint_find(struct pws_call *call, uint32_t id);
