@@ -10,6 +10,7 @@
 #include "admin/directory/directory_module.h"
 #include "admin/edge/edge_module.h"
 #include "admin/http/grpc_reflection.h"
+#include "admin/ils/ils_module.h"
 #include "admin/jobs/job_module.h"
 #include "admin/ldap/ldapsync_module.h"
 #include "admin/oauth/oauth_module.h"
@@ -30,7 +31,8 @@ static const struct admin_module *const modules[] = {
     &peer_module,         &sip_admin_module,
     &phone_module,        &grpc_reflection_module,
     &event_stream_module, &sso_module,
-    &pws_admin_module,    &edge_module,
+    &ils_module,          &pws_admin_module,
+    &edge_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -7,6 +7,7 @@ import { language, setLanguage, t } from "./core/i18n";
 import { useLive, type Live } from "./core/live";
 import { Access } from "./pages/access";
 import { Deployment } from "./pages/deployment";
+import { Ils } from "./pages/ils";
 import { Jobs } from "./pages/jobs";
 import { finishSingleSignOn, Login } from "./pages/login";
 import { Nodes, Peers } from "./pages/nodes";
@@ -24,7 +25,7 @@ type Page = [path: string, title: string, view: FunctionComponent<{ live: Live; 
 
 function pages(): Page[] {
   const all: Page[] = [
-    ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers],
+    ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers], ["ils", t("ILS"), Ils],
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
     ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
     ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["pws", t("Presence Web Service"), Applications],
