@@ -257,6 +257,9 @@ and *update*.
 *sso metadata* [--renew], *sso redirect-uris*
 	Print what to register at a SAML or an OpenID Connect provider.
 
+*pws sessions*|*endpoints*|*subscriptions* [_NAME_], *pws logout* _APPLICATION_ [_USER_]
+	List the state of the Presence Web Service, or end an application's sessions.
+
 *config export*, *config diff*|*apply* -f _FILE_
 	Print the cluster's objects and settings as YAML, or compare or apply such a file.
 
