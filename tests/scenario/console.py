@@ -15,13 +15,14 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import pws
 import requests
 import tokens
 from browser import Browser
 from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from empty_site import CORP, EmptySite
-from provisioning import ctl_json
+from provisioning import add_app_user, ctl_json
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from wire import signed_in
@@ -350,6 +351,22 @@ def a_peer_is_added_and_its_failure_shows():
         page.see(".remotes .card.good", "west")
         west.kill()
         page.see(".remotes .card.bad", "west")
+
+
+@case
+def web_service_sessions_are_listed_and_ended():
+    add_app_user(node(), "portal", "presence-api")
+    node().ctl("setting", "set", "pws.callback_networks", pws.CALLBACK_ADDRESS)
+    tokens.wait_for_keys(node())
+    app = pws.application(node(), "portal")
+    with pws.Endpoint() as endpoint, browser().open(node()) as page:
+        endpoint.status = 503
+        app.login("alice").subscribe(app.register(endpoint.url), [f"bob@{DOMAIN}"])
+        page.go("pws")
+        page.see("td", "HTTP 503")
+        inspect(page, "pws")
+        act(page, f"tr:has-text('alice@{DOMAIN}'):has(button)", "Log out")
+        page.gone("td", "alice@")
 
 
 @case
