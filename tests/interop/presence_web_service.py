@@ -230,7 +230,10 @@ def subscriptions_report_changes_at_any_node():
             endpoint.follow(number, alice.fetch, {address(bob): value})
         alice.ask("PUT", path, expiry="7200")
         (row,) = rows("subscriptions", alice.name)
-        expect((row["node"], row["contacts"]) == (alice.node.name, 2) and row["expiresSeconds"] > 3600, row)
+        expect(
+            (row["node"], row["contacts"]) == (alice.node.name, 2) and row["expiresSeconds"] > 3600,
+            row,
+        )
         expect(address(alice) in app.node.ctl("pws", "subscriptions").stdout)
         for contact in (bob, carol):
             alice.ask(
