@@ -33,7 +33,7 @@ endfunction()
 
 add_floor(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
-          PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA)
+          PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL)
 add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_floor(cluster replication PkgConfig::CURL)
 add_floor(admin cluster console_files PkgConfig::LDAP)

@@ -5,6 +5,7 @@
 #include "admin/access/access_login.h"
 #include "admin/access/audit_trail.h"
 #include "admin/admin_methods.h"
+#include "admin/calendar/calendar_admin.h"
 #include "admin/console/event_stream.h"
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
@@ -32,7 +33,7 @@ static const struct admin_module *const modules[] = {
     &phone_module,        &grpc_reflection_module,
     &event_stream_module, &sso_module,
     &ils_module,          &pws_admin_module,
-    &edge_module,
+    &edge_module,         &calendar_admin_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -5,6 +5,7 @@
 
 #include "base/util/err.h"
 #include "node/auth/auth_service.h"
+#include "node/calendar/calendar_thread.h"
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
@@ -73,6 +74,13 @@ static int node_ask_pws(struct pws_admin_query *query, void *arg)
     return node_phase_of(node) == NODE_SERVING ? pws_server_ask(node->pws, query) : ERR_CLOSED;
 }
 
+static int node_ask_calendar(struct calendar_admin_query *query, void *arg)
+{
+    const struct presence_node *node = arg;
+    return node_phase_of(node) == NODE_SERVING ? calendar_thread_ask(node->calendar, query)
+                                               : ERR_CLOSED;
+}
+
 static void node_login_checked(const struct auth_result *result, void *arg)
 {
     struct admin_hooks_login *login = arg;
@@ -110,5 +118,6 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .trace = node_trace,
                                 .list_sip = node_list_sip,
                                 .ask_pws = node_ask_pws,
+                                .ask_calendar = node_ask_calendar,
                                 .login = node_login};
 }

@@ -19,6 +19,7 @@
 #include "cluster/cluster.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
+#include "node/calendar/calendar_thread.h"
 #include "node/loop_call.h"
 #include "node/node_cluster.h"
 #include "node/node_dir.h"
@@ -69,6 +70,7 @@ static void node_crew_opened(int rc, const char *why, void *arg)
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
         return;
     }
+    calendar_thread_serve(node->calendar, worker_set_im(node->crew));
     sip_server_serve(node->sip, worker_set_im(node->crew), worker_set_domain(node->crew));
     pws_server_serve(node->pws, worker_set_im(node->crew));
     atomic_cell_set(&node->phase, NODE_SERVING);
@@ -305,7 +307,7 @@ static void node_front_end_closed(void *arg)
     node->jobs = NULL;
 }
 
-/* The SIP and PWS threads call into the workers, so the workers stop after them. */
+/* The SIP, PWS and calendar threads call into the workers, which stop after them. */
 static void node_hub_closed(void *arg)
 {
     struct presence_node *node = arg;
@@ -350,7 +352,8 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
     node->front_end_count = 2;
     web_server_close(node->web, node->main, node_front_end_closed, node);
-    node->hub_count = 2;
+    node->hub_count = 3;
+    calendar_thread_close(node->calendar, node->main, node_hub_closed, node);
     sip_server_close(node->sip, node->main, node_hub_closed, node);
     pws_server_close(node->pws, node->main, node_hub_closed, node);
 }
@@ -510,6 +513,8 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_open_sip(node, why);
     if (rc == 0)
+        rc = calendar_thread_open(node->replica, &node->calendar);
+    if (rc == 0)
         rc = node_open_watch(node);
     return rc;
 }
@@ -519,6 +524,7 @@ static void node_done(struct presence_node *node)
 {
     web_server_halt(node->web);
     sip_server_halt(node->sip);
+    calendar_thread_halt(node->calendar);
     pws_server_halt(node->pws);
     admin_server_free(node->admin);
     cluster_halt(node->cluster);
@@ -529,6 +535,7 @@ static void node_done(struct presence_node *node)
     worker_set_free(node->crew);
     web_server_free(node->web);
     sip_server_free(node->sip);
+    calendar_thread_free(node->calendar);
     pws_server_free(node->pws);
     strbuf_done(&node->listener_warning);
     auth_service_free(node->admin_auth);

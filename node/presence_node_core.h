@@ -42,6 +42,7 @@ struct presence_node {
     struct worker_set *crew;
     struct web_server *web;
     struct sip_server *sip;
+    struct calendar_thread *calendar;
     struct pws_server *pws;
     unsigned hub_count;             /* of sip and pws, those that are still closing */
     struct strbuf listener_warning; /* of web, pws and sip; unchanged once they are open */

@@ -31,6 +31,7 @@ static bool insert_apply_template(struct job_run *run, const char *name,
                                  "there is no feature group template %.200s", name);
     user->home_cluster = group->home_cluster;
     user->im_enabled = group->im_enabled;
+    user->calendar_presence = group->calendar_presence;
     user->service_profile = group->service_profile;
     return true;
 }

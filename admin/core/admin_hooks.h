@@ -19,6 +19,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct arena;
+struct calendar_admin_query;
 struct pws_admin_query;
 struct sip_admin_query;
 struct statedb_view;
@@ -177,6 +178,8 @@ struct admin_hooks {
     int (*list_sip)(struct sip_admin_query *query, void *arg);
     /* Likewise (admin/pws/pws_admin.h); ERR_NOT_FOUND on a node of a telephony cluster. */
     int (*ask_pws)(struct pws_admin_query *query, void *arg);
+    /* Likewise (admin/calendar/calendar_admin.h). */
+    int (*ask_calendar)(struct calendar_admin_query *query, void *arg);
     void (*login)(struct admin_hooks_login *login, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);

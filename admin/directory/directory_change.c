@@ -29,6 +29,7 @@ static bool change_apply_template(struct object_edit *edit, Presenced__Admin__V1
             "there is no feature group template %s", user->feature_group_template);
     user->home_cluster = group->home_cluster;
     user->im_enabled = group->im_enabled;
+    user->calendar_presence = group->calendar_presence;
     if (!user->service_profile[0])
         user->service_profile = group->service_profile;
     object_value_clear(user, "feature_group_template");

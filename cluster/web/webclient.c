@@ -58,6 +58,8 @@ static void webclient_finish(struct webclient *client, struct webclient_transfer
                              CURLcode code)
 {
     long status = 0;
+    curl_off_t retry_s = 0;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &retry_s);
     (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
     (void)curl_multi_remove_handle(client->multi, t->easy);
     curl_easy_cleanup(t->easy);
@@ -70,6 +72,8 @@ static void webclient_finish(struct webclient *client, struct webclient_transfer
                                           .status = (int)status,
                                           .body = strbuf_span(&t->response),
                                           .error = t->error};
+    if (retry_s > 0)
+        response.retry_after_s = retry_s < UINT32_MAX ? (uint32_t)retry_s : UINT32_MAX;
     if (response.outcome == WEBCLIENT_TOO_LARGE)
         response.error = "the response is too large";
     else if (t->has_refused && !t->has_connected)
@@ -204,7 +208,7 @@ static void webclient_set_policy(CURL *easy, const struct webclient_request *req
     (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     /* A kept connection would outlive a change of the CA. */
-    (void)curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    (void)curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keeps_connection ? 0L : 1L);
     /* Otherwise a timeout waits for the resolver thread, and blocks the loop. */
     (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
@@ -257,6 +261,10 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
         (void)curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
         (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, request->password);
     }
+    if (request->uses_ntlm)
+        (void)curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_NTLM);
+    if (request->method)
+        (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
     if (!span_is_none(request->body)) {
         strbuf_add(&t->request, request->body);
         (void)curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)t->request.size);

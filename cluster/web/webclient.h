@@ -35,9 +35,14 @@ struct webclient_request {
     const char *ca_file;         /* the same from a file; may be NULL */
     /* The only networks to connect to (cidr.h), checked after name resolution. NULL: any. */
     const char *networks;
+    const char *method; /* in place of POST; may be NULL */
     bool allows_http;
-    uint32_t timeout_ms;         /* for the whole request, name resolution included */
-    size_t response_max;         /* bytes of the body */
+    bool uses_ntlm; /* in place of Basic */
+    /* Keeps the connection for later requests. Only for a client whose requests all trust the
+     * same CAs. */
+    bool keeps_connection;
+    uint32_t timeout_ms; /* for the whole request, name resolution included */
+    size_t response_max; /* bytes of the body */
 };
 
 /* Borrowed for the callback. */
@@ -45,7 +50,8 @@ struct webclient_response {
     enum webclient_outcome outcome;
     int status;
     struct span body;
-    const char *error; /* unless answered: the cause */
+    const char *error;      /* unless answered: the cause */
+    uint32_t retry_after_s; /* the Retry-After header; 0 without one */
 };
 
 typedef void (*webclient_done_fn)(const struct webclient_response *response, void *arg);

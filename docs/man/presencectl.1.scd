@@ -200,7 +200,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 
 The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
-*oauthclient*, *idp*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso* and *edge* exist once, and have only *show*
+*oauthclient*, *idp*, *calendar*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
@@ -259,6 +259,9 @@ and *update*.
 
 *pws sessions*|*endpoints*|*subscriptions* [_NAME_], *pws logout* _APPLICATION_ [_USER_]
 	List the state of the Presence Web Service, or end an application's sessions.
+
+*calendar status* [_USER_], *calendar refresh* _USER_
+	Show how the calendar servers are polled, or read one user's calendar now.
 
 *config export*, *config diff*|*apply* -f _FILE_
 	Print the cluster's objects and settings as YAML, or compare or apply such a file.

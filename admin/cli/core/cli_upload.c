@@ -45,6 +45,8 @@ static const struct upload_column upload_user_columns[] = {
     {"sip_password", {"DIGEST CREDENTIALS", "sip password", .is_verbatim = true}},
     {"publish_phone_presence", {.name = "PUBLISH PHONE PRESENCE"}},
     {"presence_gateway", {.name = "PRESENCE GATEWAY"}},
+    {"calendar_presence",
+     {"INCLUDE MEETING INFORMATION IN PRESENCE", .aliases = "calendar presence"}},
 };
 
 static const struct upload_column upload_credential_columns[] = {

@@ -6,6 +6,7 @@ import { kinds, loadApi, may, request, session, type Identity, type Problem } fr
 import { language, setLanguage, t } from "./core/i18n";
 import { useLive, type Live } from "./core/live";
 import { Access } from "./pages/access";
+import { Calendars } from "./pages/calendar";
 import { Deployment } from "./pages/deployment";
 import { Ils } from "./pages/ils";
 import { Jobs } from "./pages/jobs";
@@ -29,7 +30,7 @@ function pages(): Page[] {
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
     ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
     ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["pws", t("Presence Web Service"), Applications],
-    ["settings", t("Settings"), Settings],
+    ["calendars", t("Calendars"), Calendars], ["settings", t("Settings"), Settings],
   ];
   const needs: Record<string, string> = { audit: "AuditRecordService_List", access: "ApiTokenService_List" };
   return all.filter(([path]) => may(needs[path] ?? "EventService_Watch"));

@@ -29,6 +29,7 @@ enum record_table_kind {
     RECORD_TABLE_PHONE_LINES = 5,
     RECORD_TABLE_TRUNK_PUBLICATIONS = 6,
     RECORD_TABLE_WEB_SERVICE = 7, /* the Presence Web Service */
+    RECORD_TABLE_CALENDARS = 8,
 };
 enum { RECORD_TABLE_KINDS = 16, RECORD_TABLE_SIZE_MAX = 256 << 10 /* key and value */ };
 

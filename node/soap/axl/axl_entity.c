@@ -33,6 +33,7 @@ static const struct axl_tag axl_user_tags[] = {
     {TAG("mobileNumber", "mobile_number")},
     {TAG("homeNumber", "home_number")},
     {TAG("pagerNumber", "pager_number")},
+    {TAG("calendarPresence", "calendar_presence")},
     {TAG("ldapDirectoryName", "ldap_directory"), .is_get_only = true},
     {TAG("publishPhonePresence", "publish_phone_presence"), .is_input_only = true},
     {0},
@@ -51,6 +52,7 @@ static const struct axl_tag axl_template_tags[] = {
     {TAG("homeCluster", "home_cluster")},
     {TAG("imAndUcPresenceEnable", "im_enabled")},
     {TAG("serviceProfile", "service_profile")},
+    {TAG("meetingInformation", "calendar_presence")},
     {0},
 };
 
@@ -158,7 +160,7 @@ const struct axl_entity axl_entity_table[] = {
      "ctiControlledDeviceProfiles patternPrecedence numericUserId mlppPassword "
      "customUserFields "
      "lineAppearanceAssociationForPresences extensionsInfo addExtensionsInfo "
-     "removeExtensionsInfo selfService userProfile calendarPresence userIdentity nameDialing "
+     "removeExtensionsInfo selfService userProfile userIdentity nameDialing "
      "ipccExtension ipccRoutePartition enableUserToHostConferenceNow attendeesAccessCode "
      "zeroHop "
      "customerName associatedHeadsets addAssociatedHeadsets removeAssociatedHeadsets"},
@@ -171,7 +173,7 @@ const struct axl_entity axl_entity_table[] = {
      &kinds_directory_template, axl_template_tags,
      "enableUserToHostConferenceNow allowCTIControl enableEMCC enableMobility "
      "enableMobileVoiceAccess maxDeskPickupWait remoteDestinationLimit BLFPresenceGp "
-     "subscribeCallingSearch userLocale userProfile meetingInformation"},
+     "subscribeCallingSearch userLocale userProfile"},
     {"LdapDirectory", "ldapDirectory", "name", "newName", &kinds_ldap_directory,
      axl_ldap_directory_tags,
      "accessControlGroupInfo addAccessControlGroupInfo removeAccessControlGroupInfo applyMask "

@@ -71,7 +71,7 @@ static void uds_write_account(struct uds_call *call, const Presenced__Admin__V1_
     xml_builder_text(out, user->ldap_directory[0] ? SPAN("ldap") : SPAN("local"));
     xml_builder_close(out);
     xml_builder_open(out, "homeCluster");
-    xml_builder_attr(out, "enableCalendarPresence", SPAN("false"));
+    xml_builder_attr(out, "enableCalendarPresence", uds_boolean(user->calendar_presence));
     xml_builder_attr(out, "enableImAndPresence", uds_boolean(user->im_enabled));
     xml_builder_text(out, uds_boolean(user->home_cluster));
     xml_builder_close(out);

@@ -2,6 +2,7 @@
 #include "proto/rpc/object/object_kind.h"
 
 #include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/object/kinds_calendar.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ils.h"
 #include "proto/rpc/object/kinds_ldap.h"
@@ -19,6 +20,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_access_table,    /* 140 to 149 */
     &kinds_sso_table,       /* 150 to 169 */
     &kinds_ils_table,       /* 170 to 179 */
+    &kinds_calendar_table,  /* 190 to 199 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

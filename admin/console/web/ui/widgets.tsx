@@ -8,9 +8,9 @@ import type { Query } from "../core/live";
 export type Tone = "good" | "warn" | "bad" | "plain";
 
 const TONES: [RegExp, Tone][] = [
-  [/^(OK|ok|PASS|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|up)$/, "good"],
+  [/^(OK|ok|PASS|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up)$/, "good"],
   [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
-  [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|create|update)$/, "plain"],
+  [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update)$/, "plain"],
 ];
 
 export function toneOf(state: string): Tone {

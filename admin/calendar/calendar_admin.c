@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/calendar/calendar_admin.h"
+
+#include "admin/calendar/calendar_rules.h"
+#include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
+#include "admin/directory/directory_user.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "proto/rpc/object/kinds_calendar.h"
+#include "replication/replica.h"
+
+static void calendar_admin_check_server(struct admin_check *c,
+                                        const Presenced__Admin__V1__CalendarServerStatus *s)
+{
+    if (s->users == 0)
+        admin_check_found(c, "calendar.users", ADMIN_CHECK_WARN,
+                          "presencectl enduser update USER --calendar-presence",
+                          "calendar server %s has no users", s->name);
+    else if (s->failing > 0 || s->stale > 0)
+        admin_check_found(c, "calendar.poll", s->current ? ADMIN_CHECK_WARN : ADMIN_CHECK_FAIL,
+                          "presencectl calendar status",
+                          "%s: of %u calendars, %u cannot be read and %u are stale%s%s",
+                          s->name, s->users, s->failing, s->stale, s->error[0] ? ": " : "",
+                          s->error);
+    else
+        admin_check_found(c, "calendar.poll", ADMIN_CHECK_PASS, NULL,
+                          "%s: %u of %u calendars are read", s->name, s->current, s->users);
+    if (s->cycle_seconds > s->poll_seconds)
+        admin_check_found(c, "calendar.rate", ADMIN_CHECK_WARN,
+                          "raise the server's requests_per_second or poll_seconds",
+                          "%s: reading all calendars takes %u s, but poll_seconds is %u",
+                          s->name, s->cycle_seconds, s->poll_seconds);
+}
+
+static void calendar_admin_report(const struct calendar_admin_query *query)
+{
+    for (size_t i = 0; i < query->status.n_servers; i++)
+        calendar_admin_check_server(query->check, query->status.servers[i]);
+    if (query->status.unassigned_users > 0)
+        admin_check_found(query->check, "calendar.domain", ADMIN_CHECK_WARN,
+                          "add their mail domains to a calendar server",
+                          "users with calendar_presence but without a calendar server: %u",
+                          query->status.unassigned_users);
+}
+
+static void calendar_admin_finish(const struct calendar_admin_query *query)
+{
+    if (query->rc == ERR_NOT_FOUND)
+        rpc_call_fail(query->call, RPC_STATUS_FAILED_PRECONDITION, "presencectl calendar list",
+                      "no enabled calendar server serves the mail domain of %s",
+                      query->address);
+    else if (query->rc == ERR_FULL)
+        rpc_call_fail(query->call, RPC_STATUS_UNAVAILABLE, "try again later",
+                      "the calendar server is throttling or busy");
+    else if (query->rc < 0)
+        rpc_call_fail(query->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "this node is starting or stopping, or the calendar server was changed");
+    else
+        rpc_call_finish(query->call, query->user ? &query->user->base : &query->status.base);
+}
+
+static void calendar_admin_discard(struct message *self)
+{
+    struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+
+    arena_done(&query->arena);
+    free(query);
+}
+
+static void calendar_admin_answered(struct message *self, void *owner)
+{
+    const struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+
+    (void)owner;
+    if (query->call) {
+        calendar_admin_finish(query);
+    } else {
+        calendar_admin_report(query);
+        admin_check_release(query->check);
+    }
+    calendar_admin_discard(self);
+}
+
+void calendar_admin_answer(struct calendar_admin_query *query, int rc)
+{
+    query->rc = rc;
+    query->message =
+        (struct message){.deliver = calendar_admin_answered, .discard = calendar_admin_discard};
+    loop_reply(query->home, &query->message);
+}
+
+static void calendar_admin_ask(const struct admin_api *api, struct calendar_admin_query fields)
+{
+    struct calendar_admin_query *query = mem_zeroed(1, sizeof(*query));
+
+    *query = fields;
+    query->home = api->loop;
+    query->address = arena_text(&query->arena, span_text(fields.address));
+    presenced__admin__v1__calendar_status__init(&query->status);
+    if (!api->hooks->ask_calendar || api->hooks->ask_calendar(query, api->hooks->arg) < 0)
+        calendar_admin_answer(query, ERR_CLOSED);
+}
+
+static void calendar_admin_get_status(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    if (admin_api_has_directory(call))
+        calendar_admin_ask(admin_api_of(call), (struct calendar_admin_query){.call = call});
+}
+
+static void calendar_admin_ask_user(struct rpc_call *call, const ProtobufCMessage *request,
+                                    bool is_refresh)
+{
+    const char *name = ((const Presenced__Admin__V1__CalendarUserRequest *)request)->user;
+    const struct admin_api *api = admin_api_of(call);
+    Presenced__Admin__V1__EndUser *user = NULL;
+
+    if (!admin_api_has_directory(call))
+        return;
+    if (directory_user_find(replica_view(api->replica), span_text(name), &call->arena, &user) !=
+        1)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl enduser list",
+                      "there is no such user");
+    else if (!user->calendar_presence)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl enduser update USER --calendar-presence",
+                      "calendar_presence is off for %s", user->address);
+    else if (!directory_user_has_im(user))
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl enduser show USER",
+                      "%s is not enabled for IM and presence", user->address);
+    else
+        calendar_admin_ask(api, (struct calendar_admin_query){.address = user->address,
+                                                              .is_refresh = is_refresh,
+                                                              .call = call});
+}
+
+static void calendar_admin_get_user(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    calendar_admin_ask_user(call, request, false);
+}
+
+static void calendar_admin_refresh(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    calendar_admin_ask_user(call, request, true);
+}
+
+static void calendar_admin_check(struct admin_check *c)
+{
+    admin_check_hold(c);
+    calendar_admin_ask(admin_check_api(c), (struct calendar_admin_query){.check = c});
+}
+
+static const struct rpc_method calendar_admin_methods[] = {
+    ADMIN_METHOD("CalendarService", "GetStatus", calendar_status_request, calendar_status,
+                 VIEWER, calendar_admin_get_status),
+    ADMIN_METHOD("CalendarService", "GetUser", calendar_user_request, calendar_user, HELPDESK,
+                 calendar_admin_get_user),
+    ADMIN_METHOD("CalendarService", "Refresh", calendar_user_request, calendar_user, HELPDESK,
+                 calendar_admin_refresh),
+};
+
+static const struct object_hooks calendar_admin_hooks[] = {
+    {.kind = &kinds_calendar_server, .stage = calendar_rules_stage},
+};
+
+static const struct admin_check_family calendar_admin_checks[] = {
+    {.name = "calendar", .run = calendar_admin_check, .is_on_loop = true},
+};
+
+const struct admin_module calendar_admin_module = {ADMIN_METHODS(calendar_admin_methods),
+                                                   ADMIN_HOOKS(calendar_admin_hooks),
+                                                   ADMIN_CHECKS(calendar_admin_checks)};

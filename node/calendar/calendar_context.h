@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of calendar presence on one node.
+ *
+ * Every node knows all users with calendar_presence (calendar_directory.h). One node is
+ * responsible for each user: it polls the calendar (calendar_poller.h) and publishes "meeting"
+ * (calendar_user.h). The result of each poll is a record that is copied to all nodes, so any
+ * node can report it, and the next responsible node continues without a new poll.
+ *
+ * Times in seconds are wall-clock times. Threads: the calendar thread. */
+#pragma once
+
+#include "base/event/loop.h"
+#include "base/event/wheel.h"
+#include "base/util/hashmap.h"
+#include "proto/calendar/freebusy.h"
+
+enum calendar_state {
+    CALENDAR_PENDING,
+    CALENDAR_FREE,
+    CALENDAR_MEETING,
+    CALENDAR_STALE,
+    CALENDAR_STATES,
+};
+
+/* An enabled calendar server. A change of its object replaces it. */
+struct calendar_source {
+    struct calendar_context *context;
+    struct calendar_source *next;
+    struct arena arena;
+    const Presenced__Admin__V1__CalendarServer *server;
+    const struct freebusy_protocol *protocol;
+    struct webclient *client;
+    struct freebusy_token token;
+    struct calendar_user *queue, **queue_end; /* due for a poll */
+    size_t user_count, own_count;             /* own: this node is responsible */
+    size_t poll_count;                        /* in flight */
+    double credit;                            /* requests that the rate limit allows now */
+    uint64_t credited_ms, paused_until_ms, throttled_until_ms, back_off_ms;
+    bool is_up; /* the last poll got a result */
+};
+
+struct calendar_user {
+    struct calendar_context *context;
+    struct calendar_source *source; /* NULL: freed once the publication is withdrawn */
+    struct calendar_user *next;     /* in the source's queue */
+    struct wheel_timer timer;
+    struct metric *gauge; /* that counts the user, or NULL */
+    char *mailbox, *user_id;
+    int64_t published_until_s; /* by this node or, at the latest, by another */
+    bool is_published_here;    /* this node has set published_until_s */
+    bool is_own, is_queued, is_polling, is_publishing;
+    char address[];
+};
+
+struct calendar_context {
+    struct loop *loop;
+    struct replica *replica;
+    struct im_hub *hub; /* NULL before the node serves, and after it has closed */
+    struct record_table *records;
+    struct presence_state *meeting;
+    struct calendar_source *sources;
+    struct hashmap users; /* IM address to struct calendar_user */
+    size_t unassigned_count, publishing_count;
+    uint64_t server_version, user_version, next_scan_ms;
+    bool has_nodes_changed;
+    struct metric *gauges[CALENDAR_STATES];
+    struct metric *requests[FREEBUSY_FAILED + 1]; /* by the poll's state afterwards */
+    struct metric *polls_read, *polls_failed;
+};

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/calendar/calendar_poller.h"
+
+#include "admin/calendar/calendar_admin.h"
+#include "admin/object/object_store.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/web/webclient.h"
+#include "node/calendar/calendar_report.h"
+#include "node/calendar/calendar_user.h"
+#include "node/im/record/record_table.h"
+#include "proto/rpc/object/kinds_calendar.h"
+#include "replication/replica.h"
+
+enum {
+    POLLER_WINDOW_S = 8 * 3600, /* more than the largest stale_seconds */
+    POLLER_PAST_S = 60,         /* for nodes whose clocks are behind */
+    POLLER_TIMEOUT_MS = 20000,
+    POLLER_BURST_MS = 200, /* of the rate limit */
+    POLLER_BACK_OFF_MIN_MS = 1000,
+    POLLER_BACK_OFF_MAX_MS = 60000,
+    POLLER_UNAUTHORIZED_MS = 300000, /* repeated wrong passwords lock the account */
+    POLLER_RETRY_AFTER_MAX_S = 3600,
+    POLLER_REFRESHES_MAX = 4, /* polls beyond `connections` */
+};
+
+struct calendar_poll {
+    struct freebusy freebusy;
+    struct calendar_source *source;
+    const char **users; /* the IM address for each mailbox; a user may be removed meanwhile */
+    struct calendar_admin_query *query; /* or NULL */
+};
+
+void calendar_poller_register_metrics(struct calendar_context *context)
+{
+    static const char *const results[] = {[FREEBUSY_SEND] = "answered",
+                                          [FREEBUSY_DONE] = "answered",
+                                          [FREEBUSY_THROTTLED] = "throttled",
+                                          [FREEBUSY_UNAUTHORIZED] = "unauthorized",
+                                          [FREEBUSY_FAILED] = "failed"};
+    static const char polls_help[] = "Polls of one user's calendar.";
+
+    for (size_t i = 0; i <= FREEBUSY_FAILED; i++)
+        context->requests[i] = metric_counter(
+            "calendar_requests_total", "Requests to calendar servers.", "result", results[i]);
+    context->polls_read = metric_counter("calendar_polls_total", polls_help, "result", "read");
+    context->polls_failed =
+        metric_counter("calendar_polls_total", polls_help, "result", "failed");
+}
+
+struct calendar_source *calendar_poller_open(struct calendar_context *context, const char *name)
+{
+    struct calendar_source *source = mem_zeroed(1, sizeof(*source));
+
+    if (object_store_read(replica_view(context->replica), &kinds_calendar_server,
+                          span_text(name), &source->arena, &source->server) == 1)
+        source->protocol = freebusy_protocol_of(source->server->type);
+    if (!source->protocol) {
+        calendar_poller_close(source);
+        return NULL;
+    }
+    source->context = context;
+    source->client = webclient_new(context->loop);
+    source->queue_end = &source->queue;
+    return source;
+}
+
+void calendar_poller_close(struct calendar_source *source)
+{
+    webclient_free(STEAL(source->client));
+    strbuf_wipe(&source->token.header);
+    arena_wipe(&source->arena);
+    free(source);
+}
+
+/* ---- Results ---------------------------------------------------------------------------- */
+
+static void poller_adjust_pace(struct calendar_source *source, const struct freebusy *f)
+{
+    const uint64_t now_ms = monoclock_ms();
+
+    if (f->state == FREEBUSY_DONE) {
+        if (now_ms < source->throttled_until_ms)
+            return;
+        if (source->back_off_ms)
+            log_info("calendar: the server answers again",
+                     LOG_STR("server", source->server->name));
+        source->is_up = true;
+        source->back_off_ms = source->paused_until_ms = 0;
+        return;
+    }
+    if (!source->back_off_ms)
+        log_warn("calendar: polling is paused", LOG_STR("server", source->server->name),
+                 LOG_STR("why", f->error));
+    if (now_ms >= source->paused_until_ms) /* polls that fail together count once */
+        source->back_off_ms =
+            source->back_off_ms ? source->back_off_ms * 2 : POLLER_BACK_OFF_MIN_MS;
+    if (source->back_off_ms > POLLER_BACK_OFF_MAX_MS)
+        source->back_off_ms = POLLER_BACK_OFF_MAX_MS;
+    uint64_t pause_ms =
+        f->state == FREEBUSY_UNAUTHORIZED ? POLLER_UNAUTHORIZED_MS : source->back_off_ms;
+    if (f->retry_after_s) /* one more second for a fraction, which Graph may send */
+        pause_ms = 1000 * (uint64_t)(f->retry_after_s < POLLER_RETRY_AFTER_MAX_S
+                                         ? f->retry_after_s + 1
+                                         : POLLER_RETRY_AFTER_MAX_S);
+    source->is_up = false;
+    if (now_ms + pause_ms > source->paused_until_ms)
+        source->paused_until_ms = now_ms + pause_ms;
+    if (f->state == FREEBUSY_THROTTLED)
+        source->throttled_until_ms = source->paused_until_ms;
+}
+
+static void poller_store(struct calendar_user *user, const struct freebusy *f,
+                         const struct freebusy_mailbox *mailbox)
+{
+    const int64_t now_s = calendar_user_now_s();
+    const int64_t poll_s = f->server->poll_seconds, retry_s = POLLER_BACK_OFF_MAX_MS / 1000;
+
+    if (f->state == FREEBUSY_DONE && !mailbox->is_read && !mailbox->error)
+        return;
+    const bool is_read = f->state == FREEBUSY_DONE && !mailbox->error;
+    metric_add(is_read ? user->context->polls_read : user->context->polls_failed, 1);
+    if (f->state == FREEBUSY_DONE)
+        calendar_user_store(user, is_read ? &mailbox->busy : NULL, mailbox->error,
+                            now_s + poll_s);
+    else if (f->state == FREEBUSY_THROTTLED)
+        calendar_user_store(user, NULL, f->error, now_s);
+    else
+        calendar_user_store(user, NULL, f->error,
+                            now_s + (poll_s < retry_s ? poll_s : retry_s));
+}
+
+static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
+{
+    struct calendar_source *source = poll->source;
+    struct freebusy *f = &poll->freebusy;
+
+    source->poll_count--;
+    for (size_t i = 0; i < f->mailbox_count; i++) {
+        struct calendar_user *user =
+            hashmap_find(&source->context->users, span_text(poll->users[i]));
+        if (!user)
+            continue;
+        user->is_polling = false;
+        if (is_cancelled)
+            continue;
+        if (user->source == source && strcmp(user->mailbox, f->mailboxes[i].address) == 0)
+            poller_store(user, f, &f->mailboxes[i]);
+        calendar_user_update(user);
+    }
+    if (poll->query && is_cancelled)
+        calendar_admin_answer(poll->query, ERR_CLOSED);
+    else if (poll->query)
+        calendar_report_answer(source->context, poll->query);
+    arena_wipe(&f->arena);
+    free(poll);
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void poller_send(struct calendar_poll *poll);
+
+static void poller_answered(const struct webclient_response *response, void *arg)
+{
+    struct calendar_poll *poll = arg;
+    struct calendar_source *source = poll->source;
+    struct freebusy *f = &poll->freebusy;
+    const struct freebusy_response answer = {response->status, response->body,
+                                             response->retry_after_s};
+
+    if (response->outcome == WEBCLIENT_CANCELLED) {
+        poller_finish(poll, true);
+        return;
+    }
+    f->now_ms = monoclock_ms();
+    if (response->outcome == WEBCLIENT_ANSWERED)
+        freebusy_read(f, &answer);
+    else
+        freebusy_fail(f,
+                      response->outcome == WEBCLIENT_TOO_LARGE && f->mailbox_count == 1
+                          ? FREEBUSY_DONE
+                          : FREEBUSY_FAILED,
+                      "%.*s: %s", SPAN_ARG(freebusy_origin(f->request.url)), response->error);
+    metric_add(source->context->requests[f->state], 1);
+    if (f->state == FREEBUSY_SEND) {
+        poller_send(poll);
+        return;
+    }
+    poller_adjust_pace(source, f);
+    poller_finish(poll, false);
+    calendar_poller_run(source);
+}
+
+static void poller_send(struct calendar_poll *poll)
+{
+    struct calendar_source *source = poll->source;
+    const Presenced__Admin__V1__CalendarServer *server = source->server;
+    const struct freebusy_request *next = &poll->freebusy.request;
+    const bool has_password = !source->protocol->uses_token;
+    const struct webclient_request request = {
+        .url = next->url,
+        .method = next->method,
+        .headers = next->headers,
+        .body = next->body,
+        .user = has_password ? server->user : NULL,
+        .password = server->password,
+        .uses_ntlm = has_password && strcmp(server->authentication, "ntlm") == 0,
+        .ca = span_text(server->ca_certificate),
+        .keeps_connection = true,
+        .timeout_ms = POLLER_TIMEOUT_MS,
+        .response_max = FREEBUSY_RESPONSE_MAX};
+
+    if (poll->freebusy.request_count >= source->protocol->requests_min)
+        source->credit--;
+    webclient_send(source->client, &request, poller_answered, poll);
+}
+
+static struct calendar_poll *poller_new(struct calendar_source *source)
+{
+    struct calendar_poll *poll = mem_zeroed(1, sizeof(*poll));
+    struct freebusy *f = &poll->freebusy;
+    const size_t max = source->protocol->mailboxes_max;
+    const int64_t now_s = calendar_user_now_s();
+
+    poll->source = source;
+    *f = (struct freebusy){.server = source->server,
+                           .token = &source->token,
+                           .window = {now_s - POLLER_PAST_S, now_s + POLLER_WINDOW_S},
+                           .now_ms = monoclock_ms()};
+    f->mailboxes = arena_zeroed(&f->arena, max * sizeof(*f->mailboxes));
+    poll->users = arena_zeroed(&f->arena, max * sizeof(*poll->users));
+    return poll;
+}
+
+/* Graph refuses a whole request if its first mailbox is missing, so a known one goes first. */
+static void poller_add(struct calendar_poll *poll, struct calendar_user *user, bool is_known)
+{
+    struct freebusy *f = &poll->freebusy;
+    const size_t last = f->mailbox_count++, at = is_known ? 0 : last;
+
+    f->mailboxes[last].address = f->mailboxes[at].address;
+    f->mailboxes[last].user_id = f->mailboxes[at].user_id;
+    poll->users[last] = poll->users[at];
+    f->mailboxes[at].address = arena_text(&f->arena, span_text(user->mailbox));
+    f->mailboxes[at].user_id = arena_text(&f->arena, span_text(user->user_id));
+    poll->users[at] = arena_text(&f->arena, span_text(user->address));
+    user->is_polling = true;
+}
+
+static void poller_start(struct calendar_poll *poll)
+{
+    poll->source->poll_count++;
+    poll->source->credit -= poll->source->protocol->requests_min;
+    freebusy_begin(&poll->freebusy);
+    poller_send(poll);
+}
+
+static void poller_start_batch(struct calendar_source *source)
+{
+    struct calendar_poll *poll = poller_new(source);
+
+    while (source->queue && poll->freebusy.mailbox_count < source->protocol->mailboxes_max) {
+        struct calendar_user *user = source->queue;
+        CLEANUP(calendar_user_status_done)
+        struct calendar_user_status status = calendar_user_status(user);
+        source->queue = user->next;
+        user->is_queued = false;
+        /* Another node's result may have arrived while the user waited. */
+        if (!user->is_polling && status.due_s <= calendar_user_now_s())
+            poller_add(poll, user, status.record && !status.record->error[0]);
+    }
+    if (!source->queue)
+        source->queue_end = &source->queue;
+    if (poll->freebusy.mailbox_count > 0) {
+        poller_start(poll);
+    } else {
+        arena_done(&poll->freebusy.arena);
+        free(poll);
+    }
+}
+
+void calendar_poller_run(struct calendar_source *source)
+{
+    const uint64_t now_ms = monoclock_ms();
+    const bool needs_token = source->protocol->uses_token && now_ms >= source->token.renew_ms;
+    const size_t max = source->is_up && !needs_token ? source->server->connections : 1;
+
+    if (source->own_count == 0)
+        return;
+    const double per_ms = source->server->requests_per_second * (double)source->own_count /
+                          (double)source->user_count / 1000;
+    source->credit += per_ms * (double)(now_ms - source->credited_ms);
+    source->credited_ms = now_ms;
+    if (source->credit > per_ms * POLLER_BURST_MS)
+        source->credit = per_ms * POLLER_BURST_MS;
+    while (source->queue && source->credit > 0 && source->poll_count < max &&
+           now_ms >= source->paused_until_ms &&
+           !record_table_is_congested(source->context->records))
+        poller_start_batch(source);
+}
+
+void calendar_poller_refresh(struct calendar_user *user, struct calendar_admin_query *query)
+{
+    struct calendar_source *source = user->source;
+
+    if (monoclock_ms() < source->throttled_until_ms ||
+        source->poll_count >= source->server->connections + POLLER_REFRESHES_MAX) {
+        calendar_admin_answer(query, ERR_FULL);
+        return;
+    }
+    struct calendar_poll *poll = poller_new(source);
+    poll->query = query;
+    poller_add(poll, user, true);
+    poller_start(poll);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/calendar/calendar_report.h"
+
+#include <stdio.h>
+
+#include "admin/calendar/calendar_admin.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "node/calendar/calendar_user.h"
+#include "proto/rpc/object/object_value.h"
+
+enum { CALENDAR_FAILURES_MAX = 100 };
+
+static Presenced__Admin__V1__CalendarUser *
+calendar_report_user(const struct calendar_user *user,
+                     const struct calendar_user_status *status, struct arena *arena)
+{
+    Presenced__Admin__V1__CalendarUser *row =
+        object_value_new(&presenced__admin__v1__calendar_user__descriptor, arena);
+
+    row->user = arena_text(arena, span_text(user->address));
+    row->mailbox = arena_text(arena, span_text(user->mailbox));
+    row->server = arena_text(arena, span_text(user->source->server->name));
+    row->state = arena_text(arena, span_text(calendar_user_state_names[status->state]));
+    row->until_us = (uint64_t)status->until_s * 1000000;
+    if (status->record) {
+        row->read_us = (uint64_t)status->record->read_s * 1000000;
+        row->error = arena_text(arena, span_text(status->record->error));
+    }
+    return row;
+}
+
+static Presenced__Admin__V1__CalendarServerStatus *
+calendar_report_server(const struct calendar_source *source, struct calendar_admin_query *query)
+{
+    const Presenced__Admin__V1__CalendarServer *server = source->server;
+    const size_t batch = source->protocol->mailboxes_max;
+    Presenced__Admin__V1__CalendarStatus *all = &query->status;
+    Presenced__Admin__V1__CalendarServerStatus *row = object_value_new(
+        &presenced__admin__v1__calendar_server_status__descriptor, &query->arena);
+    char error[FREEBUSY_ERROR_MAX + 1] = "";
+    int64_t error_s = 0;
+    void *value = NULL;
+
+    for (size_t at = 0; hashmap_next(&source->context->users, &at, NULL, &value);) {
+        const struct calendar_user *user = value;
+        if (user->source != source)
+            continue;
+        CLEANUP(calendar_user_status_done)
+        struct calendar_user_status status = calendar_user_status(user);
+        row->users++;
+        row->pending += status.state == CALENDAR_PENDING;
+        row->stale += status.state == CALENDAR_STALE;
+        row->in_meeting += status.state == CALENDAR_MEETING;
+        if (!status.record || !status.record->error[0])
+            continue;
+        row->failing++;
+        if (status.record->polled_s >= error_s) {
+            error_s = status.record->polled_s;
+            (void)snprintf(error, sizeof(error), "%s", status.record->error);
+        }
+        if (all->n_failures < CALENDAR_FAILURES_MAX)
+            all->failures[all->n_failures++] =
+                calendar_report_user(user, &status, &query->arena);
+    }
+    row->name = arena_text(&query->arena, span_text(server->name));
+    row->type = arena_text(&query->arena, span_text(server->type));
+    row->error = arena_text(&query->arena, span_text(error));
+    row->current = row->users - row->pending - row->stale;
+    row->poll_seconds = server->poll_seconds;
+    row->cycle_seconds =
+        (uint32_t)((row->users + batch - 1) / batch * source->protocol->requests_min /
+                   server->requests_per_second);
+    return row;
+}
+
+static void calendar_report_status(const struct calendar_context *context,
+                                   struct calendar_admin_query *query)
+{
+    Presenced__Admin__V1__CalendarStatus *all = &query->status;
+    size_t count = 0;
+
+    for (const struct calendar_source *source = context->sources; source; source = source->next)
+        count++;
+    all->servers = arena_zeroed(&query->arena, count * sizeof(void *));
+    all->failures = arena_zeroed(&query->arena, CALENDAR_FAILURES_MAX * sizeof(void *));
+    all->unassigned_users = (uint32_t)context->unassigned_count;
+    for (const struct calendar_source *source = context->sources; source; source = source->next)
+        all->servers[all->n_servers++] = calendar_report_server(source, query);
+}
+
+void calendar_report_answer(const struct calendar_context *context,
+                            struct calendar_admin_query *query)
+{
+    const struct calendar_user *user =
+        query->address ? hashmap_find(&context->users, span_text(query->address)) : NULL;
+
+    if (!query->address) {
+        calendar_report_status(context, query);
+    } else if (user && user->source) {
+        CLEANUP(calendar_user_status_done)
+        struct calendar_user_status status = calendar_user_status(user);
+        query->user = calendar_report_user(user, &status, &query->arena);
+    }
+    calendar_admin_answer(query, query->address && !query->user ? ERR_NOT_FOUND : 0);
+}

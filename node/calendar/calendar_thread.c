@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/calendar/calendar_thread.h"
+
+#include "admin/calendar/calendar_admin.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/calendar/calendar_directory.h"
+#include "node/calendar/calendar_poller.h"
+#include "node/calendar/calendar_report.h"
+#include "node/calendar/calendar_user.h"
+#include "node/im/hub/im_hub.h"
+#include "proto/presence/presence_state.h"
+
+enum { CALENDAR_MAILBOX_MAX = 65536, CALENDAR_TICK_MS = 100, CALENDAR_IDLE_TICK_MS = 500 };
+
+struct calendar_thread {
+    struct message serve, close, closed_message; /* each is sent once */
+    struct calendar_context context;
+    struct wheel_timer tick;
+    struct im *im;
+    bool is_started, is_closing;
+    struct loop *home;
+    void (*closed)(void *arg);
+    void *arg;
+};
+
+/* ---- On the calendar thread ------------------------------------------------------------- */
+
+static void calendar_thread_tick(struct wheel_timer *timer, void *arg)
+{
+    struct calendar_context *context = arg;
+
+    calendar_directory_sync(context, false);
+    for (struct calendar_source *source = context->sources; source; source = source->next)
+        calendar_poller_run(source);
+    wheel_set(loop_wheel(context->loop), timer,
+              loop_now_ms(context->loop) +
+                  (context->sources ? CALENDAR_TICK_MS : CALENDAR_IDLE_TICK_MS));
+}
+
+static void calendar_thread_record_changed(void *arg, struct record *r)
+{
+    const struct calendar_context *context = arg;
+    struct calendar_user *user = hashmap_find(&context->users, r->key);
+
+    if (user)
+        calendar_user_update(user);
+}
+
+static void calendar_thread_record_removed(void *arg, struct record *r, bool is_expired)
+{
+    (void)is_expired;
+    calendar_thread_record_changed(arg, r);
+}
+
+static void calendar_thread_nodes_changed(void *arg)
+{
+    ((struct calendar_context *)arg)->has_nodes_changed = true;
+}
+
+static void calendar_thread_begin(struct message *self, void *owner)
+{
+    struct calendar_thread *thread = owner;
+    struct calendar_context *context = &thread->context;
+    const struct record_table_config table = {.kind = RECORD_TABLE_CALENDARS,
+                                              .changed = calendar_thread_record_changed,
+                                              .removed = calendar_thread_record_removed,
+                                              .arg = context};
+    const struct im_hub_observer observer = {.nodes_changed = calendar_thread_nodes_changed,
+                                             .arg = context};
+
+    (void)self;
+    context->hub = im_hub_open(thread->im, context->loop);
+    context->records = im_hub_open_table(context->hub, &table);
+    im_hub_observe(context->hub, &observer);
+    /* The first tick leaves time for the other nodes' records to arrive. */
+    wheel_set(loop_wheel(context->loop), &thread->tick,
+              loop_now_ms(context->loop) + CALENDAR_IDLE_TICK_MS);
+}
+
+static void calendar_thread_refuse(struct message *self)
+{
+    calendar_admin_answer((struct calendar_admin_query *)self, ERR_CLOSED);
+}
+
+static void calendar_thread_queried(struct message *self, void *owner)
+{
+    struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+    struct calendar_context *context = &((struct calendar_thread *)owner)->context;
+
+    if (!context->hub) {
+        calendar_thread_refuse(self);
+        return;
+    }
+    calendar_directory_sync(context, true);
+    struct calendar_user *user =
+        query->is_refresh ? hashmap_find(&context->users, span_text(query->address)) : NULL;
+    if (user && user->source)
+        calendar_poller_refresh(user, query);
+    else
+        calendar_report_answer(context, query);
+}
+
+static void calendar_thread_ignore(struct message *self)
+{
+    (void)self;
+}
+
+static void calendar_thread_report_closed(struct message *self, void *owner)
+{
+    const struct calendar_thread *thread =
+        (void *)((char *)self - offsetof(struct calendar_thread, closed_message));
+
+    (void)owner;
+    thread->closed(thread->arg);
+}
+
+static void calendar_thread_hub_closed(void *arg)
+{
+    struct calendar_thread *thread = arg;
+
+    loop_stop(thread->context.loop);
+    thread->closed_message = (struct message){.deliver = calendar_thread_report_closed,
+                                              .discard = calendar_thread_ignore};
+    if (thread->home)
+        loop_reply(thread->home, &thread->closed_message);
+}
+
+static void calendar_thread_end(struct message *self, void *owner)
+{
+    struct calendar_thread *thread = owner;
+    struct calendar_context *context = &thread->context;
+    void *user = NULL;
+
+    (void)self;
+    if (!context->hub) {
+        calendar_thread_hub_closed(thread);
+        return;
+    }
+    wheel_cancel(loop_wheel(context->loop), &thread->tick);
+    for (struct calendar_source *s = STEAL(context->sources), *next = NULL; s; s = next) {
+        next = s->next;
+        calendar_poller_close(s);
+    }
+    /* Completes the users' publish calls, so it comes before they are freed. */
+    im_hub_close(STEAL(context->hub), calendar_thread_hub_closed, thread);
+    for (size_t at = 0; hashmap_next(&context->users, &at, NULL, &user);)
+        calendar_user_free(user);
+    hashmap_done(&context->users);
+    context->users = (struct hashmap){0};
+}
+
+/* ---- On other threads ------------------------------------------------------------------- */
+
+int calendar_thread_open(struct replica *replica, struct calendar_thread **ret_thread)
+{
+    struct calendar_thread *thread = *ret_thread = mem_zeroed(1, sizeof(*thread));
+    struct calendar_context *context = &thread->context;
+    const struct presence_state_tuple tuple = {.id = SPAN("calendar"), .is_open = true};
+    const struct presence_state meeting = {
+        .activities = PRESENCE_STATE_MEETING, .tuples = &tuple, .tuple_count = 1};
+
+    context->replica = replica;
+    context->meeting = presence_state_new(&meeting);
+    for (size_t i = 0; i < CALENDAR_STATES; i++)
+        context->gauges[i] =
+            metric_gauge("calendar_users", "Users whose calendars this node polls.", "state",
+                         calendar_user_state_names[i]);
+    calendar_poller_register_metrics(context);
+    thread->tick = (struct wheel_timer){.expired = calendar_thread_tick, .arg = context};
+    int rc = loop_new("calendar", CALENDAR_MAILBOX_MAX, &context->loop);
+    if (rc < 0)
+        return rc;
+    loop_set_owner(context->loop, thread);
+    rc = loop_start(context->loop);
+    thread->is_started = rc == 0;
+    return rc;
+}
+
+void calendar_thread_serve(struct calendar_thread *thread, struct im *im)
+{
+    if (thread->is_closing)
+        return;
+    thread->im = im;
+    thread->serve =
+        (struct message){.deliver = calendar_thread_begin, .discard = calendar_thread_ignore};
+    loop_reply(thread->context.loop, &thread->serve);
+}
+
+int calendar_thread_ask(struct calendar_thread *thread, struct calendar_admin_query *query)
+{
+    query->message =
+        (struct message){.deliver = calendar_thread_queried, .discard = calendar_thread_refuse};
+    return loop_post(thread->context.loop, &query->message);
+}
+
+void calendar_thread_close(struct calendar_thread *thread, struct loop *home,
+                           void (*closed)(void *arg), void *arg)
+{
+    thread->is_closing = true;
+    thread->home = home;
+    thread->closed = closed;
+    thread->arg = arg;
+    thread->close =
+        (struct message){.deliver = calendar_thread_end, .discard = calendar_thread_ignore};
+    loop_reply(thread->context.loop, &thread->close);
+}
+
+void calendar_thread_halt(struct calendar_thread *thread)
+{
+    if (!thread || !thread->is_started)
+        return;
+    if (!thread->is_closing)
+        calendar_thread_close(thread, NULL, NULL, NULL);
+    loop_join(thread->context.loop);
+}
+
+void calendar_thread_free(struct calendar_thread *thread)
+{
+    if (!thread)
+        return;
+    loop_free(thread->context.loop);
+    presence_state_unref(thread->context.meeting);
+    free(thread);
+}

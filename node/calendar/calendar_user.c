@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/calendar/calendar_user.h"
+
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/hub/hub_publish.h"
+#include "node/im/hub/im_hub.h"
+
+enum {
+    CALENDAR_RECORD_MS = 86400000,
+    CALENDAR_SLEEP_MAX_S = 60,      /* the wall clock may jump */
+    CALENDAR_PUBLISHING_MAX = 2000, /* many meetings start at the same time */
+    CALENDAR_PUBLISH_RETRY_MS = 200,
+};
+
+const char *const calendar_user_state_names[CALENDAR_STATES] = {"pending", "free", "meeting",
+                                                                "stale"};
+
+int64_t calendar_user_now_s(void)
+{
+    return (int64_t)(wallclock_us() / 1000000);
+}
+
+static void calendar_user_wait(struct calendar_user *user, uint64_t ms)
+{
+    wheel_set(loop_wheel(user->context->loop), &user->timer, monoclock_ms() + ms);
+}
+
+static void calendar_user_count_in(struct calendar_user *user, struct metric *gauge)
+{
+    if (user->gauge)
+        metric_add(user->gauge, -1);
+    if (gauge)
+        metric_add(gauge, 1);
+    user->gauge = gauge;
+}
+
+void calendar_user_free(struct calendar_user *user)
+{
+    calendar_user_count_in(user, NULL);
+    wheel_cancel(loop_wheel(user->context->loop), &user->timer);
+    free(user->mailbox);
+    free(user->user_id);
+    free(user);
+}
+
+static void calendar_user_timer_expired(struct wheel_timer *timer, void *arg)
+{
+    struct calendar_user *user = arg;
+    struct calendar_context *context = user->context;
+
+    (void)timer;
+    calendar_user_update(user);
+    if (user->source || user->is_publishing ||
+        (user->is_own && user->published_until_s > calendar_user_now_s()))
+        return;
+    struct record *r = record_table_find(context->records, span_text(user->address));
+    if (r && user->is_own)
+        record_table_remove(context->records, r);
+    (void)hashmap_remove(&context->users, span_text(user->address));
+    calendar_user_free(user);
+}
+
+struct calendar_user *calendar_user_get(struct calendar_context *context, const char *address)
+{
+    struct calendar_user *user = hashmap_find(&context->users, span_text(address));
+
+    if (user)
+        return user;
+    user = mem_zeroed(1, sizeof(*user) + strlen(address) + 1);
+    user->context = context;
+    user->timer = (struct wheel_timer){.expired = calendar_user_timer_expired, .arg = user};
+    memcpy(user->address, address, strlen(address) + 1);
+    (void)hashmap_set(&context->users, span_text(address), user);
+    return user;
+}
+
+/* ---- The record ------------------------------------------------------------------------- */
+
+void calendar_user_status_done(struct calendar_user_status *status)
+{
+    live__calendar_record__free_unpacked(STEAL(status->record), NULL);
+}
+
+struct calendar_user_status calendar_user_status(const struct calendar_user *user)
+{
+    const struct record *r =
+        record_table_find(user->context->records, span_text(user->address));
+    const int64_t now_s = calendar_user_now_s();
+    struct calendar_user_status status = {.state = CALENDAR_PENDING};
+
+    if (!r || !user->source)
+        return status;
+    const Presenced__Admin__V1__CalendarServer *server = user->source->server;
+    const Live__CalendarRecord *m = status.record =
+        live__calendar_record__unpack(NULL, r->value.size, (const uint8_t *)r->value.ptr);
+    if (!m || strcmp(m->server_uuid, server->uuid) != 0 ||
+        strcmp(m->mailbox, user->mailbox) != 0) {
+        calendar_user_status_done(&status);
+        return status;
+    }
+    if (m->server_version >= server->version && m->polled_s <= now_s + CALENDAR_SLEEP_MAX_S)
+        status.due_s = m->due_s;
+    status.stale_s = m->read_s + server->stale_seconds;
+    status.state = status.stale_s <= now_s ? CALENDAR_STALE : CALENDAR_FREE;
+    for (size_t i = 0; status.state == CALENDAR_FREE && i + 1 < m->n_busy; i += 2) {
+        if (m->busy[i + 1] <= now_s)
+            continue;
+        status.state = m->busy[i] <= now_s ? CALENDAR_MEETING : CALENDAR_FREE;
+        status.until_s = m->busy[i] <= now_s ? m->busy[i + 1] : m->busy[i];
+        break;
+    }
+    return status;
+}
+
+void calendar_user_store(struct calendar_user *user, const struct busy_time *busy,
+                         const char *error, int64_t due_s)
+{
+    CLEANUP(calendar_user_status_done)
+    struct calendar_user_status former = calendar_user_status(user);
+    Live__CalendarRecord m = LIVE__CALENDAR_RECORD__INIT;
+    int64_t times[2 * BUSY_TIME_PERIODS_MAX];
+
+    m.server_uuid = user->source->server->uuid;
+    m.server_version = user->source->server->version;
+    m.mailbox = user->mailbox;
+    m.polled_s = calendar_user_now_s();
+    m.due_s = due_s;
+    if (busy) {
+        m.read_s = m.polled_s;
+        m.busy = times;
+        for (size_t i = 0; i < busy->count; i++) {
+            times[m.n_busy++] = busy->periods[i].start_s;
+            times[m.n_busy++] = busy->periods[i].end_s;
+        }
+    } else {
+        m.error = (char *)(uintptr_t)error;
+    }
+    if (!busy && former.record) {
+        m.read_s = former.record->read_s;
+        m.busy = former.record->busy;
+        m.n_busy = former.record->n_busy;
+    }
+    uint8_t *value = mem_resized(NULL, live__calendar_record__get_packed_size(&m), 1);
+    (void)record_table_put(user->context->records, span_text(user->address),
+                           span_of(value, live__calendar_record__pack(&m, value)),
+                           CALENDAR_RECORD_MS);
+    free(value);
+}
+
+/* ---- The publication -------------------------------------------------------------------- */
+
+static void calendar_user_published(void *arg, int rc, struct span etag)
+{
+    struct calendar_user *user = arg;
+
+    (void)etag;
+    user->is_publishing = false;
+    user->context->publishing_count--;
+    if (rc < 0 && rc != ERR_NOT_FOUND) { /* what was published before may still be there */
+        user->is_published_here = false;
+        user->published_until_s = calendar_user_now_s() + CALENDAR_SLEEP_MAX_S;
+    }
+    calendar_user_wait(user, rc < 0 ? CALENDAR_PUBLISH_RETRY_MS : 0);
+}
+
+/* until_s: 0 outside a meeting. Returns false if it has to be repeated. */
+static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, int64_t now_s)
+{
+    struct calendar_context *context = user->context;
+
+    if (!user->is_own) {
+        user->is_published_here = false;
+        if (until_s > user->published_until_s)
+            user->published_until_s = until_s;
+        return true;
+    }
+    if (until_s ? user->is_published_here && until_s == user->published_until_s
+                : user->published_until_s <= now_s)
+        return true;
+    if (user->is_publishing || context->publishing_count == CALENDAR_PUBLISHING_MAX)
+        return false;
+    const struct publication_request request = {.user = span_text(user->address),
+                                                .origin = COMPOSITION_CALENDAR,
+                                                .source = SPAN("calendar"),
+                                                .is_untagged = true,
+                                                .state = until_s ? context->meeting : NULL,
+                                                .lifetime_s =
+                                                    until_s ? (uint32_t)(until_s - now_s) : 0};
+    user->published_until_s = until_s;
+    user->is_published_here = user->is_publishing = true;
+    context->publishing_count++;
+    hub_publish(context->hub, &request, calendar_user_published, user);
+    return true;
+}
+
+/* The earlier of the two, if the candidate is still to come. */
+static int64_t calendar_user_sooner(int64_t time_s, int64_t candidate_s, int64_t now_s)
+{
+    return candidate_s > now_s && candidate_s < time_s ? candidate_s : time_s;
+}
+
+void calendar_user_update(struct calendar_user *user)
+{
+    const uint64_t now_ms = wallclock_us() / 1000;
+    const int64_t now_s = (int64_t)(now_ms / 1000);
+    CLEANUP(calendar_user_status_done)
+    struct calendar_user_status status = calendar_user_status(user);
+    struct calendar_source *source = user->source;
+
+    calendar_user_count_in(user,
+                           source && user->is_own ? user->context->gauges[status.state] : NULL);
+    if (source && user->is_own && status.due_s <= now_s && !user->is_queued &&
+        !user->is_polling) {
+        user->is_queued = true;
+        user->next = NULL;
+        *source->queue_end = user;
+        source->queue_end = &user->next;
+    }
+    const int64_t until_s = status.state == CALENDAR_MEETING
+                                ? calendar_user_sooner(status.stale_s, status.until_s, now_s)
+                                : 0;
+    if (!calendar_user_publish(user, until_s, now_s) || !source) {
+        calendar_user_wait(user, CALENDAR_PUBLISH_RETRY_MS);
+        return;
+    }
+    int64_t wake_s = calendar_user_sooner(now_s + CALENDAR_SLEEP_MAX_S, status.due_s, now_s);
+    wake_s = calendar_user_sooner(wake_s, status.until_s, now_s);
+    wake_s = calendar_user_sooner(wake_s, status.stale_s, now_s);
+    calendar_user_wait(user, (uint64_t)wake_s * 1000 - now_ms);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The busy periods of one calendar inside a time window. Nothing else of an event is kept.
+ * Times are seconds since 1970, and a period excludes its end. Pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+enum {
+    BUSY_TIME_PERIODS_MAX = 64, /* the earliest are kept */
+    BUSY_TIME_TEXT_SIZE = 32,
+    BUSY_TIME_DAY_S = 86400,
+};
+
+struct busy_time_period {
+    int64_t start_s, end_s;
+};
+
+/* Set the window and zero the rest. The periods are in order and do not touch. */
+struct busy_time {
+    struct busy_time_period window;
+    struct busy_time_period periods[BUSY_TIME_PERIODS_MAX];
+    size_t count;
+};
+
+/* Adds the part of a period that is inside the window. */
+void busy_time_add(struct busy_time *busy, int64_t start_s, int64_t end_s);
+
+/* Reads an xs:dateTime; without an offset it is UTC. */
+bool busy_time_parse(struct span text, int64_t *ret_s);
+
+/* Writes "2026-01-02T03:04:05" in UTC, or with is_basic "20260102T030405Z". Returns text. */
+const char *busy_time_format(int64_t time_s, bool is_basic, char text[BUSY_TIME_TEXT_SIZE]);

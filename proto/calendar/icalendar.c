@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/calendar/icalendar.h"
+
+#include <libical/ical.h>
+#include <strings.h>
+#include <time.h>
+
+#include "base/util/hashmap.h"
+
+enum {
+    ICALENDAR_COMPONENTS_MAX = 4000, /* libical frees nested components recursively */
+    ICALENDAR_WORK_MAX = 400000,     /* occurrences */
+    ICALENDAR_RULE_WORK = 1000,      /* a rule can take long without any occurrence */
+    ICALENDAR_ZONE_RULES_MAX = 64,
+    ICALENDAR_FIRST_YEAR = 1970,              /* of a rule that is not yearly */
+    ICALENDAR_MARGIN_S = 2 * BUSY_TIME_DAY_S, /* more than any UTC offset */
+};
+
+#define EACH_PROPERTY(p, component, kind)                                                      \
+    for (icalproperty * (p) = icalcomponent_get_first_property(component, kind); (p);          \
+         (p) = icalcomponent_get_next_property(component, kind))
+#define EACH_COMPONENT(c, parent, kind)                                                        \
+    for (icalcompiter at = icalcomponent_begin_component(parent, kind);                        \
+         ((c) = icalcompiter_deref(&at)); (void)icalcompiter_next(&at))
+
+struct icalendar_object {
+    struct icalendar_reader *reader;
+    struct busy_time *busy;
+    icalcomponent *root;
+    icaltimezone *default_zone;
+    /* Set of start times that EXDATE or RECURRENCE-ID take from the series. An object has one
+     * UID (RFC 4791, 4.1). */
+    struct hashmap excluded;
+};
+
+struct icalendar_time {
+    struct icaltimetype local; /* without a zone */
+    icaltimezone *zone;
+};
+
+struct icalendar_event {
+    struct icalendar_time start;
+    int64_t days, seconds; /* its length: days in local time, and then exact seconds */
+    bool is_override;
+};
+
+/* ---- Time zones ------------------------------------------------------------------------- */
+
+static icaltimezone *icalendar_system_zone(const char *name)
+{
+    /* libical makes a file name of it. */
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/_+-";
+    return name[strspn(name, allowed)] ? NULL : icaltimezone_get_builtin_timezone(name);
+}
+
+bool icalendar_has_time_zone(const char *name)
+{
+    return icalendar_system_zone(name) != NULL;
+}
+
+static bool icalendar_is_at_most_hourly(const struct icalrecurrencetype *rule)
+{
+    return rule->freq >= ICAL_HOURLY_RECURRENCE && rule->freq <= ICAL_YEARLY_RECURRENCE &&
+           (rule->by_second[0] == ICAL_RECURRENCE_ARRAY_MAX ||
+            rule->by_second[1] == ICAL_RECURRENCE_ARRAY_MAX) &&
+           (rule->by_minute[0] == ICAL_RECURRENCE_ARRAY_MAX ||
+            rule->by_minute[1] == ICAL_RECURRENCE_ARRAY_MAX);
+}
+
+/* libical expands all transitions of a zone in memory, so each rule must stay in one month. */
+static bool icalendar_is_plain_zone(icaltimezone *zone)
+{
+    icalcomponent *observance = NULL;
+    size_t count = 0;
+
+    EACH_COMPONENT(observance, icaltimezone_get_component(zone), ICAL_ANY_COMPONENT)
+    {
+        EACH_PROPERTY(p, observance, ICAL_RRULE_PROPERTY)
+        {
+            const struct icalrecurrencetype rule = icalproperty_get_rrule(p);
+            if (++count > ICALENDAR_ZONE_RULES_MAX || rule.freq != ICAL_YEARLY_RECURRENCE ||
+                !icalendar_is_at_most_hourly(&rule) ||
+                rule.by_month[0] == ICAL_RECURRENCE_ARRAY_MAX ||
+                rule.by_month[1] != ICAL_RECURRENCE_ARRAY_MAX ||
+                (rule.by_hour[0] != ICAL_RECURRENCE_ARRAY_MAX &&
+                 rule.by_hour[1] != ICAL_RECURRENCE_ARRAY_MAX))
+                return false;
+        }
+    }
+    return true;
+}
+
+static struct icalendar_time icalendar_time_of(const struct icalendar_object *object,
+                                               icalproperty *p, struct icaltimetype value)
+{
+    icalparameter *tzid = icalproperty_get_first_parameter(p, ICAL_TZID_PARAMETER);
+    const char *name = tzid ? icalparameter_get_tzid(tzid) : NULL;
+    struct icalendar_time time = {.local = value};
+
+    time.local.zone = NULL;
+    if (icaltime_is_utc(value) && !value.is_date)
+        time.zone = icaltimezone_get_utc_timezone();
+    else if (name)
+        time.zone = icalendar_system_zone(name);
+    if (name && !time.zone) {
+        icaltimezone *own = icalcomponent_get_timezone(object->root, name);
+        time.zone = own && icalendar_is_plain_zone(own) ? own : NULL;
+    }
+    time.zone = time.zone ? time.zone : object->default_zone;
+    return time;
+}
+
+/* The local time as if it were UTC. */
+static int64_t icalendar_local_s(struct icaltimetype local)
+{
+    struct tm fields = {
+        .tm_year = local.year - 1900, .tm_mon = local.month - 1, .tm_mday = local.day};
+    return timegm(&fields) +
+           (local.is_date ? 0 : local.hour * 3600 + local.minute * 60 + local.second);
+}
+
+static int64_t icalendar_utc_s(int64_t local_s, icaltimezone *zone)
+{
+    const time_t time = (time_t)local_s;
+    struct tm f = {0};
+
+    (void)gmtime_r(&time, &f);
+    struct icaltimetype local = {.year = f.tm_year + 1900,
+                                 .month = f.tm_mon + 1,
+                                 .day = f.tm_mday,
+                                 .hour = f.tm_hour,
+                                 .minute = f.tm_min,
+                                 .second = f.tm_sec};
+    return local_s - icaltimezone_get_utc_offset(zone, &local, NULL);
+}
+
+static int64_t icalendar_instant_s(struct icalendar_time time)
+{
+    return icalendar_utc_s(icalendar_local_s(time.local), time.zone);
+}
+
+/* ---- Events ----------------------------------------------------------------------------- */
+
+static bool icalendar_is_busy(const struct icalendar_reader *reader, icalcomponent *event)
+{
+    icalproperty *transp = icalcomponent_get_first_property(event, ICAL_TRANSP_PROPERTY);
+    const icalproperty_status status = icalcomponent_get_status(event);
+    bool is_tentative = status == ICAL_STATUS_TENTATIVE;
+
+    if (status == ICAL_STATUS_CANCELLED ||
+        (transp && icalproperty_get_transp(transp) == ICAL_TRANSP_TRANSPARENT))
+        return false;
+    EACH_PROPERTY(p, event, ICAL_ATTENDEE_PROPERTY)
+    {
+        const char *uri = icalproperty_get_attendee(p);
+        icalparameter *reply = icalproperty_get_first_parameter(p, ICAL_PARTSTAT_PARAMETER);
+        if (!uri || !reply || strncasecmp(uri, "mailto:", strlen("mailto:")) != 0 ||
+            strcasecmp(uri + strlen("mailto:"), reader->owner) != 0)
+            continue;
+        const icalparameter_partstat answer = icalparameter_get_partstat(reply);
+        if (answer == ICAL_PARTSTAT_DECLINED || answer == ICAL_PARTSTAT_DELEGATED)
+            return false;
+        is_tentative = is_tentative || answer != ICAL_PARTSTAT_ACCEPTED;
+    }
+    return !is_tentative || reader->is_tentative_busy;
+}
+
+static void icalendar_set_duration(struct icalendar_event *e, struct icaldurationtype d)
+{
+    e->days = d.is_neg ? 0 : (int64_t)d.weeks * 7 + d.days;
+    e->seconds = d.is_neg ? 0 : (int64_t)d.hours * 3600 + (int64_t)d.minutes * 60 + d.seconds;
+}
+
+static void icalendar_set_end(struct icalendar_event *e, struct icalendar_time end)
+{
+    const bool is_date = e->start.local.is_date;
+    const int64_t local_s = icalendar_local_s(end.local) - icalendar_local_s(e->start.local);
+    e->days = is_date ? local_s / BUSY_TIME_DAY_S : 0;
+    e->seconds = is_date ? 0 : icalendar_instant_s(end) - icalendar_instant_s(e->start);
+}
+
+static void icalendar_exclude(struct icalendar_object *object, struct icalendar_time time)
+{
+    const int64_t start_s = icalendar_instant_s(time);
+    (void)hashmap_set(&object->excluded, span_of(&start_s, sizeof(start_s)), object);
+}
+
+static void icalendar_add(const struct icalendar_object *object,
+                          const struct icalendar_event *e, int64_t local_s)
+{
+    const struct busy_time_period window = object->busy->window;
+    int64_t last_day_s = local_s + e->days * BUSY_TIME_DAY_S;
+
+    if (local_s > window.end_s + ICALENDAR_MARGIN_S ||
+        last_day_s + e->seconds < window.start_s - ICALENDAR_MARGIN_S)
+        return;
+    if (last_day_s > window.end_s + ICALENDAR_MARGIN_S)
+        last_day_s = window.end_s + ICALENDAR_MARGIN_S;
+    const int64_t start_s = icalendar_utc_s(local_s, e->start.zone);
+    if (e->is_override || !hashmap_find(&object->excluded, span_of(&start_s, sizeof(start_s))))
+        busy_time_add(object->busy, start_s,
+                      icalendar_utc_s(last_day_s, e->start.zone) + e->seconds);
+}
+
+/* The rule runs on local times without a zone, so UNTIL is converted to one. */
+static void icalendar_add_rule(const struct icalendar_object *object,
+                               const struct icalendar_event *e, struct icalrecurrencetype rule)
+{
+    struct icaltimetype limit = icaltime_from_timet_with_zone(
+        (time_t)(object->busy->window.end_s + ICALENDAR_MARGIN_S), 0, NULL);
+    struct icaltimetype until = rule.until;
+    const int count = rule.count;
+
+    object->reader->work += ICALENDAR_RULE_WORK;
+    if (!icalendar_is_at_most_hourly(&rule) || object->reader->work > ICALENDAR_WORK_MAX ||
+        (rule.freq != ICAL_YEARLY_RECURRENCE && e->start.local.year < ICALENDAR_FIRST_YEAR))
+        return;
+    if (!icaltime_is_null_time(until) && until.year <= limit.year) {
+        if (until.is_date)
+            until = (struct icaltimetype){until.year, until.month,  until.day,
+                                          .hour = 23, .minute = 59, .second = 59};
+        else if (icaltime_is_utc(until))
+            icaltimezone_convert_time(&until, icaltimezone_get_utc_timezone(), e->start.zone);
+        limit = icalendar_local_s(until) < icalendar_local_s(limit) ? until : limit;
+    }
+    limit.zone = NULL;
+    rule.until = limit;
+    rule.count = 0; /* libical refuses it together with UNTIL */
+    icalrecur_iterator *occurrences = icalrecur_iterator_new(rule, e->start.local);
+    if (!occurrences)
+        return;
+    for (int n = 0; (!count || n < count) && ++object->reader->work <= ICALENDAR_WORK_MAX;
+         n++) {
+        const struct icaltimetype next = icalrecur_iterator_next(occurrences);
+        if (icaltime_is_null_time(next))
+            break;
+        icalendar_add(object, e, icalendar_local_s(next));
+    }
+    icalrecur_iterator_free(occurrences);
+}
+
+static void icalendar_add_date(const struct icalendar_object *object, struct icalendar_event e,
+                               icalproperty *p)
+{
+    const struct icaldatetimeperiodtype date = icalproperty_get_rdate(p);
+    const bool is_period = icaltime_is_null_time(date.time);
+
+    e.start = icalendar_time_of(object, p, is_period ? date.period.start : date.time);
+    if (is_period && icaltime_is_null_time(date.period.end))
+        icalendar_set_duration(&e, date.period.duration);
+    else if (is_period)
+        icalendar_set_end(&e, icalendar_time_of(object, p, date.period.end));
+    icalendar_add(object, &e, icalendar_local_s(e.start.local));
+}
+
+static void icalendar_add_event(struct icalendar_object *object, icalcomponent *event)
+{
+    icalproperty *start = icalcomponent_get_first_property(event, ICAL_DTSTART_PROPERTY);
+    icalproperty *end = icalcomponent_get_first_property(event, ICAL_DTEND_PROPERTY);
+    icalproperty *duration = icalcomponent_get_first_property(event, ICAL_DURATION_PROPERTY);
+
+    if (!start || !icalendar_is_busy(object->reader, event))
+        return;
+    struct icalendar_event e = {
+        .start = icalendar_time_of(object, start, icalproperty_get_dtstart(start)),
+        .is_override = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY)};
+    if (e.start.local.month < 1 || e.start.local.month > 12 || e.start.local.day < 1 ||
+        e.start.local.day > 31)
+        return;
+    e.days = e.start.local.is_date ? 1 : 0;
+    if (end)
+        icalendar_set_end(&e, icalendar_time_of(object, end, icalproperty_get_dtend(end)));
+    else if (duration)
+        icalendar_set_duration(&e, icalproperty_get_duration(duration));
+    if (e.days < 0)
+        return;
+    EACH_PROPERTY(p, event, ICAL_EXDATE_PROPERTY)
+    {
+        struct icalendar_time time = icalendar_time_of(object, p, icalproperty_get_exdate(p));
+        if (time.local.is_date) { /* some clients exclude a timed occurrence by its date */
+            const struct icaltimetype date = time.local;
+            time = e.start;
+            time.local.year = date.year;
+            time.local.month = date.month;
+            time.local.day = date.day;
+        }
+        icalendar_exclude(object, time);
+    }
+    icalendar_add(object, &e, icalendar_local_s(e.start.local));
+    if (e.is_override)
+        return;
+    EACH_PROPERTY(p, event, ICAL_RDATE_PROPERTY)
+    {
+        icalendar_add_date(object, e, p);
+    }
+    EACH_PROPERTY(p, event, ICAL_RRULE_PROPERTY)
+    {
+        icalendar_add_rule(object, &e, icalproperty_get_rrule(p));
+    }
+}
+
+static void icalendar_add_events(struct icalendar_object *object)
+{
+    icalcomponent *event = NULL;
+
+    EACH_COMPONENT(event, object->root, ICAL_VEVENT_COMPONENT)
+    {
+        icalproperty *p = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY);
+        if (p)
+            icalendar_exclude(object,
+                              icalendar_time_of(object, p, icalproperty_get_recurrenceid(p)));
+    }
+    EACH_COMPONENT(event, object->root, ICAL_VEVENT_COMPONENT)
+    {
+        icalendar_add_event(object, event);
+    }
+}
+
+/* ---- Parsing ---------------------------------------------------------------------------- */
+
+/* Like fgets(), from a text. */
+static char *icalendar_next_line(char *line, size_t size, void *arg)
+{
+    const char **rest = arg;
+    size_t count = 0;
+
+    while (count + 1 < size && **rest && (count == 0 || line[count - 1] != '\n'))
+        line[count++] = *(*rest)++;
+    line[count] = '\0';
+    return count ? line : NULL;
+}
+
+/* Line by line, to count the components. It stops at the object's end, because libical writes
+ * to stderr about an END without a BEGIN. */
+static const char *icalendar_parse(const char *text, icalcomponent **ret_root)
+{
+    size_t count = 0;
+
+    text += strspn(text, " \t\r\n");
+    if (strncasecmp(text, "BEGIN:VCALENDAR", strlen("BEGIN:VCALENDAR")) != 0)
+        return "an event is not an iCalendar object";
+    icalparser *parser = icalparser_new();
+    icalparser_set_gen_data(parser, &text);
+    while (!*ret_root && count <= ICALENDAR_COMPONENTS_MAX) {
+        char *line = icalparser_get_line(parser, icalendar_next_line);
+        if (!line)
+            break;
+        count += strncasecmp(line, "BEGIN", strlen("BEGIN")) == 0;
+        *ret_root = icalparser_add_line(parser, line);
+        icalmemory_free_buffer(line);
+    }
+    icalparser_free(parser);
+    if (count > ICALENDAR_COMPONENTS_MAX)
+        return "an event has too many components";
+    return *ret_root ? NULL : "an iCalendar object has no end";
+}
+
+const char *icalendar_read(struct icalendar_reader *reader, const char *text,
+                           struct busy_time *busy)
+{
+    struct icalendar_object object = {.reader = reader,
+                                      .busy = busy,
+                                      .default_zone = icalendar_system_zone(reader->time_zone)};
+
+    if (!object.default_zone)
+        return "this node's time zone database lacks the server's time_zone";
+    const char *error = icalendar_parse(text, &object.root);
+    if (!object.root)
+        return error;
+    icalendar_add_events(&object);
+    icalcomponent_free(object.root);
+    hashmap_done(&object.excluded);
+    return reader->work > ICALENDAR_WORK_MAX ? "the events have too many occurrences" : NULL;
+}

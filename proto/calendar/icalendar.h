@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the busy time in an iCalendar object (RFC 5545), with libical.
+ *
+ * An event is busy unless it is transparent, cancelled or declined by the owner. RRULE, RDATE,
+ * EXDATE and RECURRENCE-ID are applied in the event's local time. A TZID is looked up in the
+ * system's time zone database, then in the object. A rule that could repeat more often than
+ * hourly is ignored, so that no event can occupy the thread.
+ *
+ * Reads only the time zone database. Threads: any. */
+#pragma once
+
+#include "proto/calendar/busy_time.h"
+
+struct icalendar_reader {
+    const char *owner;     /* mail address, to find the owner's ATTENDEE property */
+    const char *time_zone; /* IANA name, for dates and floating times */
+    bool is_tentative_busy;
+    size_t work; /* 0 at first; limits the occurrences of all objects together */
+};
+
+/* Adds the object's busy time. Returns NULL, or a static text that says what is wrong. */
+const char *icalendar_read(struct icalendar_reader *reader, const char *text,
+                           struct busy_time *busy);
+
+/* Whether the system's time zone database has the name. */
+bool icalendar_has_time_zone(const char *name);

@@ -1,0 +1,309 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Calendar presence from Radicale and from emulations of Microsoft Graph and EWS."""
+
+import contextlib
+import functools
+import pathlib
+import sys
+import time
+import zoneinfo
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from calendars import SECRET, SUBJECT, Exchange, Graph, Radicale, iso
+from cases import case, expect, wait_for
+from provisioning import Axl, add_app_user, ctl_json, findings
+from server import DOMAIN, Cluster
+from sip import Agent, pidf
+from sip_site import metric, sip_users, trunk
+from wire import CLIENT, signed_in
+
+LIMIT_S = 30
+MEETING = "In a meeting"
+FAST = ("--poll-seconds", 1)
+started = contextlib.ExitStack()
+
+
+@functools.cache
+def cluster():
+    return started.enter_context(contextlib.closing(Cluster(3)))
+
+
+def node():
+    return cluster().living()[0]
+
+
+def now(status="busy"):
+    return [(time.time() - 60, time.time() + 3600, status)]
+
+
+def mail(user):
+    return f"{user}@mail.{DOMAIN}"
+
+
+def refused(words, *arguments, stdin=""):
+    done = node().ctl(*arguments, stdin=stdin, may_fail=True)
+    expect(done.returncode != 0 and words in done.stderr, *arguments, "gave", done)
+
+
+def state_of(user):
+    return ctl_json(node(), "calendar", "status", user)
+
+
+def totals():
+    return ctl_json(node(), "calendar", "status")["servers"][0]
+
+
+class Scene:
+    """Users with calendar_presence. The first `online` are signed in, and have watchers."""
+
+    def __init__(self, stack, count, online):
+        self.stack = stack
+        self.watcher, *self.users = sip_users(node(), "w", *(f"u{n}-" for n in range(online)))
+        for user in self.users:
+            node().ctl("user", "link", self.watcher, user)
+            node().ctl("enduser", "update", user, "--calendar-presence", "--mail", mail(user))
+        for n in range(online, count):
+            user = f"{self.watcher}-{n}"
+            node().ctl("enduser", "add", user, "--calendar-presence", "--mail", mail(user))
+            self.users.append(user)
+        stack.callback(self.clear)
+        cluster().wait_well()
+        self.wires = [signed_in(node(), user) for user in self.users[:online]]
+        self.wire = signed_in(cluster().living()[1], self.watcher, has_presence=False)
+        self.wire.send("<presence/>")
+        for wire in (*self.wires, self.wire):
+            stack.callback(wire.leave)
+        self.resources = {}
+
+    def clear(self):
+        for user in self.users:
+            node().insist("enduser", "update", user, "--calendar-presence=false")
+        node().ctl("calendar", "remove", "main", "--yes", may_fail=True)
+
+    def start(self, kind):
+        return self.stack.enter_context(contextlib.closing(kind(node())))
+
+    def sees(self, user, state):
+        def current():
+            shown = {s for jid, s in self.resources.items() if jid.startswith(user + "@")}
+            return next((s for s in ("On the phone", MEETING, "available") if s in shown), None)
+
+        while current() != state:
+            try:
+                stanza = self.wire.until(lambda e: e.tag == CLIENT + "presence", LIMIT_S)
+            except TimeoutError:
+                raise AssertionError(f"{current()}, not {state}: {state_of(user)}") from None
+            expect(SUBJECT not in "".join(stanza.itertext()))
+            self.resources[stanza.get("from")] = stanza.get("type") or stanza.findtext(
+                CLIENT + "status", "available"
+            )
+
+
+@contextlib.contextmanager
+def scene(count=1, online=1):
+    with contextlib.ExitStack() as stack:
+        yield Scene(stack, count, online)
+
+
+@case
+def radicale_event_reaches_xmpp_and_sip_watchers():
+    with scene() as s:
+        (user,) = s.users
+        radicale = s.start(Radicale)
+        radicale.add_calendars(user, "home", "work")
+        radicale.add_to(node(), "main", *FAST)
+        agent = s.stack.enter_context(Agent(cluster().nodes[2], s.watcher))
+        subscription = agent.subscribe(user)
+        s.sees(user, "available")
+
+        # A daily series in another time zone, whose occurrence of today is running.
+        start = iso(time.time() - 7 * 86400 - 600, "%Y%m%dT%H%M%S", zoneinfo.ZoneInfo("Asia/Seoul"))
+        series = (f"DTSTART;TZID=Asia/Seoul:{start}", "DURATION:PT1H", "RRULE:FREQ=DAILY")
+        radicale.put(f"/{user}/work/daily.ics", *series)
+        s.sees(user, MEETING)
+        notify = subscription.until(lambda notify: ":meeting" in notify.body, LIMIT_S)
+        expect(SUBJECT not in notify.body, notify)
+        expect(not findings(node(), "calendar"))
+
+        with trunk(node(), "pbx", is_gateway=True) as pbx:
+            etag = pbx.publish(pidf(user, activity="on-the-phone"), user=user)["SIP-ETag"]
+            s.sees(user, "On the phone")
+            pbx.publish(etag=etag, expires=0, user=user)
+        s.sees(user, MEETING)
+
+        subscription.refresh()
+        radicale.request("DELETE", f"/{user}/work/daily.ics")
+        s.sees(user, "available")
+        subscription.until(lambda notify: ":meeting" not in notify.body, LIMIT_S)
+
+        node().ctl("calendar", "update", "main", "--password-stdin", stdin="wrong")
+        refused("HTTP 401", "calendar", "refresh", user)
+        wait_for("finding", lambda: "HTTP 401" in str(findings(node(), "calendar")), LIMIT_S)
+
+
+@case
+def graph_paging_tokens_and_missing_mailboxes():
+    with scene(8) as s:
+        user, tentative, *others = s.users
+        graph = s.start(Graph)
+        graph.page_size = 1
+        graph.events = {mail(u): now() for u in (user, *others[:3])}
+        graph.events[mail(tentative)] = now("tentative")
+        graph.add_to(node(), "main", "--domain", f"mail.{DOMAIN}", secret="wrong")
+        refused("AADSTS7000215", "calendar", "refresh", user)
+        node().ctl("calendar", "update", "main", "--client-secret-stdin", stdin=SECRET)
+        s.sees(user, MEETING)
+        wanted = {"users": 8, "current": 5, "inMeeting": 4, "failing": 3}.items()
+        wait_for("results", lambda: totals().items() >= wanted, LIMIT_S)
+        expect("3 cannot be read" in findings(node(), "calendar")["calendar.poll"])
+        expect(mail(others[-1]) in node().ctl("calendar", "status").stdout)
+        expect(state_of(tentative)["state"] == "free")
+
+        graph.tokens.clear()  # revoked
+        graph.events[mail(user)] = now("free") + now("oof")
+        expect(ctl_json(node(), "calendar", "refresh", user)["state"] == "free")
+        s.sees(user, "available")
+
+        graph.events[mail(user)] = now()
+        node().ctl("calendar", "update", "main", "--tentative-is-busy")
+        wait_for("meeting", lambda: state_of(tentative)["state"] == "meeting", LIMIT_S)
+        s.sees(user, MEETING)
+        node().ctl("enduser", "update", user, "--calendar-presence=false")
+        s.sees(user, "available")
+
+        node().ctl("enduser", "update", tentative, "--mail", "x@other.example")
+        refused("no enabled calendar server", "calendar", "status", tentative)
+        expect("calendar.domain" in findings(node(), "calendar"))
+        expect(not graph.violations, graph.violations)
+        shown = node().ctl("calendar", "show", "main", "-o", "json").stdout
+        for text in (shown, *(n.log.read_text() for n in cluster().nodes)):
+            expect("s3cret" not in text and SUBJECT not in text, text)
+
+
+@case
+def ews_with_basic_and_ntlm():
+    with scene(4) as s:
+        user, away, *_ = s.users
+        exchange = s.start(Exchange)
+        exchange.events = {mail(user): now("Busy"), mail(away): now("OOF")}
+        exchange.add_to(node(), "main")
+        s.sees(user, MEETING)
+        wanted = {"current": 2, "inMeeting": 1, "failing": 2}.items()
+        wait_for("results", lambda: totals().items() >= wanted, LIMIT_S)
+        refused("ErrorMailRecipientNotFound", "calendar", "refresh", s.users[-1])
+
+        exchange.scheme = "NTLM"
+        refused("HTTP 401", "calendar", "refresh", user)
+        expect(state_of(user)["state"] == "meeting", "a failed poll cleared the state")
+        node().ctl("calendar", "update", "main", "--authentication", "ntlm")
+        node().ctl("calendar", "refresh", user)
+        node().ctl("calendar", "update", "main", "--enabled=false")
+        s.sees(user, "available")
+        expect(not exchange.violations, exchange.violations)
+
+
+@case
+def configuration_and_provisioning():
+    add = ("calendar", "add", "main", "--enabled=false", "--type")
+    dav = (*add, "caldav", "--user", "u", "--password-stdin", "--url")
+    graph = (*add, "graph", "--client-id", "a", "--client-secret-stdin")
+    url = "https://127.0.0.1:1/{user}/"
+    for words, *arguments in (
+        ("must begin with https://", *dav, "http://127.0.0.1:1/{user}/"),
+        ("must begin with https://", *dav, "https://{user}/"),
+        ("{user} or {mail}", *dav, "https://127.0.0.1:1/"),
+        ("time_zone", *dav, url, "--time-zone", "Mars/Olympus"),
+        ("twice poll_seconds", *dav, url, "--stale-seconds", 301),
+        ("needs a tenant", *graph),
+        ("needs its token_url", *graph, "--tenant", "t", "--url", "https://127.0.0.1:1"),
+    ):
+        refused(words, *arguments, stdin="secret")
+    node().ctl(*dav, url, "--enabled=true", stdin="secret")
+    second = ("calendar", "add", "second", *dav[4:], url)
+    refused("already serves all other domains", *second, stdin="secret")
+    expect("calendar.users" in findings(node(), "calendar"))
+    node().ctl("calendar", "remove", "main", "--yes")
+
+    add_app_user(node(), "axl", "axl")
+    Axl(node()).addFeatureGroupTemplate(
+        featureGroupTemplate={"name": "meetings", "meetingInformation": "true"}
+    )
+    node().ctl("enduser", "add", "templated", "--template", "meetings")
+    expect(ctl_json(node(), "enduser", "show", "templated")["calendarPresence"])
+    Axl(node()).updateUser(userid="templated", calendarPresence="false")
+    refused("calendar_presence is off", "calendar", "status", "templated")
+
+
+@case
+def throttling_and_token_expiry():
+    for kind, status in ((Graph, "busy"), (Exchange, "Busy")):
+        with scene() as s:
+            (user,) = s.users
+            server = s.start(kind)
+            server.events[mail(user)] = now(status)
+            server.throttle_s, server.token_s = 3, 4
+            server.add_to(node(), "main", *FAST)
+            s.sees(user, MEETING)
+            expect(server.retried_at - server.refused_at >= 3, "it did not wait")
+            expect(kind is Exchange or len(server.tokens) > 1, "the token was not renewed")
+    name = 'calendar_requests_total{result="throttled"}'
+    expect(sum(metric(n, name) for n in cluster().nodes) == 2)
+
+
+@case
+def meeting_starts_and_ends_between_polls():
+    with scene() as s:
+        (user,) = s.users
+        graph = s.start(Graph)
+        graph.events[mail(user)] = [(time.time() + 4, time.time() + 10, "busy")]
+        graph.add_to(node(), "main")
+        s.sees(user, MEETING)
+        expect(time.time() >= int(graph.events[mail(user)][0][0]), "too early")
+        s.sees(user, "available")
+        expect(time.time() >= int(graph.events[mail(user)][0][1]) - 1, "too early")
+        expect(graph.polls[mail(user)] == 1, graph.polls)
+
+
+@case
+def stale_calendar_clears_the_state():
+    with scene() as s:
+        (user,) = s.users
+        graph = s.start(Graph)
+        graph.events[mail(user)] = now()
+        graph.add_to(node(), "main", *FAST, "--stale-seconds", 4)
+        s.sees(user, MEETING)
+        graph.is_down = True
+        s.sees(user, "available")
+        wait_for("stale", lambda: state_of(user)["state"] == "stale", LIMIT_S)
+        expect("HTTP 500" in findings(node(), "calendar")["calendar.poll"])
+        graph.is_down = False
+        s.sees(user, MEETING)
+
+
+@case
+def polling_survives_its_node():
+    with scene() as s:
+        (user,) = s.users
+        graph = s.start(Graph)
+        graph.events[mail(user)] = now()
+        graph.add_to(node(), "main", *FAST)
+        s.sees(user, MEETING)
+        name = 'calendar_users{state="meeting"}'
+        (poller,) = (n for n in cluster().nodes if metric(n, name) == 1)
+        survivor = next(n for n in cluster().nodes if n is not poller)
+        s.stack.callback(signed_in(survivor, user, "second").leave)
+        s.wire, s.resources = signed_in(survivor, s.watcher, "second", has_presence=False), {}
+        s.stack.callback(s.wire.leave)
+        s.wire.send("<presence/>")
+        s.sees(user, MEETING)
+        poller.kill()
+        graph.events[mail(user)] = []
+        s.sees(user, "available")
+        graph.events[mail(user)] = now()
+        s.sees(user, MEETING)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(started.close))

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "proto/calendar/icalendar.h"
+
+#define EVENT(lines) "BEGIN:VEVENT\nUID:1\n" lines "END:VEVENT\n"
+#define NINE         "DTSTART:20260328T090000Z\nDTEND:20260328T100000Z\n"
+#define BERLIN       ";TZID=Europe/Berlin:"
+#define SERIES(rule) "DTSTART" BERLIN "20260321T090000\nDURATION:PT1H\nRRULE:FREQ=" rule "\n"
+#define ZONE(rule)                                                                             \
+    "BEGIN:VTIMEZONE\nTZID:W. Europe Standard Time\n"                                          \
+    "BEGIN:STANDARD\nDTSTART:16010101T030000\nTZOFFSETFROM:+0200\nTZOFFSETTO:+0100\n"          \
+    "RRULE:FREQ=YEARLY;BYDAY=-1SU;BYMONTH=10\nEND:STANDARD\n"                                  \
+    "BEGIN:DAYLIGHT\nDTSTART:16010101T020000\nTZOFFSETFROM:+0100\nTZOFFSETTO:+0200\n"          \
+    "RRULE:FREQ=" rule "\nEND:DAYLIGHT\nEND:VTIMEZONE\n"                                       \
+    "BEGIN:VEVENT\nDTSTART;TZID=W. Europe Standard Time:20260329T120000\nDURATION:PT1H\n"      \
+    "END:VEVENT\n"
+
+/* The window is 28 and 29 March 2026; Europe changes to summer time on the 29th. The default
+ * zone is Seoul. Periods are day and hour in UTC. */
+static const struct row {
+    const char *name, *components, *busy;
+} rows[] = {
+    {"UTC", EVENT(NINE), "28T09-28T10 "},
+    {"folded, with CRLF", EVENT("DTSTART:2026\r\n 0328T090000Z\r\nDURATION:PT1H\r\n"),
+     "28T09-28T10 "},
+    {"floating", EVENT("DTSTART:20260328T120000\nDURATION:PT2H\n"), "28T03-28T05 "},
+    {"all day", EVENT("DTSTART;VALUE=DATE:20260329\n"), "28T15-29T15 "},
+    {"several days", EVENT("DTSTART;VALUE=DATE:20260101\nDTEND;VALUE=DATE:20260329\n"),
+     "28T00-28T15 "},
+    {"no end", EVENT("DTSTART:20260328T090000Z\n"), ""},
+    {"no start", EVENT("DTEND:20260328T090000Z\n"), ""},
+    {"end in another zone", EVENT("DTSTART" BERLIN "20260328T090000\nDTEND:20260328T120000Z\n"),
+     "28T08-28T12 "},
+    {"a nominal day", EVENT("DTSTART" BERLIN "20260328T090000\nDURATION:P1D\n"),
+     "28T08-29T07 "},
+    {"transparent", EVENT(NINE "TRANSP:TRANSPARENT\n"), ""},
+    {"cancelled", EVENT(NINE "STATUS:CANCELLED\n"), ""},
+    {"tentative", EVENT(NINE "STATUS:TENTATIVE\n"), ""},
+    {"declined", EVENT(NINE "ATTENDEE;PARTSTAT=DECLINED:MAILTO:Al@example.com\n"), ""},
+    {"declined by another", EVENT(NINE "ATTENDEE;PARTSTAT=DECLINED:mailto:bo@example.com\n"),
+     "28T09-28T10 "},
+    {"across summer time", EVENT(SERIES("DAILY")), "28T08-28T09 29T07-29T08 "},
+    {"weekly", EVENT(SERIES("WEEKLY;BYDAY=SU")), "29T07-29T08 "},
+    {"every other week", EVENT(SERIES("WEEKLY;INTERVAL=2")), ""},
+    {"last Sunday", EVENT(SERIES("MONTHLY;BYDAY=-1SU")), "29T07-29T08 "},
+    {"count", EVENT(SERIES("DAILY;COUNT=8")), "28T08-28T09 "},
+    {"until is inclusive", EVENT(SERIES("DAILY;UNTIL=20260328T080000Z")), "28T08-28T09 "},
+    {"until is UTC", EVENT(SERIES("DAILY;UNTIL=20260329T065959Z")), "28T08-28T09 "},
+    {"until a date", EVENT(SERIES("DAILY;UNTIL=20260328")), "28T08-28T09 "},
+    {"all day, yearly", EVENT("DTSTART;VALUE=DATE:19600329\nRRULE:FREQ=YEARLY\n"),
+     "28T15-29T15 "},
+    {"exdate list", EVENT(SERIES("DAILY") "EXDATE" BERLIN "20260322T090000,20260328T090000\n"),
+     "29T07-29T08 "},
+    {"exdate in UTC", EVENT(SERIES("DAILY") "EXDATE:20260329T070000Z\n"), "28T08-28T09 "},
+    {"exdate as a date", EVENT(SERIES("DAILY") "EXDATE;VALUE=DATE:20260329\n"), "28T08-28T09 "},
+    {"rdate", EVENT(NINE "RDATE" BERLIN "20260329T120000\n"), "28T09-28T10 29T10-29T11 "},
+    {"rdate period", EVENT(NINE "RDATE;VALUE=PERIOD:20260329T120000Z/PT3H\n"),
+     "28T09-28T10 29T12-29T15 "},
+    {"moved occurrence",
+     EVENT(SERIES("DAILY")) EVENT("RECURRENCE-ID" BERLIN "20260328T090000\n" NINE),
+     "28T09-28T10 29T07-29T08 "},
+    {"cancelled occurrence",
+     EVENT("RECURRENCE-ID:20260328T080000Z\nSTATUS:CANCELLED\n" NINE) EVENT(SERIES("DAILY")),
+     "29T07-29T08 "},
+    {"the object's own zone", ZONE("YEARLY;BYDAY=-1SU;BYMONTH=3"), "29T10-29T11 "},
+    {"a zone that changes every second", ZONE("SECONDLY"), "29T03-29T04 "},
+    {"every second", EVENT(SERIES("SECONDLY")), ""},
+    {"a day that never comes", EVENT(SERIES("HOURLY;BYMONTH=2;BYMONTHDAY=30")), ""},
+};
+
+static struct icalendar_reader reader_of_al(void)
+{
+    return (struct icalendar_reader){.owner = "al@example.com", .time_zone = "Asia/Seoul"};
+}
+
+static struct busy_time two_days(void)
+{
+    struct busy_time busy = {0};
+    assert_true(busy_time_parse(SPAN("2026-03-28T00:00:00"), &busy.window.start_s));
+    assert_true(busy_time_parse(SPAN("2026-03-30T00:00:00"), &busy.window.end_s));
+    return busy;
+}
+
+static void test_rows(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(strbuf_done) struct strbuf text = {0}, seen = {0};
+        struct icalendar_reader reader = reader_of_al();
+        struct busy_time busy = two_days();
+        char start[BUSY_TIME_TEXT_SIZE], end[BUSY_TIME_TEXT_SIZE];
+        strbuf_printf(&text, "BEGIN:VCALENDAR\n%sEND:VCALENDAR\n", rows[i].components);
+        assert_null(icalendar_read(&reader, text.data, &busy));
+        for (size_t k = 0; k < busy.count; k++)
+            strbuf_printf(&seen, "%.5s-%.5s ",
+                          busy_time_format(busy.periods[k].start_s, true, start) + 6,
+                          busy_time_format(busy.periods[k].end_s, true, end) + 6);
+        if (!span_is(strbuf_span(&seen), rows[i].busy))
+            fail_msg("%s: %s", rows[i].name, strbuf_span(&seen).ptr);
+    }
+}
+
+static void test_errors(void **state)
+{
+    CLEANUP(strbuf_done) struct strbuf nested = {0}, rules = {0};
+    struct icalendar_reader reader = reader_of_al();
+    struct busy_time busy = two_days();
+    (void)state;
+    strbuf_add_text(&rules, "BEGIN:VCALENDAR\n");
+    for (int i = 0; i < 5000; i++)
+        strbuf_add_text(&nested, i ? "BEG\n IN:VEVENT\n" : "BEGIN:VCALENDAR\n");
+    for (int i = 0; i < 500; i++)
+        strbuf_add_text(&rules, EVENT(SERIES("DAILY")));
+    strbuf_add_text(&rules, "END:VCALENDAR\n");
+    assert_non_null(strstr(icalendar_read(&reader, "", &busy), "not an iCalendar"));
+    assert_non_null(strstr(icalendar_read(&reader, nested.data, &busy), "components"));
+    assert_non_null(strstr(icalendar_read(&reader, rules.data, &busy), "occurrences"));
+    assert_true(icalendar_has_time_zone("UTC"));
+    assert_false(icalendar_has_time_zone("Europe/../UTC"));
+    assert_false(icalendar_has_time_zone("Europe"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_rows),
+                                       cmocka_unit_test(test_errors)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
