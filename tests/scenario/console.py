@@ -19,6 +19,7 @@ import pws
 import requests
 import tokens
 from browser import Browser
+from calendars import Graph
 from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from empty_site import CORP, EmptySite
@@ -367,6 +368,20 @@ def web_service_sessions_are_listed_and_ended():
         inspect(page, "pws")
         act(page, f"tr:has-text('alice@{DOMAIN}'):has(button)", "Log out")
         page.gone("td", "alice@")
+
+
+@case
+def calendars_show_failed_polls():
+    with contextlib.closing(Graph(node())) as graph, browser().open(node()) as page:
+        node().ctl("enduser", "update", "bob", "--calendar-presence")
+        graph.add_to(node(), "m365")
+        page.go("calendars")
+        page.see("td", "ErrorInvalidUser")
+        inspect(page, "calendars")
+        graph.events[f"bob@{DOMAIN}"] = []
+        act(page, f"tr:has-text('bob@{DOMAIN}'):has(button)", "Read now")
+        page.gone("td", "ErrorInvalidUser")
+        node().ctl("calendar", "remove", "m365", "--yes")
 
 
 @case
