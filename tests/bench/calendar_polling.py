@@ -59,6 +59,7 @@ def polling_stays_inside_the_limits_of_graph():
         wait_for(
             "result for every calendar",
             lambda: ctl_json(node, "calendar", "status")["servers"][0].items() >= wanted,
+            60,
         )
         report(graph, seconds)
         print(f"# CPU of all nodes: {sum(n.cpu_seconds() for n in cluster.nodes) - cpu_s:.1f} s")
