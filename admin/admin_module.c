@@ -10,6 +10,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
 #include "admin/edge/edge_module.h"
+#include "admin/federation/federation_module.h"
 #include "admin/http/grpc_reflection.h"
 #include "admin/ils/ils_module.h"
 #include "admin/jobs/job_module.h"
@@ -18,6 +19,7 @@
 #include "admin/object/object_rpc.h"
 #include "admin/peering/peer_module.h"
 #include "admin/phone/phone_module.h"
+#include "admin/push/push_module.h"
 #include "admin/pws/pws_admin.h"
 #include "admin/sip/sip_admin.h"
 #include "admin/sso/sso_module.h"
@@ -32,6 +34,7 @@ static const struct admin_module *const modules[] = {
     &peer_module,         &sip_admin_module,
     &phone_module,        &grpc_reflection_module,
     &event_stream_module, &sso_module,
+    &federation_module,   &push_module,
     &ils_module,          &pws_admin_module,
     &edge_module,         &calendar_admin_module,
 };

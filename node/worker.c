@@ -29,6 +29,7 @@
 #include "node/im/im_lifecycle.h"
 #include "node/loop_call.h"
 #include "node/peering/peering_service.h"
+#include "node/push/push_service.h"
 #include "node/xmpp/component.h"
 #include "replication/replica.h"
 
@@ -47,6 +48,7 @@ struct worker {
     struct component_service *components;
     struct peering_service *peering;
     struct federation_service *federation;
+    struct push_service *push;
     struct redirect signpost;
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
@@ -300,6 +302,7 @@ static void worker_opened(void *arg)
         &(struct component_config){.loop = w->config.loop, .im = w->config.im}, &c2s.limits);
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
     if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL) {
+        w->push = push_service_open(w->config.im, w->config.index);
         w->peering = peering_service_open(w->config.im, w->config.index, node);
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
@@ -353,6 +356,8 @@ static void worker_closing(void *arg)
     if (w->parts || !w->c2s)
         return; /* told before */
     w->parts = 3 + (w->peering ? 1U : 0) + (w->federation ? 1U : 0);
+    if (w->push)
+        push_service_close(w->push);
     if (w->federation)
         federation_service_close(w->federation, worker_part_closed, w);
     if (w->peering)
@@ -388,6 +393,7 @@ void worker_free(struct worker *w)
     fast_token_free(w->tokens);
     peering_service_free(w->peering);
     federation_service_free(w->federation);
+    push_service_free(w->push);
     hashmap_done(&w->guests);
     free(w);
 }

@@ -11,6 +11,7 @@ extern const struct cli_verb_table cli_federation_verbs;
 extern const struct cli_verb_table cli_ldap_verbs;
 extern const struct cli_verb_table cli_oauth_verbs;
 extern const struct cli_verb_table cli_peer_verbs;
+extern const struct cli_verb_table cli_push_verbs;
 extern const struct cli_verb_table cli_sip_verbs;
 extern const struct cli_verb_table cli_telephony_verbs;
 

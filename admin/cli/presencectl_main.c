@@ -153,8 +153,8 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
     const struct cli_verb_table tables[] = {
         CLI_VERBS(verbs), cli_bulk_verbs,       cli_ldap_verbs,      cli_oauth_verbs,
         cli_peer_verbs,   cli_sip_verbs,        cli_telephony_verbs, cli_access_verbs,
-        cli_config_verbs, cli_completion_verbs, cli_sso_verbs,       cli_calendar_verbs,
-        cli_ils_verbs,    cli_pws_verbs};
+        cli_config_verbs, cli_completion_verbs, cli_sso_verbs,       cli_federation_verbs,
+        cli_push_verbs,   cli_calendar_verbs,   cli_ils_verbs,       cli_pws_verbs};
     const size_t table_count = sizeof(tables) / sizeof(tables[0]);
     size_t max = 0, count = 0;
 

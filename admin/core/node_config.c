@@ -79,10 +79,11 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
-    LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up",
+    LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up", LISTENER_FIRST),
+    LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled",
                   LISTENER_FIRST),
-    LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled", LISTENER_FIRST),
-    LISTENER_KEYS(federation_tls, "true", "5270", "XMPP servers with direct TLS, while federation is enabled", LISTENER_FIRST),
+    LISTENER_KEYS(federation_tls, "true", "5270",
+                  "XMPP servers with direct TLS, while federation is enabled", LISTENER_FIRST),
     SETTINGS_TEXT(struct node_config, peering.advertise, "peering.advertise", "",
                   "HOST[:PORT] at which peer clusters reach this node, if that is not the "
                   "listener's address."),
@@ -253,7 +254,8 @@ static void config_apply_kind(struct node_config *config)
         return;
     config->listeners.xmpp.is_enabled = config->listeners.xmpps.is_enabled = false;
     config->listeners.web.is_enabled = config->listeners.component.is_enabled = false;
-    config->listeners.federation.is_enabled = config->listeners.federation_tls.is_enabled = false;
+    config->listeners.federation.is_enabled = config->listeners.federation_tls.is_enabled =
+        false;
     config->listeners.pws.is_enabled = config->listeners.pws_http.is_enabled = false;
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;
     if (config->limits.workers == 0)
@@ -288,11 +290,12 @@ static void config_default_listener(struct node_config_listener *l, const char *
 static void config_complete(struct node_config *config, const char *wildcard)
 {
     struct node_config_listener *public[] = {
-        &config->listeners.xmpp,     &config->listeners.xmpps,
-        &config->listeners.web,      &config->listeners.services,
-        &config->listeners.profiles, &config->listeners.profiles_http,
-        &config->listeners.pws,      &config->listeners.pws_http,
-        &config->listeners.peering, &config->listeners.federation, &config->listeners.federation_tls};
+        &config->listeners.xmpp,          &config->listeners.xmpps,
+        &config->listeners.web,           &config->listeners.services,
+        &config->listeners.profiles,      &config->listeners.profiles_http,
+        &config->listeners.pws,           &config->listeners.pws_http,
+        &config->listeners.peering,       &config->listeners.federation,
+        &config->listeners.federation_tls};
     const char *first = wildcard[0] ? wildcard : config->addresses[0];
     config->name[strcspn(config->name, ".")] = '\0';
     config_apply_kind(config);

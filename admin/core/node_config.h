@@ -77,9 +77,9 @@ struct node_config {
         struct node_config_listener pws;           /* Presence Web Service, HTTPS: 8083 */
         struct node_config_listener pws_http;      /* the same without TLS: 8082; off */
         struct node_config_listener federation, federation_tls; /* 5269, 5270 */
-        struct node_config_listener peering;       /* peer clusters, 7400; first of addresses */
-        struct node_config_listener sip;           /* UDP and TCP, 5060; address as xmpp */
-        struct node_config_listener sips;          /* TLS, 5061; address as xmpp */
+        struct node_config_listener peering; /* peer clusters, 7400; first of addresses */
+        struct node_config_listener sip;     /* UDP and TCP, 5060; address as xmpp */
+        struct node_config_listener sips;    /* TLS, 5061; address as xmpp */
     } listeners;
     struct {
         uint32_t level;  /* enum log_level */

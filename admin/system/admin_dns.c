@@ -18,6 +18,7 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 enum { DNS_WEIGHT = 10, DNS_RECORDS_MAX = 4096 };
@@ -91,6 +92,30 @@ static void dns_add_sip(struct dns_list *list, const struct redirect *s, const c
     dns_add_service(list, &nodes, "_sip._udp", domain, false);
     dns_add_service(list, &nodes, "_sip._tcp", domain, false);
     dns_add_service(list, &nodes, "_sips._tcp", domain, true);
+}
+
+/* These belong in the public zone. The ports, too, are taken to be this node's. */
+static void dns_add_federation(struct dns_list *list, const struct redirect *s,
+                               const struct directory_domain_list *domains)
+{
+    const struct admin_api *api = admin_api_of(list->call);
+    const struct node_config_listener *plain = &api->node->listeners.federation,
+                                      *direct = &api->node->listeners.federation_tls;
+    CLEANUP(strbuf_done) struct strbuf rooms = {0};
+    struct cluster_settings settings;
+    struct redirect nodes = *s;
+
+    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    for (size_t i = 0; i < nodes.count; i++) {
+        nodes.nodes[i].port = plain->is_enabled ? (uint16_t)plain->port : 0;
+        nodes.nodes[i].tls_port = direct->is_enabled ? (uint16_t)direct->port : 0;
+    }
+    strbuf_printf(&rooms, READ_ROOM_SERVICE "%s", list->domain);
+    for (size_t i = 0; settings.federation.is_enabled && i <= domains->count; i++) {
+        const char *domain = i < domains->count ? domains->names[i] : rooms.data;
+        dns_add_service(list, &nodes, "_xmpp-server._tcp", domain, false);
+        dns_add_service(list, &nodes, "_xmpps-server._tcp", domain, true);
+    }
 }
 
 /* The node's address for clients, and its first one of the other IP family. */
@@ -245,6 +270,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
         dns_add_service(&list, &s, "_xmpps-client._tcp", domains.names[i], true);
         dns_add_sip(&list, &s, domains.names[i]);
     }
+    dns_add_federation(&list, &s, &domains);
     dns_add_hosts(&list, &s, NULL);
     dns_add_hosts(&list, &s, "upload"); /* where uploaded files are, at any node */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);

@@ -15,6 +15,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/auth/address.h"
 #include "proto/auth/turnserver.h"
 #include "proto/auth/verifier_record.h"
 #include "replication/read/read.h"
@@ -204,6 +205,13 @@ static bool setting_is_host(struct span word)
     return strspn(word.ptr, allowed) == strlen(word.ptr);
 }
 
+static bool setting_is_domain(struct span word)
+{
+    struct address_part part;
+    struct span domain;
+    return address_domain(word, &part, &domain) == 0;
+}
+
 static bool setting_is_scram(struct span word)
 {
     return span_is(word, "none") || verifier_record_named(word) != 0;
@@ -219,6 +227,8 @@ static const struct setting_list {
     {"auth.scram_mechanisms", setting_is_scram,
      "mechanism; write SCRAM-SHA-1, SCRAM-SHA-256, SCRAM-SHA-512 or none"},
     {"pws.callback_networks", setting_is_network, "network; write 10.0.0.0/8 or 192.0.2.1"},
+    {"federation.allow", setting_is_domain, "domain; write example.com"},
+    {"federation.deny", setting_is_domain, "domain; write example.com"},
     {"upload.url", setting_is_https, "URL; it must start with https://"},
     {"contact.", setting_is_uri, "URI; write mailto:admin@example.com"},
     {"calls.services", setting_is_service, "service; write turn:turn.example:3478"},

@@ -203,7 +203,10 @@ static void webclient_set_policy(CURL *easy, const struct webclient_request *req
 {
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR,
                            request->allows_http ? "http,https" : "https");
-    (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl_easy_setopt(
+        easy, CURLOPT_HTTP_VERSION,
+        (long)(request->prefers_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
+    (void)curl_easy_setopt(easy, CURLOPT_PIPEWAIT, request->prefers_http2 ? 1L : 0L);
     (void)curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
     (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);

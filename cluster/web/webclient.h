@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTPS client on an event loop (libcurl's multi interface).
  *
- * HTTP/1.1 over TLS 1.2 or later, unless a request allows plain HTTP. The server's certificate
- * and name are always verified. Redirects are not followed and proxy variables of the
- * environment are ignored. Every request has a deadline and a limit on the response's size.
+ * HTTP/1.1 or HTTP/2 over TLS 1.2 or later, unless a request allows plain HTTP. The server's
+ * certificate and name are always verified. Redirects are not followed and proxy variables of
+ * the environment are ignored. Every request has a deadline and a limit on the response's size.
  *
  * Threads: the loop's own thread. */
 #pragma once
@@ -41,6 +41,7 @@ struct webclient_request {
     /* Keeps the connection for later requests. Only for a client whose requests all trust the
      * same CAs. */
     bool keeps_connection;
+    bool prefers_http2;  /* and shares a kept connection among concurrent requests */
     uint32_t timeout_ms; /* for the whole request, name resolution included */
     size_t response_max; /* bytes of the body */
 };

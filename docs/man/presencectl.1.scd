@@ -200,7 +200,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 
 The nouns are *domain*, *enduser*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
-*oauthclient*, *idp*, *calendar*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso* and *edge* exist once, and have only *show*
+*oauthclient*, *idp*, *calendar*, *push-app*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
@@ -259,6 +259,12 @@ and *update*.
 
 *pws sessions*|*endpoints*|*subscriptions* [_NAME_], *pws logout* _APPLICATION_ [_USER_]
 	List the state of the Presence Web Service, or end an application's sessions.
+
+*federation list*
+	List the streams to other XMPP servers.
+
+*push devices* _USER_, *push forget* _USER_
+	List or remove a user's registrations for push notifications.
 
 *calendar status* [_USER_], *calendar refresh* _USER_
 	Show how the calendar servers are polled, or read one user's calendar now.

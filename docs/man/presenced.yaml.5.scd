@@ -23,7 +23,7 @@ that listener, the node starts without it.
 	IP addresses of this node. Listeners use the first by default. Required.
 
 *name* (text)
-	Name of this node, unique in the cluster; required.
+	Name of this node, unique in the cluster; of a host name, the first label counts; required.
 
 *kind* (central, telephony)
 	Kind of cluster that this node belongs to. A telephony node opens no xmpp, xmpps, web or
@@ -42,7 +42,8 @@ that listener, the node starts without it.
 	Directory of admin.sock; default /run/presenced/NAME.
 
 *tls.cert* (text)
-	PEM file of the certificate presented to clients, with its chain; required.
+	PEM file of the certificate presented to clients, with its chain; required, on a witness for
+	its admin listener.
 
 *tls.key* (text)
 	PEM file of the certificate's private key; required.
@@ -60,7 +61,7 @@ that listener, the node starts without it.
 	Enable the listener for XMPP with STARTTLS. Default: true.
 
 *listeners.xmpp.address* (text)
-	Listen address for XMPP with STARTTLS; default the first entry of addresses.
+	Listen address for XMPP with STARTTLS; default the first IPv4 and IPv6 entries of addresses.
 
 *listeners.xmpp.port* (0 to 65535)
 	Listen port for XMPP with STARTTLS; 0 lets the kernel choose. Default: 5222.
@@ -69,7 +70,8 @@ that listener, the node starts without it.
 	Enable the listener for XMPP with direct TLS. Default: true.
 
 *listeners.xmpps.address* (text)
-	Listen address for XMPP with direct TLS; default the first entry of addresses.
+	Listen address for XMPP with direct TLS; default the first IPv4 and IPv6 entries of
+	addresses.
 
 *listeners.xmpps.port* (0 to 65535)
 	Listen port for XMPP with direct TLS; 0 lets the kernel choose. Default: 5223.
@@ -78,8 +80,8 @@ that listener, the node starts without it.
 	Enable the listener for HTTPS: WebSocket, BOSH, uploaded files. Default: true.
 
 *listeners.web.address* (text)
-	Listen address for HTTPS: WebSocket, BOSH, uploaded files; default the first entry of
-	addresses.
+	Listen address for HTTPS: WebSocket, BOSH, uploaded files; default the first IPv4 and IPv6
+	entries of addresses.
 
 *listeners.web.port* (0 to 65535)
 	Listen port for HTTPS: WebSocket, BOSH, uploaded files; 0 lets the kernel choose. Default:
@@ -116,7 +118,8 @@ that listener, the node starts without it.
 	Enable the listener for HTTPS: AXL, UDS, OAuth, EPASSoap. Default: true.
 
 *listeners.services.address* (text)
-	Listen address for HTTPS: AXL, UDS, OAuth, EPASSoap; default the first entry of addresses.
+	Listen address for HTTPS: AXL, UDS, OAuth, EPASSoap; default the first IPv4 and IPv6 entries
+	of addresses.
 
 *listeners.services.port* (0 to 65535)
 	Listen port for HTTPS: AXL, UDS, OAuth, EPASSoap; 0 lets the kernel choose. Default: 8443.
@@ -125,7 +128,8 @@ that listener, the node starts without it.
 	Enable the listener for service profiles over HTTPS. Default: true.
 
 *listeners.profiles.address* (text)
-	Listen address for service profiles over HTTPS; default the first entry of addresses.
+	Listen address for service profiles over HTTPS; default the first IPv4 and IPv6 entries of
+	addresses.
 
 *listeners.profiles.port* (0 to 65535)
 	Listen port for service profiles over HTTPS; 0 lets the kernel choose. Default: 6972.
@@ -134,16 +138,39 @@ that listener, the node starts without it.
 	Enable the listener for service profiles over plain HTTP. Default: false.
 
 *listeners.profiles\_http.address* (text)
-	Listen address for service profiles over plain HTTP; default the first entry of addresses.
+	Listen address for service profiles over plain HTTP; default the first IPv4 and IPv6 entries
+	of addresses.
 
 *listeners.profiles\_http.port* (0 to 65535)
 	Listen port for service profiles over plain HTTP; 0 lets the kernel choose. Default: 6970.
+
+*listeners.pws.enabled* (true, false)
+	Enable the listener for the Presence Web Service over HTTPS. Default: true.
+
+*listeners.pws.address* (text)
+	Listen address for the Presence Web Service over HTTPS; default the first IPv4 and IPv6
+	entries of addresses.
+
+*listeners.pws.port* (0 to 65535)
+	Listen port for the Presence Web Service over HTTPS; 0 lets the kernel choose. Default:
+	8083.
+
+*listeners.pws\_http.enabled* (true, false)
+	Enable the listener for the Presence Web Service over plain HTTP. Default: false.
+
+*listeners.pws\_http.address* (text)
+	Listen address for the Presence Web Service over plain HTTP; default the first IPv4 and IPv6
+	entries of addresses.
+
+*listeners.pws\_http.port* (0 to 65535)
+	Listen port for the Presence Web Service over plain HTTP; 0 lets the kernel choose. Default:
+	8082.
 
 *listeners.sip.enabled* (true, false)
 	Enable the listener for SIP over UDP and TCP. Default: true.
 
 *listeners.sip.address* (text)
-	Listen address for SIP over UDP and TCP; default that of the xmpp listener.
+	Listen address for SIP over UDP and TCP; default the first of the xmpp listener.
 
 *listeners.sip.port* (0 to 65535)
 	Listen port for SIP over UDP and TCP; 0 lets the kernel choose. Default: 5060.
@@ -152,21 +179,43 @@ that listener, the node starts without it.
 	Enable the listener for SIP over TLS. Default: true.
 
 *listeners.sips.address* (text)
-	Listen address for SIP over TLS; default that of the xmpp listener.
+	Listen address for SIP over TLS; default the first of the xmpp listener.
 
 *listeners.sips.port* (0 to 65535)
 	Listen port for SIP over TLS; 0 lets the kernel choose. Default: 5061.
 
 *listeners.peering.enabled* (true, false)
-	Enable the listener for peer clusters, once peering is set up. Default: true.
+	Enable the listener for peer clusters or ILS, once set up. Default: true.
 
 *listeners.peering.address* (text)
-	Listen address for peer clusters, once peering is set up; default the first entry of
-	addresses.
+	Listen address for peer clusters or ILS, once set up; default the first IPv4 and IPv6
+	entries of addresses.
 
 *listeners.peering.port* (0 to 65535)
-	Listen port for peer clusters, once peering is set up; 0 lets the kernel choose. Default:
-	7400.
+	Listen port for peer clusters or ILS, once set up; 0 lets the kernel choose. Default: 7400.
+
+*listeners.federation.enabled* (true, false)
+	Enable the listener for XMPP servers, while federation is enabled. Default: true.
+
+*listeners.federation.address* (text)
+	Listen address for XMPP servers, while federation is enabled; default the first IPv4 and
+	IPv6 entries of addresses.
+
+*listeners.federation.port* (0 to 65535)
+	Listen port for XMPP servers, while federation is enabled; 0 lets the kernel choose.
+	Default: 5269.
+
+*listeners.federation\_tls.enabled* (true, false)
+	Enable the listener for XMPP servers with direct TLS, while federation is enabled. Default:
+	true.
+
+*listeners.federation\_tls.address* (text)
+	Listen address for XMPP servers with direct TLS, while federation is enabled; default the
+	first IPv4 and IPv6 entries of addresses.
+
+*listeners.federation\_tls.port* (0 to 65535)
+	Listen port for XMPP servers with direct TLS, while federation is enabled; 0 lets the kernel
+	choose. Default: 5270.
 
 *peering.advertise* (text)
 	HOST[:PORT] at which peer clusters reach this node, if that is not the listener's address.

@@ -10,6 +10,7 @@
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_router.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
@@ -114,6 +115,8 @@ static void foreign_to_server(const struct federation_input *in)
          xml_node_is(payload, "query", XMPP_NS_DISCO_INFO) ||
          xml_node_is(payload, "query", XMPP_NS_DISCO_ITEMS)))
         iq_router_handle(&iq);
+    else if (in->stanza.kind == STANZA_IQ && !stanza_may_answer(&in->stanza))
+        iq_push_answered(iq.worker, &in->stanza, in->stanza.from);
     else if (in->stanza.kind != STANZA_PRESENCE)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
 }

@@ -329,12 +329,32 @@ void apply_object_user_created(struct apply *a, struct span user)
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
 }
 
+static void object_remove_devices(struct apply *a, struct span user)
+{
+    read_object_key_begin(&a->key, a->group, READ_OBJECT_ROW);
+    const size_t offset = a->key.size;
+    strbuf_add_u32be(&a->key, READ_OBJECT_PUSH_DEVICE);
+    strbuf_add(&a->key, user);
+    strbuf_add_byte(&a->key, '/');
+    const struct apply_list found =
+        apply_list_prefix(a, KEYSPACE_MENTIONS, APPLY_OBJECT_OPS_MAX);
+
+    for (size_t i = 0; i < found.count; i++) {
+        uint32_t kind = 0;
+        const struct span key = object_key_tail(found.rows[i].key, offset, &kind);
+        const Store__ObjectRow *row = object_row_get(a, kind, key);
+        if (row)
+            object_link(a, kind, key, row, false);
+    }
+}
+
 void apply_object_user_removed(struct apply *a, struct span user)
 {
     const Store__ObjectRow *row = object_row_get(a, READ_OBJECT_USER, user);
 
     if (row)
         object_link(a, READ_OBJECT_USER, user, row, false);
+    object_remove_devices(a, user);
     if (object_at_domain_reference(a, user))
         apply_delete(a, KEYSPACE_MENTIONS);
 }

@@ -93,14 +93,14 @@ const struct cli_flag *cli_object_options(const struct object_kind *kind, bool i
     return flags;
 }
 
-/* path NULL: standard input. Drops a byte order mark; of a secret, keeps the first line. */
-static bool option_read_file(const char *path, bool is_secret, struct strbuf *text)
+/* path NULL: standard input. Drops a byte order mark. */
+static bool option_read_file(const char *path, bool is_one_line, struct strbuf *text)
 {
     FILE *file = path ? fopen(path, "re") : stdin;
     int c = 0;
 
     while (file && text->size <= OPTION_FILE_MAX && (c = getc(file)) != EOF &&
-           !(is_secret && c == '\n'))
+           !(is_one_line && c == '\n'))
         if (c != '\r')
             strbuf_add_byte(text, (char)c);
     const int failure = !file || ferror(file) ? errno : 0;
@@ -150,7 +150,8 @@ static int option_take(struct cli_object_input *input, const struct cli_given *g
 
     if (!is_file)
         strbuf_add_text(&text, given->value);
-    else if (!option_read_file(given->flag->value ? given->value : NULL, is_secret, &text))
+    else if (!option_read_file(given->flag->value ? given->value : NULL,
+                               !(field->flags & OBJECT_FILE), &text))
         return CLI_EXIT_USAGE;
     return option_set(input, field->name, strbuf_span(&text), arena);
 }

@@ -18,16 +18,28 @@ static uint64_t push_trigger_slot_ms(const struct push_trigger *u)
     return ms ? ms : 1;
 }
 
+static bool push_trigger_is_ours(const struct push_trigger *u, struct span user,
+                                 const Store__MessageRow *message)
+{
+    return message && message->class_ == STORE__MESSAGE_CLASS__KEEP &&
+           im_worker_of(u->worker->im, user) == u->worker;
+}
+
+static void push_trigger_tell(const struct push_trigger *u, uint64_t index, struct span user,
+                              bool is_unacknowledged)
+{
+    if (u->notify)
+        u->notify(u->arg, user, index, is_unacknowledged);
+}
+
 /* age: in slots. */
 static void push_trigger_put(struct push_trigger *u, uint64_t index, struct span user,
-                             const Store__MessageRow *message, uint64_t age)
+                             uint64_t age)
 {
     struct strbuf *slot =
         &u->slots[(u->now + PUSH_TRIGGER_SLOTS + 1 - age) % (PUSH_TRIGGER_SLOTS + 1)];
 
-    if (message->class_ != STORE__MESSAGE_CLASS__KEEP ||
-        index % u->worker->im->config.worker_count != u->worker->index ||
-        slot->size > PUSH_TRIGGER_SIZE_MAX)
+    if (slot->size > PUSH_TRIGGER_SIZE_MAX)
         return;
     strbuf_add(slot, span_of(&index, sizeof(index)));
     strbuf_add(slot, user);
@@ -37,8 +49,10 @@ static void push_trigger_put(struct push_trigger *u, uint64_t index, struct span
 void push_trigger_stored(struct push_trigger *u, uint64_t index, struct span user,
                          const Store__MessageRow *message)
 {
-    if (u->is_leading && message)
-        push_trigger_put(u, index, user, message, 0);
+    if (!u->is_leading || !push_trigger_is_ours(u, user, message))
+        return;
+    push_trigger_put(u, index, user, 0);
+    push_trigger_tell(u, index, user, false);
 }
 
 static void push_trigger_look(const struct push_trigger *u, uint64_t index, struct span user)
@@ -48,6 +62,7 @@ static void push_trigger_look(const struct push_trigger *u, uint64_t index, stru
     metric_add(u->count, 1);
     log_debug("im: no client has acknowledged a message", LOG_SPAN("user", user),
               LOG_U64("message", index));
+    push_trigger_tell(u, index, user, true);
 }
 
 static void push_trigger_look_at_all(const struct push_trigger *u, const struct strbuf *slot)
@@ -75,21 +90,26 @@ static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
 
     if (index > u->worker->feed.position)
         return false;
-    if (row->kind != STORE__FEED_ROW__KIND__MESSAGE || !message)
+    const struct span user = span_text(row->user);
+    if (row->kind != STORE__FEED_ROW__KIND__MESSAGE || !push_trigger_is_ours(u, user, message))
         return true;
     const uint64_t age_ms =
         now_us > message->stamp_us ? (now_us - message->stamp_us) / 1000 : 0;
     const uint64_t age = age_ms / push_trigger_slot_ms(u);
     if (age_ms < delay_ms + PUSH_TRIGGER_GAP_MS)
-        push_trigger_put(u, index, span_text(row->user), message,
-                         age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
+        push_trigger_put(u, index, user, age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
+    /* A device that is disconnected now may have received an older message itself. */
+    if (age_ms < delay_ms + PUSH_TRIGGER_REPEAT_MS &&
+        (age_ms < PUSH_TRIGGER_GAP_MS ||
+         read_inbox_has(im_view(u->worker->im), user, index) == 1))
+        push_trigger_tell(u, index, user, age_ms >= delay_ms);
     return true;
 }
 
 static void push_trigger_take_over(struct push_trigger *u)
 {
     const struct im_worker *w = u->worker;
-    const uint64_t back_ms = w->settings.unreached_ms + PUSH_TRIGGER_GAP_MS;
+    const uint64_t back_ms = w->settings.unreached_ms + PUSH_TRIGGER_REPEAT_MS;
     const uint64_t now_ms = im_worker_now_ms(w);
     const uint64_t position = w->feed.position;
     const uint64_t most =
@@ -135,6 +155,12 @@ void push_trigger_open(struct push_trigger *u, struct im_worker *w)
     u->timer.expired = push_trigger_due;
     u->timer.arg = u;
     push_trigger_due(&u->timer, u);
+}
+
+void push_trigger_attach(struct push_trigger *u, push_trigger_fn notify, void *arg)
+{
+    u->notify = notify;
+    u->arg = arg;
 }
 
 void push_trigger_close(struct push_trigger *u)

@@ -24,7 +24,7 @@ enum composition_origin {
     COMPOSITION_CLIENT = 0, /* the user's own client or an application acting for the user */
     COMPOSITION_PHONE = 1,  /* a trunk, gateway or PBX */
     COMPOSITION_CALENDAR = 2,
-    COMPOSITION_SESSION = 3, /* an XMPP session; not for publications */
+    COMPOSITION_SESSION = 3,  /* an XMPP session; not for publications */
     COMPOSITION_OVERRIDE = 4, /* a state that the user has set by hand */
 };
 

@@ -13,6 +13,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_command.h"
+#include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_upload.h"
 #include "node/xmpp/pep/iq_pubsub.h"
 #include "node/xmpp/pubsub/pubsub_service.h"
@@ -47,15 +48,24 @@ static void entity_server_info(struct xmpp_iq *iq, struct span node)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
 }
 
+static void entity_account_info(struct xmpp_iq *iq)
+{
+    struct xml_node *query = disco_info(iq->arena, &disco_account, SPAN_NONE);
+
+    iq_push_advertise(iq, query);
+    xmpp_iq_result(iq, query);
+}
+
 static void entity_info(struct xmpp_iq *iq, struct span node)
 {
     const bool is_own = span_equal(address_full(&iq->to), iq->asker);
 
     if (span_is_none(iq->to.local))
         entity_server_info(iq, node);
+    else if (span_is_none(node) && is_own)
+        entity_account_info(iq);
     else if (span_is_none(node))
-        xmpp_iq_result(iq,
-                       disco_info(iq->arena, is_own ? &disco_account : &disco_stranger, node));
+        xmpp_iq_result(iq, disco_info(iq->arena, &disco_stranger, node));
     else if (iq_pubsub_has_node(iq, node))
         xmpp_iq_result(iq, disco_info(iq->arena, &disco_leaf, node));
     else

@@ -10,6 +10,7 @@
 #include "node/xmpp/iq/iq_mam.h"
 #include "node/xmpp/iq/iq_mam_prefs.h"
 #include "node/xmpp/iq/iq_privacy.h"
+#include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_roster.h"
 #include "node/xmpp/iq/iq_search.h"
 #include "node/xmpp/pep/iq_pubsub.h"
@@ -39,6 +40,8 @@ static const struct iq_handler {
     {"command", XMPP_NS_COMMANDS, IQ_SERVER, iq_command_handle},
     {"enable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
     {"disable", XMPP_NS_CARBONS, IQ_SERVER | IQ_OWN, iq_entity_carbons},
+    {"enable", IQ_PUSH_NS, IQ_OWN, iq_push_handle},
+    {"disable", IQ_PUSH_NS, IQ_OWN, iq_push_handle},
     {"blocklist", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
     {"block", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},
     {"unblock", XMPP_NS_BLOCKING, IQ_SERVER | IQ_OWN, iq_blocking_handle},

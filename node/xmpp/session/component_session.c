@@ -15,6 +15,7 @@
 #include "node/xmpp/core/stream_channel.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
+#include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_router.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_writer.h"
@@ -182,8 +183,11 @@ static void component_ask(const struct component_stanza *in)
     const struct xml_node *payload = stanza_payload(&in->stanza);
     CLEANUP(strbuf_done) struct strbuf out = {0};
     struct span node;
-    if (!stanza_may_answer(&in->stanza))
+    if (!stanza_may_answer(&in->stanza)) {
+        iq_push_answered(im_worker_of(in->front->im, in->from.domain), &in->stanza,
+                         address_full(&in->from));
         return;
+    }
     struct xml_node *result = stanza_result(in->arena, &in->stanza);
     const enum disco_request request = payload ? disco_parse(payload, &node) : DISCO_NONE;
     if (request == DISCO_INFO)

@@ -8,6 +8,7 @@
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/kinds_push.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
@@ -21,6 +22,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_sso_table,       /* 150 to 169 */
     &kinds_ils_table,       /* 170 to 179 */
     &kinds_calendar_table,  /* 190 to 199 */
+    &kinds_push_table,      /* 200 to 209 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

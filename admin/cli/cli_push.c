@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cli_verbs.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/push.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.PushDeviceService/"
+
+static int push_run_devices(struct cli_command *command)
+{
+    static const char *const headers[] = {"RESOURCE", "APP OR SERVICE", "REGISTERED",
+                                          "LAST PUSH"};
+    Presenced__Admin__V1__PushDevicesRequest request =
+        PRESENCED__ADMIN__V1__PUSH_DEVICES_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.user = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__PushDeviceList *list =
+        cli_command_call(command, command->verb->data, &request.base,
+                         &presenced__admin__v1__push_device_list__descriptor, &exit_code);
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    if (strcmp(command->verb->word, "forget") == 0) {
+        cli_output_line("removed registrations: %zu", list->n_devices);
+        return exit_code;
+    }
+    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    for (size_t i = 0; i < list->n_devices; i++) {
+        const Presenced__Admin__V1__PushDevice *device = list->devices[i];
+        char registered[CLI_OUTPUT_CELL], pushed[CLI_OUTPUT_CELL];
+        const char *cells[] = {device->resource, device->app[0] ? device->app : device->service,
+                               cli_output_time(registered, device->registered_us),
+                               device->pushed_us ? cli_output_time(pushed, device->pushed_us)
+                                                 : "never"};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    return exit_code;
+}
+
+static const struct cli_verb push_verbs[] = {
+    {"push", "devices", "USER", "List a user's devices that get push notifications.",
+     .args_min = 1, .args_max = 1, .run = push_run_devices, .data = SERVICE "List"},
+    {"push", "forget", "USER", "Remove a user's push registrations.", .args_min = 1,
+     .args_max = 1, .run = push_run_devices, .data = SERVICE "Remove"},
+};
+
+const struct cli_verb_table cli_push_verbs = CLI_VERBS(push_verbs);

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/push/push_channel.h"
+
+#include "admin/object/object_batch.h"
+#include "admin/object/object_store.h"
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/remote/remote_command.h"
+
+enum {
+    OUTLET_BACKOFF_MIN_MS = 1000,
+    OUTLET_BACKOFF_MAX_MS = 5 * 60 * 1000,
+    OUTLET_WAIT_MAX_S = 3600, /* of a Retry-After header */
+};
+
+uint64_t push_channel_next_backoff(uint64_t backoff_ms)
+{
+    if (backoff_ms == 0)
+        return OUTLET_BACKOFF_MIN_MS;
+    return 2 * backoff_ms < OUTLET_BACKOFF_MAX_MS ? 2 * backoff_ms : OUTLET_BACKOFF_MAX_MS;
+}
+
+static void outlet_reported(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc, (void)result;
+    ((struct push_channel *)arg)->is_reporting = false;
+}
+
+static void outlet_report(struct push_channel *c, const char *error)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct statedb_view *view = im_view(c->worker->im);
+    Presenced__Admin__V1__PushAppStatus status = PRESENCED__ADMIN__V1__PUSH_APP_STATUS__INIT;
+    Presenced__Admin__V1__PushAppStatus *stored = &status;
+    Presenced__Admin__V1__PushApp *app = NULL;
+
+    if (c->is_reporting ||
+        object_store_read(view, &kinds_push_app, strbuf_span(&c->name), &arena, &app) != 1 ||
+        app->version != c->version)
+        return;
+    if (object_store_read(view, &kinds_push_status, span_text(app->uuid), &arena, &stored) != 1)
+        stored = &status;
+    if (strcmp(stored->error, error) == 0)
+        return;
+    if (error[0])
+        log_warn("push: a notification failed", LOG_STR("app", app->name),
+                 LOG_STR("why", error));
+    status.name = app->uuid;
+    status.error = arena_text(&arena, span_text(error));
+    utf8_repair(status.error);
+    (void)object_batch_put(&batch, &kinds_push_status, &status, OBJECT_BATCH_PUT);
+    c->is_reporting = true;
+    remote_command_propose(c->worker, object_batch_command(&batch), outlet_reported, c);
+}
+
+/* Requests that fail together count as one failure. */
+static void outlet_back_off(struct push_channel *c, uint32_t wait_s)
+{
+    const uint64_t now_ms = im_worker_now_ms(c->worker);
+    const uint64_t asked_ms =
+        (wait_s < OUTLET_WAIT_MAX_S ? wait_s : OUTLET_WAIT_MAX_S) * 1000ULL;
+    uint16_t jitter = 0;
+
+    entropy_fill(&jitter, sizeof(jitter));
+    if (now_ms >= c->blocked_ms) {
+        c->backoff_ms = push_channel_next_backoff(c->backoff_ms);
+        c->blocked_ms = now_ms + c->backoff_ms + jitter % (c->backoff_ms / 4);
+    }
+    if (c->blocked_ms < now_ms + asked_ms)
+        c->blocked_ms = now_ms + asked_ms;
+}
+
+void push_channel_note(struct push_channel *c, const struct push_provider_result *result,
+                       uint64_t sent_ms)
+{
+    if (result->verdict == PUSH_PROVIDER_RENEW_BEARER && sent_ms >= c->bearer_ms)
+        c->expires_ms = 0;
+    if (result->verdict == PUSH_PROVIDER_RETRY_APP ||
+        result->verdict == PUSH_PROVIDER_RENEW_BEARER)
+        outlet_back_off(c, result->wait_s);
+    else
+        c->backoff_ms = 0;
+    if (result->verdict != PUSH_PROVIDER_DEAD_TOKEN &&
+        result->verdict != PUSH_PROVIDER_RETRY_DEVICE)
+        outlet_report(c, result->error);
+}
+
+static void outlet_keep_bearer(struct push_channel *c, const char *bearer, uint64_t valid_ms)
+{
+    strbuf_wipe(&c->bearer);
+    strbuf_add_text(&c->bearer, bearer);
+    c->bearer_ms = im_worker_now_ms(c->worker);
+    c->expires_ms = c->bearer_ms + valid_ms;
+}
+
+static void outlet_logged_in(const struct webclient_response *response, void *arg)
+{
+    enum { USED_MS_PER_S = 900 }; /* renewed after nine tenths of its life */
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct push_channel *c = arg;
+
+    c->is_logging_in = false;
+    if (response->outcome == WEBCLIENT_CANCELLED)
+        return;
+    const struct push_provider_result result = push_provider_read_login(response, &arena);
+    if (result.bearer)
+        outlet_keep_bearer(c, result.bearer, (uint64_t)result.valid_s * USED_MS_PER_S);
+    else
+        push_channel_note(c, &result, 0);
+    c->changed(c);
+}
+
+static void outlet_unblocked(struct wheel_timer *timer, void *arg)
+{
+    struct push_channel *c = arg;
+    (void)timer;
+    c->changed(c);
+}
+
+static void outlet_log_in(struct push_channel *c, const Presenced__Admin__V1__PushApp *app)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct webclient_request request;
+    const char *bearer = push_provider_log_in(app, wallclock_us() / 1000000, &arena, &request);
+
+    if (bearer) {
+        outlet_keep_bearer(c, bearer, PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
+    } else if (request.url) {
+        c->is_logging_in = true;
+        webclient_send(c->client, &request, outlet_logged_in, c);
+    } else {
+        outlet_report(c, "the key cannot sign");
+        outlet_back_off(c, 0);
+    }
+}
+
+const char *push_channel_acquire(struct push_channel *c,
+                                 const Presenced__Admin__V1__PushApp *app)
+{
+    const uint64_t now_ms = im_worker_now_ms(c->worker);
+
+    if (c->is_logging_in || c->requests >= PUSH_CHANNEL_REQUESTS_MAX)
+        return NULL;
+    if (c->version != app->version)
+        c->expires_ms = c->blocked_ms = c->backoff_ms = 0;
+    c->version = app->version;
+    if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
+        outlet_log_in(c, app);
+    if (now_ms < c->blocked_ms) { /* looks every second, for a change of the app */
+        c->timer.expired = outlet_unblocked;
+        c->timer.arg = c;
+        wheel_set(loop_wheel(c->worker->loop), &c->timer,
+                  c->blocked_ms < now_ms + OUTLET_BACKOFF_MIN_MS
+                      ? c->blocked_ms
+                      : now_ms + OUTLET_BACKOFF_MIN_MS);
+    }
+    return now_ms >= c->blocked_ms && now_ms < c->expires_ms ? c->bearer.data : NULL;
+}

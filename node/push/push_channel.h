@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One worker's connection to the provider of one app: its bearer token, its back-off and its
+ * reported status.
+ *
+ * Threads: that worker. */
+#pragma once
+
+#include "admin/push/push_provider.h"
+#include "base/event/wheel.h"
+#include "base/util/strbuf.h"
+
+struct im_worker;
+struct push_target;
+
+enum { PUSH_CHANNEL_REQUESTS_MAX = 100 };
+
+/* Ready when worker, client and changed are set. */
+struct push_channel {
+    struct im_worker *worker;
+    struct webclient *client;
+    void (*changed)(struct push_channel *channel); /* it may be able to send again */
+    struct strbuf name;                            /* of the app */
+    struct push_target *first, *last;              /* that wait to send */
+    size_t requests;
+    uint64_t version; /* of the app that the bearer token belongs to */
+    struct strbuf bearer;
+    uint64_t bearer_ms, expires_ms;
+    uint64_t blocked_ms, backoff_ms;
+    struct wheel_timer timer;
+    bool is_logging_in, is_reporting;
+};
+
+/* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows. */
+const char *push_channel_acquire(struct push_channel *channel,
+                                 const Presenced__Admin__V1__PushApp *app);
+
+/* Learns from the response to a request that was sent at sent_ms. */
+void push_channel_note(struct push_channel *channel, const struct push_provider_result *result,
+                       uint64_t sent_ms);
+
+/* The delay after one more failure: from 1 second, doubling up to 5 minutes. */
+uint64_t push_channel_next_backoff(uint64_t backoff_ms);

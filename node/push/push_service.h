@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sends push notifications for the users of one worker, on the Raft leader (push_trigger.h).
+ *
+ * A device without a connection is notified at once. A connected one is notified if no client
+ * has acknowledged the message in time. Each device gets its notifications one after the other,
+ * and its registration records the last one, so that a new leader does not repeat it.
+ *
+ * Threads: that worker; push_service_free() after its loop has ended. */
+#pragma once
+
+struct im;
+struct push_service; /* opaque */
+
+enum {
+    PUSH_SERVICE_TARGETS_MAX = 100000, /* devices with waiting notifications, per worker */
+    PUSH_SERVICE_WAITING_MAX = 16,     /* per device; the oldest is dropped */
+    PUSH_SERVICE_EXPIRY_MS = 15 * 60 * 1000,
+};
+
+struct push_service *push_service_open(struct im *im, unsigned worker_index);
+void push_service_close(struct push_service *s);
+void push_service_free(struct push_service *s); /* NULL is fine */

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/iq_push.h"
+
+#include "admin/object/object_store.h"
+#include "admin/push/push_device.h"
+#include "admin/push/push_provider.h"
+#include "base/sys/entropy.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/core/packet.h"
+#include "node/im/remote/remote_command.h"
+#include "node/im/remote/remote_domain.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/dataform.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { ENABLE_HANDLE_SIZE = 16, ENABLE_NODE_MAX = 1023, ENABLE_OPTIONS_MAX = 4096 };
+
+/* ---- Registration ----------------------------------------------------------------------- */
+
+struct enable_answer {
+    struct im_worker *worker;
+    struct strbuf ticket;
+};
+
+static void enable_committed(int rc, const Store__Result *result, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct enable_answer *answer = arg;
+
+    xmpp_iq_settle_abroad(
+        answer->worker, strbuf_span(&answer->ticket),
+        xmpp_iq_is_done(rc, result)
+            ? NULL
+            : stanza_error_node(&arena, STANZA_ERROR_RESOURCE_CONSTRAINT, NULL));
+    strbuf_done(&answer->ticket);
+    free(answer);
+}
+
+/* The answer is routed to the session's full JID after the commit. */
+static void enable_commit(const struct xmpp_iq *iq, struct object_batch *batch)
+{
+    struct stanza stanza = *iq->stanza;
+    struct replica_status status;
+
+    replica_status(im_replica(iq->front->im), &status);
+    if (batch->count == 0) {
+        xmpp_iq_result(iq, NULL);
+        return;
+    }
+    if (!status.is_ready) {
+        xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
+        return;
+    }
+    struct enable_answer *answer = mem_zeroed(1, sizeof(*answer));
+    answer->worker = iq->worker;
+    stanza.from = session_info_address(iq->front->session);
+    stanza.to = address_full(&iq->to);
+    xmpp_iq_ticket(&(struct xmpp_iq){.stanza = &stanza}, &answer->ticket);
+    remote_command_propose(iq->worker, object_batch_command(batch), enable_committed, answer);
+    session_handled(iq->front->session, iq->n);
+}
+
+static bool enable_refuse(const struct xmpp_iq *iq, enum stanza_error_condition condition,
+                          const char *text)
+{
+    xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, condition, text));
+    return false;
+}
+
+static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *form,
+                            Presenced__Admin__V1__PushDevice *device)
+{
+    const struct span name =
+        form ? dataform_value(dataform_field(form, "app"), iq->arena) : SPAN_NONE;
+    Presenced__Admin__V1__PushApp *app = NULL;
+
+    if (name.size == 0 || name.size > OBJECT_TEXT_MAX ||
+        object_store_read(xmpp_iq_view(iq), &kinds_push_app, name, iq->arena, &app) != 1)
+        return enable_refuse(iq, STANZA_ERROR_ITEM_NOT_FOUND,
+                             "the field app names no push app");
+    if (!push_provider_is_token(app, span_text(device->token)))
+        return enable_refuse(iq, STANZA_ERROR_BAD_REQUEST, "the node is not a device token");
+    device->app = app->name;
+    return true;
+}
+
+static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node *form,
+                                Presenced__Admin__V1__PushDevice *device)
+{
+    CLEANUP(strbuf_done) struct strbuf options = {0};
+    const struct im *im = iq->front->im;
+    const struct span service = span_text(device->service);
+
+    if (!push_device_permits(push_device_settings(xmpp_iq_view(iq), iq->arena), service))
+        return enable_refuse(iq, STANZA_ERROR_NOT_ALLOWED,
+                             "this push service is not permitted");
+    if (im_realm(im, service) != ROUTING_COMPONENT &&
+        im_peer_of(im, service) != ROUTING_FEDERATION)
+        return enable_refuse(iq, STANZA_ERROR_REMOTE_SERVER_NOT_FOUND,
+                             "the push service is neither a component nor federated");
+    if (form)
+        xml_writer_node(&options, form, SPAN(XMPP_NS_PUBSUB));
+    if (options.size > ENABLE_OPTIONS_MAX)
+        return enable_refuse(iq, STANZA_ERROR_POLICY_VIOLATION,
+                             "the options exceed 4096 bytes");
+    device->options = arena_text(iq->arena, strbuf_span(&options));
+    return true;
+}
+
+/* The oldest registration gives way at the limit. */
+static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDevice *device)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct push_device_list known =
+        push_device_list(xmpp_iq_view(iq), iq->asker, iq->arena);
+    const Presenced__Admin__V1__PushDevice *oldest = NULL, *same = NULL;
+    unsigned char random[ENABLE_HANDLE_SIZE];
+    char digits[2 * ENABLE_HANDLE_SIZE];
+    Store__UserRow *user = NULL;
+
+    entropy_fill(random, sizeof(random));
+    device->name = push_device_name(iq->asker, device, iq->arena);
+    device->handle = arena_text(iq->arena, hex_write(span_of(random, sizeof(random)), digits));
+    device->resource =
+        arena_text(iq->arena, im_resource(session_info_address(iq->front->session)));
+    device->registered_us = wallclock_us();
+    device->pushed_index = replica_applied(im_replica(iq->front->im));
+    if (read_user(xmpp_iq_view(iq), iq->asker, &user) == 1)
+        device->user_created_us = user->created_us;
+    store__user_row__free_unpacked(user, NULL);
+    for (size_t i = 0; i < known.count; i++) {
+        if (strcmp(known.devices[i]->name, device->name) == 0)
+            same = known.devices[i];
+        if (!oldest || known.devices[i]->registered_us < oldest->registered_us)
+            oldest = known.devices[i];
+    }
+    if (same)
+        device->pushed_us = same->pushed_us;
+    else if (oldest && known.count == PUSH_DEVICE_COUNT_MAX)
+        push_device_stage_removal(&batch, oldest);
+    push_device_stage(&batch, device, OBJECT_BATCH_PUT);
+    enable_commit(iq, &batch);
+}
+
+static void enable_remove(const struct xmpp_iq *iq,
+                          const Presenced__Admin__V1__PushDevice *asked)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct push_device_list known =
+        push_device_list(xmpp_iq_view(iq), iq->asker, iq->arena);
+
+    for (size_t i = 0; i < known.count; i++)
+        if (strcmp(known.devices[i]->service, asked->service) == 0 &&
+            (!asked->token[0] || strcmp(known.devices[i]->token, asked->token) == 0))
+            push_device_stage_removal(&batch, known.devices[i]);
+    enable_commit(iq, &batch);
+}
+
+void iq_push_handle(struct xmpp_iq *iq, const struct xml_node *payload)
+{
+    Presenced__Admin__V1__PushDevice device = PRESENCED__ADMIN__V1__PUSH_DEVICE__INIT;
+    const struct span jid = xml_node_attr(payload, "jid"),
+                      node = xml_node_attr(payload, "node");
+    const struct xml_node *form = dataform_find(payload);
+    struct address service;
+
+    if (iq->stanza->type != STANZA_SET || jid.size == 0 || node.size > ENABLE_NODE_MAX ||
+        address_parse_in(jid, iq->arena, &service) < 0) {
+        xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
+        return;
+    }
+    const bool is_direct = span_equal(address_full(&service), routing_domain(iq->asker));
+    if (!is_direct)
+        device.service = arena_text(iq->arena, address_full(&service));
+    if (node.size)
+        device.token = arena_text(iq->arena, node);
+    if (span_is(payload->name, "disable"))
+        enable_remove(iq, &device);
+    else if (!push_device_settings(xmpp_iq_view(iq), iq->arena)->enabled)
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
+    else if (is_direct ? enable_read_app(iq, form, &device)
+                       : enable_read_service(iq, form, &device))
+        enable_store(iq, &device);
+}
+
+void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query)
+{
+    if (push_device_settings(xmpp_iq_view(iq), iq->arena)->enabled)
+        xml_node_set(iq->arena,
+                     xml_node_add_new(iq->arena, query, "feature", XMPP_NS_DISCO_INFO), "var",
+                     SPAN(IQ_PUSH_NS));
+}
+
+/* ---- The push service ------------------------------------------------------------------- */
+
+void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
+                     const char *sender, const char *text)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf body = {0};
+    struct xml_node *pubsub = xml_node_new(&arena, "pubsub", XMPP_NS_PUBSUB);
+    struct xml_node *publish = xml_node_add_new(&arena, pubsub, "publish", XMPP_NS_PUBSUB);
+    struct xml_node *item = xml_node_add_new(&arena, publish, "item", XMPP_NS_PUBSUB);
+    struct xml_node *summary = dataform_new(&arena, "submit", "urn:xmpp:push:summary");
+
+    xml_node_set(&arena, publish, "node", packet_optional(device->token));
+    (void)dataform_add_field(&arena, summary, "message-count", NULL, SPAN("1"));
+    if (sender)
+        (void)dataform_add_field(&arena, summary, "last-message-sender", NULL,
+                                 span_text(sender));
+    /* Services wake an iOS device only for a notification with a body. */
+    (void)dataform_add_field(&arena, summary, "last-message-body", NULL, span_text(text));
+    xml_node_add(xml_node_add_new(&arena, item, "notification", IQ_PUSH_NS), summary);
+    if (device->options[0])
+        xml_node_add_raw(&arena,
+                         xml_node_add_new(&arena, pubsub, "publish-options", XMPP_NS_PUBSUB),
+                         span_text(device->options));
+    xml_writer_node(&body, pubsub, SPAN(XMPP_NS_CLIENT));
+    struct packet *p =
+        packet_new(&(struct packet){.kind = PACKET_SET,
+                                    .from = routing_domain(span_text(device->name)),
+                                    .to = span_text(device->service),
+                                    .id = span_text(device->handle),
+                                    .body = strbuf_span(&body)});
+    remote_domain_answer(w, p);
+    packet_unref(p);
+}
+
+static void enable_forgotten(int rc, const Store__Result *result, void *arg)
+{
+    (void)result, (void)arg;
+    if (rc == 0)
+        metric_add(metric_counter("push_registrations_removed_total",
+                                  "Push registrations that their provider called invalid."),
+                   1);
+}
+
+void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct span from)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct xml_node *error = xml_node_child(answer->node, "error", XMPP_NS_CLIENT);
+    Presenced__Admin__V1__PushDevice *device = NULL;
+
+    if (answer->type != STANZA_ERROR || !error ||
+        span_is(xml_node_attr(error, "type"), "wait") ||
+        answer->id.size != 2 * (size_t)ENABLE_HANDLE_SIZE)
+        return;
+    const enum stanza_error_condition condition = stanza_error_parse(error);
+    if (condition == STANZA_ERROR_INTERNAL_SERVER_ERROR ||
+        condition == STANZA_ERROR_SERVICE_UNAVAILABLE ||
+        condition == STANZA_ERROR_REMOTE_SERVER_NOT_FOUND ||
+        condition == STANZA_ERROR_REMOTE_SERVER_TIMEOUT ||
+        object_store_find(im_view(im_worker_im(w)), &kinds_push_device, "handle", answer->id,
+                          &arena, &device) != 1 ||
+        !span_is(from, device->service))
+        return;
+    push_device_stage_removal(&batch, device);
+    remote_command_propose(w, object_batch_command(&batch), enable_forgotten, NULL);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Push notifications (XEP-0357): a client's <enable/> and <disable/>, and the requests to its
+ * push service. A registration at the user's own domain is for APNs or FCM: its node is the
+ * device token, and the form field `app` names the app.
+ *
+ * Threads: the given worker. */
+#pragma once
+
+#include "node/xmpp/core/xmpp_iq.h"
+#include "presenced/admin/v1/push.pb-c.h"
+
+#define IQ_PUSH_NS "urn:xmpp:push:0"
+
+void iq_push_handle(struct xmpp_iq *iq, const struct xml_node *payload);
+
+/* Adds the feature to an account's disco#info while push notifications are on. */
+void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query);
+
+/* Publishes a notification at the device's service. sender may be NULL. */
+void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
+                     const char *sender, const char *text);
+
+/* Takes an IQ result or error that was sent to the server. from: the proved sender. A lasting
+ * error from a push service ends its registration. */
+void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct span from);

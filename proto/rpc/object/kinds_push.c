@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/rpc/object/kinds_push.h"
+
+static const struct object_field push_settings_fields[] = {
+    {"enabled", "Whether devices can register and are notified.", .fallback = "false"},
+    {"include_sender", "Whether a notification names the sender.", .fallback = "false"},
+    {"include_text", "Whether it has the first 500 bytes of the message.", .fallback = "false"},
+    {"alert_text", "What it shows in place of the message.", .flags = OBJECT_REQUIRED,
+     .fallback = "New message"},
+    {"services", "The only domains of XEP-0357 push services; by default any.",
+     .format = OBJECT_FORMAT_DOMAIN, .count_max = 64, .option = "service"},
+};
+
+const struct object_kind kinds_push_settings = {
+    .id = KINDS_PUSH_SETTINGS,
+    .noun = "push",
+    .title = "push notification configuration",
+    OBJECT_SINGLETON_MESSAGES(PushSettings, push_settings),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(push_settings_fields),
+};
+
+static const struct object_field push_app_fields[] = {
+    {"type", "The push provider.", .flags = OBJECT_REQUIRED | OBJECT_COLUMN,
+     .choices = "apns|fcm"},
+    {"key", "APNs: the .p8 signing key. FCM: the service account's JSON key.",
+     .flags = OBJECT_REQUIRED | OBJECT_SECRET | OBJECT_FILE, .max = 16384},
+    {"key_id", "APNs: the key's ID.", .max = 64},
+    {"team_id", "APNs: the developer team's ID.", .max = 64},
+    {"topic", "APNs: the app's bundle ID.", .flags = OBJECT_COLUMN},
+    {"sandbox", "APNs: whether to use the development environment.", .fallback = "false"},
+    {"url", "The provider's base URL, if it is not Apple's or Google's.",
+     .format = OBJECT_FORMAT_URI},
+    {"ca_certificate", "The provider's CA, in PEM; by default the system's.",
+     .flags = OBJECT_FILE, .max = 65536},
+    {"last_error", "Why the last notification failed.",
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+};
+
+const struct object_kind kinds_push_app = {
+    .id = KINDS_PUSH_APP,
+    .noun = "push-app",
+    .title = "push app",
+    OBJECT_MESSAGES(PushApp, push_app),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(push_app_fields),
+};
+
+static const struct object_field push_device_fields[] = {
+    {"handle", "", .flags = OBJECT_UNIQUE},
+};
+
+const struct object_kind kinds_push_device = {
+    .id = KINDS_PUSH_DEVICE,
+    .title = "push registration",
+    .type = &presenced__admin__v1__push_device__descriptor,
+    OBJECT_FIELDS(push_device_fields),
+};
+
+const struct object_kind kinds_push_status = {
+    .id = KINDS_PUSH_STATUS,
+    .title = "push app status",
+    .type = &presenced__admin__v1__push_app_status__descriptor,
+};
+
+static const struct object_kind *const push_kinds[] = {&kinds_push_settings, &kinds_push_app,
+                                                       &kinds_push_device, &kinds_push_status};
+
+const struct object_kind_table kinds_push_table = OBJECT_KINDS(push_kinds);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Kinds of configuration objects: push notifications. */
+#pragma once
+
+#include "presenced/admin/v1/push.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+enum {
+    KINDS_PUSH_SETTINGS = 200,
+    KINDS_PUSH_APP = 201,
+    KINDS_PUSH_DEVICE = 202, /* READ_OBJECT_PUSH_DEVICE */
+    KINDS_PUSH_STATUS = 203,
+};
+
+extern const struct object_kind kinds_push_settings;
+extern const struct object_kind kinds_push_app;
+extern const struct object_kind kinds_push_device;
+extern const struct object_kind kinds_push_status;
+
+extern const struct object_kind_table kinds_push_table;

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Any bytes as a push provider's response and as an app's key. */
+#include <stdlib.h>
+
+#include "admin/push/push_provider.h"
+#include "base/util/cleanup.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const int statuses[] = {200, 400, 401, 403, 404, 410, 429, 503};
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__PushApp app = PRESENCED__ADMIN__V1__PUSH_APP__INIT;
+    const struct webclient_response response = {
+        .status = statuses[size % 8], .body = span_of(data, size), .error = ""};
+
+    if (!push_provider_read_response(true, &response, &arena).error ||
+        !push_provider_read_response(false, &response, &arena).error)
+        abort();
+    const char *bearer = push_provider_read_login(&response, &arena).bearer;
+    if (bearer && strpbrk(bearer, "\r\n ")) /* it goes into a header */
+        abort();
+    app.key = arena_text(&arena, response.body);
+    (void)push_provider_fault(&app);
+    return 0;
+}

@@ -1,0 +1,292 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Push notifications through APNs, FCM and an XEP-0357 service, also across a node kill."""
+
+import functools
+import hashlib
+import itertools
+import pathlib
+import sys
+import uuid
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from jwcrypto import jwk
+from occupant import form
+from people import chat, condition
+from provisioning import ctl_json, findings
+from push_providers import KEY_ID, TEAM, TOPIC, Providers, fcm_error
+from server import DOMAIN, PASSWORD, Cluster
+from wire import Wire, show, signed_in
+
+PUSH, SERVICE, LIMIT_S = "urn:xmpp:push:0", f"push.{DOMAIN}", 60
+ERRORS = "urn:ietf:params:xml:ns:xmpp-stanzas"
+COMPONENTS = "listeners:\n  component:\n    address: {}\n"
+SECRET = "a secret of the service"
+clusters = []
+
+
+def add_app(node, name, key, *options, may_fail=False):
+    (node.folder / "key").write_text(key)
+    arguments = ("push-app", "add", name, "--key-file", node.folder / "key", *options)
+    return node.ctl(*arguments, may_fail=may_fail)
+
+
+def apns_options(node, providers):
+    ids = ("--key-id", KEY_ID, "--team-id", TEAM, "--topic", TOPIC)
+    return "--type", "apns", *ids, *provider_options(node, providers)
+
+
+def provider_options(node, providers):
+    return "--url", providers.url, "--ca-certificate", node.pki / "ca.pem"
+
+
+@functools.cache
+def world():
+    cluster = Cluster(0)
+    clusters.append(cluster)
+    node = cluster.fresh()
+    node.write_config(COMPONENTS.format(node.address))
+    providers = Providers(node.start().pki)
+    node.add_users("sender")
+    node.ctl("setting", "set", "inbox.unreached_after", "1s")
+    node.ctl("setting", "set", f"component.{SERVICE}", "--password-stdin", stdin=SECRET)
+    add_app(node, "ios", providers.apns_key_file(), *apns_options(node, providers))
+    fcm = ("--type", "fcm", *provider_options(node, providers))
+    add_app(node, "android", providers.fcm_key_file(), *fcm)
+    return node, providers
+
+
+def close():
+    for cluster in clusters:
+        cluster.close()
+
+
+def enable(wire, token, service=DOMAIN, **fields):
+    options = form({"FORM_TYPE": "http://jabber.org/protocol/pubsub#publish-options", **fields})
+    request = f"<enable xmlns='{PUSH}' jid='{service}' node='{token}'>{options}</enable>"
+    return condition(wire.ask(request, "set"))
+
+
+class Phone:
+    """A new user's registered client."""
+
+    def __init__(self, node=None, service=DOMAIN, **fields):
+        self.node = node or world()[0]
+        self.name, self.token = f"u{uuid.uuid4().hex[:8]}", uuid.uuid4().hex * 2
+        self.bare = f"{self.name}@{DOMAIN}"
+        self.node.insist("push", "update", "--enabled", "true")
+        self.node.ctl(
+            "user", "add", self.name, "--password-stdin", stdin=PASSWORD.format(self.name)
+        )
+        self.wire = signed_in(self.node, self.name, "phone")
+        self.wire.enable()
+        expect(enable(self.wire, self.token, service, **fields) == "iq result")
+
+    def devices(self):
+        return ctl_json(self.node, "push", "devices", self.name).get("devices", [])
+
+    def pushes(self, count):
+        """Waits for so many notifications, and returns all."""
+        accepted = world()[1].accepted
+        expect(not world()[1].violations, world()[1].violations)
+        wait_for(f"{count} pushes", lambda: len(accepted.get(self.token, [])) >= count, LIMIT_S)
+        return accepted[self.token]
+
+
+def write(phone, text="secret words"):
+    signed_in(phone.node, "sender").message(phone.bare, text)
+
+
+def ids(phone):
+    """The stanza IDs of the messages with a body in the user's archive."""
+    rows = signed_in(phone.node, phone.name, "archive", has_presence=False).archive()
+    return [number for number, message in rows if "body" in show(message)]
+
+
+@case
+def it_is_off_until_configured_and_errors_name_their_cause():
+    node, providers = world()
+    node.ctl("push", "update", "--enabled", "false")
+    wire = signed_in(node, "sender")
+    info = "<query xmlns='http://jabber.org/protocol/disco#info'/>"
+    expect(
+        enable(wire, "ab", app="ios") == "service-unavailable" and PUSH not in show(wire.ask(info))
+    )
+    expect("push.enabled" in findings(node, "push"))
+    node.ctl("push", "update", "--enabled", "true")
+    expect(PUSH in show(wire.ask(info)))
+    expect(enable(wire, "ab", app="none") == "item-not-found")
+    expect(enable(wire, "../x", app="ios") == "bad-request")
+    expect(enable(wire, "n", "push.other.test") == "remote-server-not-found")
+    for key, options, wanted in (
+        (providers.fcm_key_file(), apns_options(node, providers), ".p8"),
+        (providers.apns_key_file(), ("--type", "apns"), "key_id"),
+        (providers.apns_key_file(), ("--type", "fcm"), "service account"),
+    ):
+        error = add_app(node, "bad", key, *options, may_fail=True).stderr
+        expect(wanted in error, error)
+    expect("PRIVATE KEY" not in node.ctl("push-app", "show", "ios", "-o", "json").stdout)
+
+
+@case
+def each_message_is_pushed_once_without_its_text():
+    for app in ("ios", "android"):
+        phone = Phone(app=app)
+        sender = signed_in(phone.node, "sender")
+        sender.message(phone.bare, "secret words")  # the phone does not acknowledge it
+        phone.pushes(1)
+        phone.wire.leave()
+        chat(
+            sender,
+            phone.bare,
+            "<received xmlns='urn:xmpp:receipts' id='1'/><store xmlns='urn:xmpp:hints'/>",
+        )
+        for _ in range(2):
+            sender.message(phone.bare, "secret words")
+        pushes = phone.pushes(3)
+        expect([p["stanza_id"] for p in pushes] == ids(phone), pushes)
+        expect("secret" not in str(pushes) and "sender" not in str(pushes), pushes)
+        expect(phone.token not in str(phone.devices()), phone.devices())
+
+
+@case
+def the_text_is_included_on_request():
+    phone = Phone(app="ios")
+    phone.wire.leave()
+    phone.node.ctl("push", "update", "--include-sender", "true", "--include-text", "true")
+    write(phone, '"\\' + "é" * 5000)
+    alert = phone.pushes(1)[0]["aps"]["alert"]
+    phone.node.ctl("push", "update", "--include-sender", "false", "--include-text", "false")
+    expect(alert == {"title": f"sender@{DOMAIN}", "body": '"\\' + "é" * 249}, alert)
+
+
+@case
+def failures_are_retried_later_and_dead_tokens_removed():
+    providers = world()[1]
+    retried = [
+        ("ios", (429, {"reason": "TooManyRequests"}, {}), 1),
+        ("ios", (503, {"reason": "ServiceUnavailable"}, {}), 1),
+        ("android", (429, fcm_error(429, "QUOTA_EXCEEDED")[1], {"retry-after": "2"}), 2),
+    ]
+    dead = [
+        ("ios", (410, {"reason": "Unregistered", "timestamp": 1}, {}), 0),
+        ("ios", (400, {"reason": "BadDeviceToken"}, {}), 0),
+        ("android", fcm_error(404, "UNREGISTERED"), 0),
+    ]
+    phones = []
+    for app, answer, _ in dead + retried:
+        phones.append(Phone(app=app))
+        providers.scripts[phones[-1].token] = [answer]
+        phones[-1].wire.leave()
+        write(phones[-1])
+    for phone, (_, _, wait_s) in zip(phones, dead + retried, strict=True):
+        if not wait_s:
+            wait_for("removal", lambda phone=phone: not phone.devices(), LIMIT_S)
+            continue
+        phone.pushes(1)
+        for earlier, later in itertools.pairwise(providers.attempts[phone.token]):
+            expect(later - earlier >= wait_s - 0.1, "retried after", later - earlier)
+    providers.access_tokens.clear()
+    write(phones[-1])
+    phones[-1].pushes(2)
+
+
+@case
+def a_wrong_key_is_reported_and_can_be_corrected():
+    node, providers = world()
+    wrong = jwk.JWK.generate(kty="EC", crv="P-256").export_to_pem(True, None).decode()
+    add_app(node, "second", wrong, *apns_options(node, providers))
+    phone = Phone(app="second")
+    phone.wire.leave()
+    write(phone)
+    wait_for("finding", lambda: "InvalidProviderToken" in str(findings(node, "push")), LIMIT_S)
+    (node.folder / "key").write_text(providers.apns_key_file())
+    node.ctl("push-app", "update", "second", "--key-file", node.folder / "key")
+    phone.pushes(1)
+    expect(not findings(node, "push"))
+
+
+@case
+def registrations_are_bounded_and_end_with_the_user():
+    phone = Phone(app="ios")
+    for number in range(12):
+        expect(enable(phone.wire, f"{number:02}", app="ios") == "iq result")
+    expect(len(phone.devices()) == 10)
+    phone.wire.ask(f"<disable xmlns='{PUSH}' jid='{DOMAIN}' node='11'/>", "set")
+    expect(len(phone.devices()) == 9)
+    phone.node.ctl("push", "forget", phone.name)
+    expect(not phone.devices() and enable(phone.wire, "ab", app="ios") == "iq result")
+    phone.node.ctl("user", "remove", phone.name, "--yes")
+    phone.node.ctl("user", "add", phone.name, "--password-stdin", stdin="another password")
+    expect(not phone.devices())
+
+
+class Service(Wire):
+    """An XEP-0357 push service, connected as a component."""
+
+    ports = (5275,)
+
+    def __init__(self, node):
+        super().__init__(node)
+        self.send(
+            f"<stream:stream xmlns='jabber:component:accept' to='{SERVICE}' "
+            "xmlns:stream='http://etherx.jabber.org/streams'>"
+        )
+        proof = hashlib.sha1(f"{self.event()[1].get('id')}{SECRET}".encode())
+        self.send(f"<handshake>{proof.hexdigest()}</handshake>")
+        expect(self.next().tag.endswith("handshake"))
+        ping = "<ping xmlns='urn:xmpp:ping'/>"
+        self.send(f"<iq type='get' id='up' from='{SERVICE}' to='{DOMAIN}'>{ping}</iq>")
+        self.next()
+
+    def refuse(self, request, kind, name):
+        self.send(
+            f"<iq type='error' id='{request.get('id')}' from='{SERVICE}' to='{DOMAIN}'>"
+            f"<error type='{kind}'><{name} xmlns='{ERRORS}'/></error></iq>"
+        )
+
+
+@case
+def a_push_service_gets_a_summary_and_can_end_the_registration():
+    node = world()[0]
+    service, phone = Service(node), Phone(service=SERVICE, secret="a &amp; b")
+    phone.wire.leave()
+    for kind, name in (("wait", "resource-constraint"), ("cancel", "item-not-found")):
+        write(phone)
+        request = service.next(LIMIT_S)
+        text = show(request)
+        expect(request.get("from") == DOMAIN and f'node="{phone.token}"' in text, text)
+        expect("a &amp; b" in text and "secret words" not in text and phone.name not in text, text)
+        service.refuse(request, kind, name)
+    wait_for("removal", lambda: not phone.devices(), LIMIT_S)
+    node.ctl("push", "update", "--service", "push.other.test")
+    expect(enable(signed_in(node, "sender"), "n", SERVICE) == "not-allowed")
+
+
+@case
+def a_suspended_client_is_pushed_once_across_a_node_kill():
+    """One message is pushed before the kill, one is being retried at it, and one follows."""
+    providers, cluster = world()[1], clusters[0]
+    for _ in range(2):
+        cluster.add()
+    cluster.wait_well()
+    leader, survivor = cluster.leader(), cluster.followers()[0]
+    phone = Phone(leader, app="ios")
+    phone.wire.cut()
+    phone.node = survivor
+    write(phone)
+    phone.pushes(1)
+    wait_for("record", lambda: int(phone.devices()[0].get("pushedUs", 0)), LIMIT_S)
+    providers.scripts[phone.token] = [(503, None, {"retry-after": "600"})]
+    write(phone)
+    wait_for("attempt", lambda: not providers.scripts[phone.token], LIMIT_S)
+    leader.kill()
+    phone.pushes(2)
+    write(phone)
+    expect([p["stanza_id"] for p in phone.pushes(3)] == ids(phone), phone.pushes(3))
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(close))

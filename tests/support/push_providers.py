@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: Apache-2.0
+"""APNs and FCM on loopback, over HTTP/2. They enforce the rules that Apple and Google document."""
+
+import contextlib
+import json
+import re
+import socket
+import ssl
+import threading
+import time
+import urllib.parse
+import uuid
+
+import h2.config
+import h2.connection
+import h2.events
+from jwcrypto import jwk, jws
+from server import free_address, make_certificate
+
+TEAM, KEY_ID, TOPIC, PROJECT = "TEAM123456", "KEY1234567", "test.im.app", "im-test"
+PAYLOAD_MAX = 4096
+
+
+def verified(token, key, algorithm):
+    """(header, claims), or None."""
+    signed = jws.JWS()
+    try:
+        signed.deserialize(token, key, algorithm)
+    except (jws.InvalidJWSObject, jws.InvalidJWSSignature):
+        return None
+    return signed.jose_header, json.loads(signed.payload)
+
+
+def fcm_error(status, code):
+    detail = {"@type": "type.googleapis.com/google.firebase.fcm.v1.FcmError", "errorCode": code}
+    return status, {"error": {"code": status, "details": [detail]}}, {}
+
+
+class Providers:
+    """.accepted and .attempts map a device token to its payloads and to the times of its requests.
+
+    .scripts maps one to the answers for its next requests: (status, body, headers)."""
+
+    def __init__(self, pki):
+        address = free_address()
+        make_certificate(pki, "push", "/CN=push", f"subjectAltName=IP:{address}")
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.context.load_cert_chain(pki / "push.pem", pki / "push.key")
+        self.context.set_alpn_protocols(["h2"])
+        self.listener = socket.create_server((address, 0))
+        self.url = f"https://{address}:{self.listener.getsockname()[1]}"
+        self.apns_key = jwk.JWK.generate(kty="EC", crv="P-256")
+        self.fcm_key = jwk.JWK.generate(kty="RSA", size=2048)
+        self.accepted, self.attempts, self.scripts = {}, {}, {}
+        self.access_tokens, self.violations = set(), []
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def apns_key_file(self):
+        return self.apns_key.export_to_pem(private_key=True, password=None).decode()
+
+    def fcm_key_file(self):
+        account = {
+            "type": "service_account",
+            "project_id": PROJECT,
+            "private_key_id": "1",
+            "private_key": self.fcm_key.export_to_pem(private_key=True, password=None).decode(),
+            "client_email": "push@im.test",
+            "token_uri": f"{self.url}/token",
+        }
+        return json.dumps(account, indent=2)
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                client, _ = self.listener.accept()
+                threading.Thread(target=self.serve, args=(client,), daemon=True).start()
+
+    def serve(self, client):
+        config = h2.config.H2Configuration(client_side=False, header_encoding="utf-8")
+        connection, requests = h2.connection.H2Connection(config), {}
+        with contextlib.suppress(OSError), self.context.wrap_socket(client, True) as tls:
+            connection.initiate_connection()
+            tls.sendall(connection.data_to_send())
+            while data := tls.recv(65536):
+                for event in connection.receive_data(data):
+                    self.take(connection, requests, event)
+                tls.sendall(connection.data_to_send())
+
+    def take(self, connection, requests, event):
+        if isinstance(event, h2.events.RequestReceived):
+            requests[event.stream_id] = dict(event.headers), bytearray()
+        elif isinstance(event, h2.events.DataReceived):
+            requests[event.stream_id][1].extend(event.data)
+            connection.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
+        elif isinstance(event, h2.events.StreamEnded):
+            headers, body = requests.pop(event.stream_id)
+            path = headers[":path"]
+            handle = self.token if path == "/token" else self.fcm if "/v1/" in path else self.apns
+            status, answer, extra = handle(headers, bytes(body))
+            connection.send_headers(event.stream_id, [(":status", str(status)), *extra.items()])
+            text = json.dumps(answer).encode() if answer else b""
+            connection.send_data(event.stream_id, text, end_stream=True)
+
+    def deliver(self, token, payload, answer):
+        self.attempts.setdefault(token, []).append(time.monotonic())
+        if self.scripts.get(token):
+            return self.scripts[token].pop(0)
+        self.accepted.setdefault(token, []).append(payload)
+        return 200, answer, {}
+
+    def apns(self, headers, body):
+        scheme, _, bearer = headers.get("authorization", "").partition(" ")
+        header, claims = verified(bearer, self.apns_key, "ES256") or ({}, {})
+        if scheme.lower() != "bearer" or (header.get("kid"), claims.get("iss")) != (KEY_ID, TEAM):
+            return 403, {"reason": "InvalidProviderToken"}, {}
+        path = re.fullmatch("/3/device/([0-9a-f]+)", headers[":path"])
+        for is_broken, status, reason in (
+            (abs(time.time() - claims["iat"]) > 3600, 403, "ExpiredProviderToken"),
+            (headers[":method"] != "POST", 405, "MethodNotAllowed"),
+            (not path, 404, "BadPath"),
+            (headers.get("apns-topic") != TOPIC, 400, "BadTopic"),
+            (headers.get("apns-push-type") != "alert", 400, "InvalidPushType"),
+            (headers.get("apns-priority", "10") not in ("1", "5", "10"), 400, "BadPriority"),
+            (len(headers.get("apns-collapse-id", "")) > 64, 400, "BadCollapseId"),
+            (not headers.get("apns-expiration", "0").isdigit(), 400, "BadExpirationDate"),
+            (len(body) > PAYLOAD_MAX, 413, "PayloadTooLarge"),
+        ):
+            if is_broken:
+                self.violations.append(reason)
+                return status, {"reason": reason}, {}
+        return self.deliver(path[1], json.loads(body), None)
+
+    def token(self, headers, body):
+        form = dict(urllib.parse.parse_qsl(body.decode()))
+        _, claims = verified(form.get("assertion", ""), self.fcm_key, "RS256") or ({}, {})
+        if (
+            headers.get("content-type") != "application/x-www-form-urlencoded"
+            or form.get("grant_type") != "urn:ietf:params:oauth:grant-type:jwt-bearer"
+            or claims.get("aud") != f"{self.url}/token"
+            or claims.get("scope") != "https://www.googleapis.com/auth/firebase.messaging"
+            or not 0 < claims["exp"] - claims["iat"] <= 3600
+        ):
+            return 400, {"error": "invalid_grant", "error_description": "Invalid JWT"}, {}
+        self.access_tokens.add(token := f"ya29.{uuid.uuid4().hex}")
+        return 200, {"access_token": token, "expires_in": 3599, "token_type": "Bearer"}, {}
+
+    def fcm(self, headers, body):
+        if headers.get("authorization", "").removeprefix("Bearer ") not in self.access_tokens:
+            return 401, {"error": {"code": 401, "status": "UNAUTHENTICATED"}}, {}
+        message = json.loads(body)["message"]
+        data = message.get("data", {})
+        if (
+            headers[":path"] != f"/v1/projects/{PROJECT}/messages:send"
+            or not all(isinstance(value, str) for value in data.values())
+            or any(re.match("from$|message_type$|gcm|google", key) for key in data)
+            or sum(len((key + value).encode()) for key, value in data.items()) > PAYLOAD_MAX
+            or not re.fullmatch(r"\d+s", message["android"]["ttl"])
+        ):
+            self.violations.append(message)
+            return fcm_error(400, "INVALID_ARGUMENT")
+        return self.deliver(message["token"], data, {"name": f"projects/{PROJECT}/messages/1"})
