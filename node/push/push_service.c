@@ -181,7 +181,7 @@ static void notify_responded(const struct webclient_response *response, void *ar
 }
 
 static void notify_request(struct push_target *t, const Presenced__Admin__V1__PushApp *app,
-                        const char *bearer, struct arena *arena)
+                           const char *bearer, struct arena *arena)
 {
     struct push_service *s = t->service;
     const Presenced__Admin__V1__PushDevice *device = notify_prepare(t, arena);

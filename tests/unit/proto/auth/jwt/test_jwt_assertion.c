@@ -53,7 +53,8 @@ static void an_es256_signature_always_has_64_bytes(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_p256_and_strong_rsa_keys_sign),
-                                       cmocka_unit_test(an_es256_signature_always_has_64_bytes)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_p256_and_strong_rsa_keys_sign),
+        cmocka_unit_test(an_es256_signature_always_has_64_bytes)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
