@@ -5,6 +5,7 @@
 import base64
 import contextlib
 import functools
+import itertools
 import pathlib
 import ssl
 import sys
@@ -25,6 +26,22 @@ from wire import CLIENT, SASL, TLS, Wire, show, stream_error
 
 OTHER, DEAD, CALLER = "other.test", "dead.test", "caller.test"
 DIALBACK = "{jabber:server:dialback}"
+PROTOCOL = "http://jabber.org/protocol"
+PRIVATE_REQUESTS = (
+    "<query xmlns='jabber:iq:roster'/>",
+    "<query xmlns='jabber:iq:last'/>",
+    "<query xmlns='jabber:iq:private'><storage xmlns='storage:bookmarks'/></query>",
+    "<blocklist xmlns='urn:xmpp:blocking'/>",
+    "<prefs xmlns='urn:xmpp:mam:2' default='never'/>",
+    f"<enable xmlns='urn:xmpp:push:0' jid='{OTHER}' node='n'/>",
+    "<request xmlns='urn:xmpp:http:upload:0' filename='a.txt' size='5'/>",
+    "<services xmlns='urn:xmpp:extdisco:2'/>",
+    f"<command xmlns='{PROTOCOL}/commands' node='{PROTOCOL}/admin#get-online-users-list'/>",
+    f"<pubsub xmlns='{PROTOCOL}/pubsub'><publish node='n'><item><a xmlns='b'/></item></publish>"
+    "</pubsub>",
+    f"<query xmlns='{PROTOCOL}/muc#owner'><destroy/></query>",
+    f"<query xmlns='{PROTOCOL}/muc#admin'><item role='none' nick='Owner'/></query>",
+)
 stack = contextlib.ExitStack()
 
 
@@ -140,6 +157,23 @@ def users_see_each_other_chat_and_share_rooms():
     ours.wait_drained()
     expect(not findings(ours, "federation"), findings(ours, "federation"))
     expect(f"_xmpp-server._tcp.conference.{DOMAIN}." in ours.ctl("dns").stdout)
+
+
+@case
+def other_domains_get_no_private_data_and_can_be_blocked():
+    ours, theirs = world()
+    one, other = client(ours), client(theirs)
+    room = federated_cases.open_room(one)
+    for to in (DOMAIN, one.bare, room, f"{room}/Owner", f"conference.{DOMAIN}"):
+        for request, kind in itertools.product(PRIVATE_REQUESTS, ("get", "set")):
+            expect(other.ask(request, kind, to).get("type") == "error", to, kind, request)
+    expect(condition(other.ask("<query xmlns='urn:xmpp:mam:2'/>", "set", one.bare)) != "iq result")
+    one.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{OTHER}'/></block>", "set")
+    other.send(f"<presence to='{one.jid}'/><presence to='{one.bare}' type='subscribe'/>")
+    chat(other, one.jid, "<body>hello</body>", "groupchat")
+    expect(bounce_of(other, one.bare) == "service-unavailable")
+    one.ask("<ping xmlns='urn:xmpp:ping'/>")
+    expect(not [show(e) for e in one.passed if OTHER in e.get("from", "")])
 
 
 @case
