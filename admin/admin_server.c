@@ -45,7 +45,7 @@ struct admin_server {
     struct admin_conn_home home;
     struct metric *seconds;
     struct metric **totals; /* by method and status; NULL: none has ended so */
-    bool is_started, is_closing, is_close_sent;
+    bool is_started, is_halted, is_closing, is_close_sent;
 };
 
 /* ---- Calls ---------------------------------------------------------------------------- */
@@ -340,14 +340,21 @@ void admin_server_close(struct admin_server *s)
     loop_reply(s->loop, &s->close);
 }
 
+void admin_server_halt(struct admin_server *s)
+{
+    if (!s || !s->is_started || s->is_halted)
+        return;
+    admin_server_close(s);
+    loop_join(s->loop);
+    s->is_halted = true;
+}
+
 void admin_server_free(struct admin_server *s)
 {
     if (!s)
         return;
-    if (s->is_started) {
-        admin_server_close(s);
-        loop_join(s->loop);
-    } else if (s->loop) {
+    admin_server_halt(s);
+    if (!s->is_started && s->loop) {
         /* Half open: let the listeners' handles close. */
         server_close_listeners(s);
         admin_module_close_all(&s->api);

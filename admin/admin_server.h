@@ -68,5 +68,8 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
  * admin thread. */
 void admin_server_close(struct admin_server *s);
 
-/* Closes the server if necessary, joins its thread and frees it. Accepts NULL. */
+/* Closes the server if necessary and joins its thread. Its loop remains. Accepts NULL. */
+void admin_server_halt(struct admin_server *s);
+
+/* Halts the server if necessary and frees it. Accepts NULL. */
 void admin_server_free(struct admin_server *s);

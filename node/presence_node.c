@@ -526,11 +526,12 @@ static void node_done(struct presence_node *node)
     sip_server_halt(node->sip);
     calendar_thread_halt(node->calendar);
     pws_server_halt(node->pws);
+    admin_server_halt(node->admin);
+    pool_free(node->pool); /* a login's job may still return to the admin loop */
     admin_server_free(node->admin);
     cluster_halt(node->cluster);
     replica_free(node->replica);
     cluster_free(node->cluster);
-    pool_free(node->pool);
     credentials_halt(node->credentials);
     worker_set_free(node->crew);
     web_server_free(node->web);

@@ -216,7 +216,8 @@ static rocksdb_t *open_database(const rocksdb_options_t *options, const char *pa
     if (!d)
         return NULL;
     if (d->owner) {
-        strbuf_printf(why, "IO error: lock hold by current process: %s/LOCK", path);
+        strbuf_printf(
+            why, "IO error: lock hold by current process: %s/LOCK: No locks available", path);
         return NULL;
     }
     if (!check_families(&d->store, options->may_create_families, count, names, why))

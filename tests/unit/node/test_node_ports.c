@@ -58,7 +58,7 @@ static void a_taken_port_is_named(void **state)
         for (size_t i = 0; i < CASES; i++) {
             struct node_config_listener *l = listener_of(config, i);
             l->is_enabled = true;
-            (void)snprintf(l->address, sizeof(l->address), "127.0.0.1");
+            (void)snprintf(l->bind, sizeof(l->bind), "127.0.0.1");
         }
         assert_int_equal(node_ports_probe(config, &why), 0);
         listener_of(config, taken)->port = port;

@@ -16,6 +16,7 @@
 static struct tempdir store_dir;
 static struct replica *replica;
 static struct pool *pool;
+static struct loop *fence_loop; /* never runs */
 static struct credentials *credentials;
 
 /* ---- Filling the store ---------------------------------------------------------------- */
@@ -118,6 +119,7 @@ static int store_opened(void **state)
     assert_int_equal(replica_open(&config, &events, &replica, &why), 0);
     strbuf_done(&why);
     assert_int_equal(pool_new(1, 8, &pool), 0);
+    assert_int_equal(loop_new("fence", 16, &fence_loop), 0);
     assert_int_equal(credentials_new(replica, pool, &credentials), 0);
     init_cluster();
     put_user("alice@demo.example", "secret", SCRAM_VERIFIER_ALL, false,
@@ -134,6 +136,7 @@ static int store_closed(void **state)
     (void)state;
     credentials_free(credentials);
     pool_free(pool);
+    loop_free(fence_loop);
     replica_close(replica);
     replica_free(replica);
     tempdir_remove(&store_dir);
@@ -225,8 +228,37 @@ static void asker_init(struct asker *a)
     sasl_exchange_init(&a->exchange, &offer);
 }
 
+struct fence {
+    struct pool_job job; /* must stay first */
+    uv_sem_t reached;
+};
+
+static void fence_reached(struct pool_job *job)
+{
+    uv_sem_post(&((struct fence *)job)->reached);
+}
+
+static void fence_dropped(struct message *message)
+{
+    uv_sem_destroy(&((struct fence *)message)->reached);
+    free(message);
+}
+
+/* A login can leave a job behind that completes the account's verifiers. */
+static void wait_for_the_pool(void)
+{
+    struct fence *fence = calloc(1, sizeof(*fence));
+
+    fence->job = (struct pool_job){
+        .done = {.discard = fence_dropped}, .work = fence_reached, .home = fence_loop};
+    assert_int_equal(uv_sem_init(&fence->reached, 0), 0);
+    assert_int_equal(pool_submit(pool, &fence->job), 0);
+    uv_sem_wait(&fence->reached);
+}
+
 static void asker_done(struct asker *a)
 {
+    wait_for_the_pool();
     sasl_exchange_done(&a->exchange);
     loop_free(a->loop);
     credentials_desk_free(a->desk);
