@@ -21,6 +21,10 @@ endfunction()
 add_other_day(presenced_tomorrow 1 2)
 add_other_day(presenced_later 2 2)
 
+# For nodes under libfaketime: jemalloc asks for the time before that is ready.
+add_program(presenced_libc node node/presenced_main.c)
+set_target_properties(presenced_libc PROPERTIES EXCLUDE_FROM_ALL ON)
+
 # Preloaded into a node whose disk is to fail (tests/scenario/crash.py).
 add_library(failing_sync MODULE EXCLUDE_FROM_ALL tests/support/failing_sync.c)
 target_compile_options(failing_sync PRIVATE ${our_warnings})

@@ -40,7 +40,7 @@ static int push_run_devices(struct cli_command *command)
 
 static const struct cli_verb push_verbs[] = {
     {"push", "devices", "USER", "List a user's devices that get push notifications.",
-     .args_min = 1, .args_max = 1, .run = push_run_devices, .data = SERVICE "List"},
+     .args_min = 1, .args_max = 1, .run = push_run_devices, .data = SERVICE "ListOfUser"},
     {"push", "forget", "USER", "Remove a user's push registrations.", .args_min = 1,
      .args_max = 1, .run = push_run_devices, .data = SERVICE "Remove"},
 };

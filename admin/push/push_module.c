@@ -130,8 +130,8 @@ static void push_check(struct admin_check *c)
 }
 
 static const struct rpc_method push_methods[] = {
-    ADMIN_METHOD("PushDeviceService", "List", push_devices_request, push_device_list, AUDITOR,
-                 push_list_devices),
+    ADMIN_METHOD("PushDeviceService", "ListOfUser", push_devices_request, push_device_list,
+                 AUDITOR, push_list_devices),
     ADMIN_METHOD("PushDeviceService", "Remove", push_devices_request, push_device_list, ADMIN,
                  push_remove_devices),
 };

@@ -64,8 +64,10 @@ def as_destination_of_the_trunk():
     with contextlib.closing(Telephony()) as node, phone_of("frank") as phone:
         node.start().ctl("enduser", "add", "frank", "--publish-phone-presence")
         node.ctl("line", "add", 1002, "--user", "frank")
-        node.ctl("trunk", "add", "out", "--destination", kamailio().address, "--publish")
+        kamailio()
         lamp = phone.subscribe(phone.user, status=None)
+        lamp.next()  # Kamailio can send a later NOTIFY before the first
+        node.ctl("trunk", "add", "out", "--destination", kamailio().address, "--publish")
         node.ctl("line", "state", "frank", "busy")
         lamp.until(lambda notify: "on-the-phone" in notify.body)
         node.ctl("line", "state", "frank", "idle")

@@ -47,7 +47,7 @@ class Run:
         self.network = Network()
         self.cluster = self.prober = None
         try:
-            self.cluster = Cluster(node_count - 1, preset="dev", network=self.network,
+            self.cluster = Cluster(node_count - 1, network=self.network,
                                    has_clock=True, extra="probe: {enabled: true}\n")
             self.cluster.add(disk_mib=DISK_MIB)
             cuts = CUTS + (("ring",) if node_count > 3 else ())  # of three all are neighbours

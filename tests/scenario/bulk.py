@@ -293,7 +293,7 @@ def an_upload_by_grpc_is_checked():
 
 @case
 def abandoned_uploads_fail_and_old_jobs_expire():
-    with contextlib.closing(Server("dev", has_clock=True)) as alone:
+    with contextlib.closing(Server(has_clock=True)) as alone:
         job = insert_users(alone.start(), more=True, columns=["name"], rows=[{"cells": ["left"]}])
         alone.turn_clock(3600)
         expect("not completed" in ended(document(alone, "job", "wait", job.name),

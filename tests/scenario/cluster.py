@@ -190,7 +190,8 @@ def wrong_clock():
         raise Skip("apt install libfaketime")
     made = cluster()
     first = made.nodes[0]
-    node = Server("dev", "n7", first.pki)  # jemalloc asks for the time before libfaketime is ready
+    node = Server("release", "n7", first.pki)
+    node.drop_jemalloc()
     others.append(node)
     node.environment = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+5m", "DONT_FAKE_MONOTONIC": "1"}
     node.start_blank()

@@ -324,7 +324,7 @@ def versions():
 def certificates_are_renewed():
     """Two years pass in seconds: each node signs itself anew in time, links stay up, and new ones
     can be made."""
-    made = Cluster(1, preset="dev", has_clock=True)
+    made = Cluster(1, has_clock=True)
     others.append(made)
     made.fresh()
     first, second = made.nodes

@@ -121,6 +121,7 @@ def pair():
     n2.start()
     reach(made, n1=normal, n2=normal)
     told = json.loads(n1.ctl("node", "events", "n2", "-o", "json").stdout)["events"]
+    told = [e for e in told if "Not Running" not in e["to"]]  # only after a slow start
     expect([(e["to"], e.get("reason", "")) for e in told[:5]] == [
         normal, ("Taking Back", "Automatic Fallback"), ("Failed Over", "Initialization"),
         ("Down", "No Sign of Life"), normal], told[:6])

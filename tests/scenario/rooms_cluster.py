@@ -212,8 +212,7 @@ def gone_for_good():
 
 @case
 def without_a_majority():
-    """While no node leads nobody gets into a room, and what is said is refused or waits; afterwards it
-    is there once, or not at all if it was refused."""
+    """Without a quorum, joins and room messages are refused."""
     made = cluster()
     nodes, room, (alice, bob, carol) = trio()
     for node, wire in zip(nodes[1:], (bob, carol)):
@@ -222,6 +221,8 @@ def without_a_majority():
     wait_for("node that misses its leader", lambda: not any(
         n.get("isLeader") for n in made.status(nodes[0])["nodes"]), 30)
     number = say(alice, room, "during")
+    refusal = alice.until(lambda e: e.get("id") == number, 60)
+    expect(condition(refusal) == "resource-constraint", show(refusal))
     alice.send(f"<presence to='{new_room()}/alice'><x xmlns='{MUC}'/></presence>")
     refusal = alice.until(lambda e: e.tag == CLIENT + "presence" and e.get("type") == "error", 60)
     expect(condition(refusal) == "resource-constraint", show(refusal))
@@ -231,9 +232,8 @@ def without_a_majority():
     say(alice, room, "after")
     seen = []
     alice.until(lambda e: seen.append(e) or e.findtext(CLIENT + "body") == "after", 30)
-    is_refused = any(e.get("id") == number and e.get("type") == "error" for e in seen)
     texts = [e.findtext(CLIENT + "body") for e in seen if is_talk(e)]
-    expect(texts == (["after"] if is_refused else ["during", "after"]), is_refused, texts)
+    expect(texts == ["after"], texts)
     alice.leave()
 
 

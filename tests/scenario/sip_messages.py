@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Messages and subscription requests between SIP and XMPP users."""
 
+import contextlib
 import functools
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect
+from cases import case, expect, wait_for
 from server import DOMAIN, Cluster
 from sip import Agent, set_password
 from wire import CLIENT, show, signed_in
@@ -75,7 +76,7 @@ def text_crosses_both_ways_and_is_archived():
 def typing_crosses_both_ways():
     agent, wire, other = pair()
     agent.register()
-    wire.message(jid(agent), "first")  # once it has arrived, every node knows the registration
+    wire.message(jid(agent), "first")
     agent.receive("MESSAGE")
     agent.message(
         other,
@@ -85,10 +86,15 @@ def typing_crosses_both_ways():
         200,
     )
     wire.until(lambda e: e.find(COMPOSING) is not None)
-    wire.send(
-        f"<message type='chat' to='{jid(agent)}'><composing xmlns='{COMPOSING[1:-10]}'/></message>"
-    )
-    typing = agent.receive("MESSAGE")
+
+    def sent_and_received():
+        """A chat state is dropped until the sender's node has heard of the registration."""
+        state = f"<composing xmlns='{COMPOSING[1:-10]}'/>"
+        wire.send(f"<message type='chat' to='{jid(agent)}'>{state}</message>")
+        with contextlib.suppress(AssertionError):
+            return agent.receive("MESSAGE", limit_s=1)
+
+    typing = wait_for("typing", sent_and_received, 60)
     expect(typing["Content-Type"] == IS_COMPOSING and ">active<" in text_of(typing), typing)
 
 

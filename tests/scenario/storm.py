@@ -167,7 +167,8 @@ def stood_still():
 @case
 def the_clock_jumps():
     """A day forward, two days back: sessions stay, messages keep their order in the archive."""
-    server = Server("dev")  # jemalloc asks for the time before libfaketime is ready
+    server = Server()
+    server.drop_jemalloc()
     if is_sanitized(server):
         raise Skip("libfaketime does not go with a sanitizer: run it in the dev build")
     if not os.path.exists(FAKETIME):

@@ -28,8 +28,9 @@ SCRIPT_LONG_LIMIT_S = 3600
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
-OTHERS = {"release": ("presenced_tomorrow", "presenced_later", "failing_sync"),
-          "dev": ("prober", "judge")}  # programs that scenarios want beside ours
+OTHERS = {"release": ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync",
+                      "prober", "judge")}  # programs that scenarios want beside ours
+GENERATED = ("protos",)  # of the dev build: the headers that the lint needs
 MODEL = ROOT / "tests" / "model" / "model.py"
 # By default, with --all, and when asked for by name.
 LIVES = (200, 2000, 50000)
@@ -230,8 +231,10 @@ def simulated(names):
     """Clusters in a simulated world, that world's own tests, and the storage in it."""
     whole = [n for n in SIM_WHOLE if n in names or (not names and (is_all or n != "mutants"))]
     if len(whole) < len(names) or not names:
+        own = [n for n in names or names_of("sim") if n not in (*SIM_WHOLE, MODEL.stem)]
         for preset in ("dev", "asan") if names or is_all else ("asan",):
-            yield from ctest(preset, "sim", [n for n in names if n not in whole])
+            # Only --all repeats the store's unit tests over the simulated RocksDB.
+            yield from ctest(preset, "sim", [] if is_all and not names else own)
     failure = build("release", ("sim_lives", "sim_services", "sim_crash")) if whole else None
     if failure:
         yield failure
@@ -268,7 +271,7 @@ def start_background():
     """Lint and the fuzzers' build use the processor time that waiting tests leave."""
     # With autogrouping (sched(7)), a session's share follows the group's nice value.
     prefix = ("sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', "sh")
-    if not build("dev", script_programs("dev")):
+    if not build("dev", GENERATED):
         started["lint"] = background.submit(lint, is_all, prefix)
     started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
 
@@ -276,11 +279,12 @@ def start_background():
 def part_tidy(names, is_fast):
     """Style as tests; clang-tidy (lint) is the slow one."""
     if names != ["lint"]:
-        yield from ctest("dev", "tidy", names, script_programs("dev"))
+        preset = "dev" if is_fast or names else "release"  # whichever is built anyway
+        yield from ctest(preset, "tidy", names, script_programs(preset))
     if "lint" in started:
         yield started["lint"].result()
     elif not is_fast and (not names or "lint" in names):
-        yield build("dev", script_programs("dev")) or lint(is_all or bool(names))
+        yield build("dev", GENERATED) or lint(is_all or bool(names))
 
 
 def tap(part, script, cases, limit_s, arguments, again, omitted=()):
@@ -341,14 +345,14 @@ def part_scripts(part, names, presets):
 def part_scenario(names, is_fast):
     """Real processes on loopback: crashes, hostile clients, leaks, races."""
     has_races = is_all or any(name.startswith("leak") for name in names)
-    yield from part_scripts("scenario", names, ("release", "dev", "asan", *["tsan"] * has_races))
+    yield from part_scripts("scenario", names, ("release", "asan", *["tsan"] * has_races))
 
 
 def part_interop(names, is_fast):
     """Clients nobody here wrote."""
     programs = [n for n in names if n in interop_programs()]
     if programs or not names:
-        yield from ctest("dev", "interop", programs, [f"interop_{p}" for p in interop_programs()])
+        yield from ctest("release", "interop", programs, [f"interop_{p}" for p in interop_programs()])
     if len(programs) < len(names) or not names:
         yield from part_scripts("interop", [n for n in names if n not in programs], ("release",))
 

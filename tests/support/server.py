@@ -67,8 +67,7 @@ class Server:
     """One node and its data. start() forms the cluster on first use; join() makes the node one
     of another's cluster. Nodes with the same pki trust the same clients. With a network
     (network.py) the node is in a namespace of it, else on loopback. With a clock it can be told
-    another time than it is: not beside jemalloc, which asks for the time before libfaketime is ready,
-    so take preset dev. With disk_mib its data is on a disk of that size."""
+    another time than it is. With disk_mib its data is on a disk of that size."""
 
     def __init__(self, preset="release", name="n1", pki=None, role="full", extra="",
                  network=None, has_clock=False, disk_mib=0):
@@ -103,10 +102,16 @@ class Server:
     def give_clock(self):
         if not os.path.exists(FAKETIME):
             raise Skip("apt install libfaketime")
+        self.drop_jemalloc()
         self.turn_clock(0)
         self.environment.update(
             LD_PRELOAD=FAKETIME, FAKETIME_TIMESTAMP_FILE=f"{self.folder}/clock",
             FAKETIME_CACHE_DURATION="1", DONT_FAKE_MONOTONIC="1")
+
+    def drop_jemalloc(self):
+        """Only the release build has it. It asks for the time before libfaketime is ready."""
+        if self.build.name == "release":
+            self.program = "presenced_libc"
 
     def turn_clock(self, seconds):
         """From the next second on its clock is off by so much."""
