@@ -69,7 +69,7 @@ def text_crosses_both_ways_and_is_archived():
         and not reply["Date"],
         reply,
     )
-    expect(len(wire.archive(jid(agent))) == 2, "the archive does not have both")
+    wait_for("archive with both on the sender's node", lambda: len(wire.archive(jid(agent))) == 2)
 
 
 @case
