@@ -46,6 +46,7 @@ struct apply {
     struct span domain;         /* default domain; SPAN_NONE until first used */
     Store__PeerListRow *peers;  /* NULL until first used */
     uint64_t peer;              /* the peer cluster that sent the command's item, or 0 */
+    uint32_t origin_hash;       /* while a spooled message is stored (ArchiveRow), or 0 */
     uint32_t feed_count;        /* parts of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
     unsigned counted_next; /* next slot to evict */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "replication/log/crc32c.h"
 #include "replication/read/read.h"
 #include "replication/read/read_core.h"
 #include "replication/state/keyspace.h"
@@ -21,9 +22,16 @@ int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
     return rc < 0 ? rc : 0;
 }
 
+uint32_t read_spool_origin_hash(const Store__MessagePut *put)
+{
+    return crc32c_add(0, span_text(put->origin_id)) | 1;
+}
+
 struct original_search {
     const struct statedb_view *view;
     const Store__MessagePut *put;
+    struct span recipient; /* bare JID */
+    uint32_t origin_hash;
     size_t rows_left;
     uint64_t found;
 };
@@ -44,13 +52,22 @@ static bool original_matches(const Store__MessagePut *put, const Store__MessageR
            original_bytes_equal(row->body, put->body);
 }
 
+static bool original_may_be_at(const struct original_search *search,
+                               const Store__ArchiveRow *row)
+{
+    return row->is_sent && span_equal(span_text(row->with), search->recipient) &&
+           (row->origin_hash == 0 || row->origin_hash == search->origin_hash);
+}
+
+/* `row` is an ArchiveRow, or NULL for a feed_of row. */
 static int original_check_row(struct span key, ProtobufCMessage *row, void *arg)
 {
     struct original_search *search = arg;
     const uint64_t index = keyspace_tail_u64(key, sizeof(index));
     Store__MessageRow *message = NULL;
 
-    (void)row;
+    if (row && !original_may_be_at(search, (const Store__ArchiveRow *)row))
+        return --search->rows_left > 0;
     const int rc = read_message(search->view, index, &message);
     if (rc < 0)
         return rc;
@@ -68,26 +85,34 @@ static int original_scan(struct original_search *search, enum keyspace_cf cf, bo
     const uint64_t middle = search->put->spooled->applied_index + 1;
     struct statedb_scan *scan = NULL;
 
+    if (rows_max == 0)
+        return 0;
     keyspace_user_number(&lower, KEYSPACE_GROUP, user, is_backwards ? 0 : middle);
     keyspace_user_number(&upper, KEYSPACE_GROUP, user, is_backwards ? middle : UINT64_MAX);
     search->rows_left = rows_max;
     const int rc = statedb_scan_open(search->view, cf, strbuf_span(&lower), strbuf_span(&upper),
                                      is_backwards, &scan);
-    return rc < 0 ? rc : read_rows(scan, NULL, original_check_row, search);
+    if (rc < 0)
+        return rc;
+    return read_rows(scan, cf == KEYSPACE_ARCHIVE ? &store__archive_row__descriptor : NULL,
+                     original_check_row, search);
 }
 
 int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
-                        size_t after_max, uint64_t *ret_index)
+                        size_t before_max, size_t after_max, uint64_t *ret_index)
 {
     /* A message that is not in its sender's archive has a feed_of row instead. */
     static const enum keyspace_cf indexes[] = {KEYSPACE_ARCHIVE, KEYSPACE_FEED_OF};
-    struct original_search search = {.view = view, .put = put};
+    struct original_search search = {.view = view,
+                                     .put = put,
+                                     .recipient = span_of(put->to, strcspn(put->to, "/")),
+                                     .origin_hash = read_spool_origin_hash(put)};
     int rc = 0;
 
     for (size_t i = 0; i < 2 && rc >= 0 && !search.found; i++) {
         rc = original_scan(&search, indexes[i], false, after_max);
         if (rc >= 0 && !search.found)
-            rc = original_scan(&search, indexes[i], true, READ_SPOOL_NEAR);
+            rc = original_scan(&search, indexes[i], true, before_max);
     }
     *ret_index = search.found;
     return rc < 0 ? rc : search.found != 0;

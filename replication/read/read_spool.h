@@ -19,8 +19,13 @@ enum {
 int read_spool_committed(const struct statedb_view *view, uint64_t node_id,
                          uint64_t *ret_sequence);
 
+/* ArchiveRow.origin_hash for a message; never 0. It lets a search skip a row without reading
+ * its message. */
+uint32_t read_spool_origin_hash(const Store__MessagePut *put);
+
 /* Searches the sender's stored messages for one that `put` repeats: the same stanza of the same
- * session or, with may_be_resent, the same ID and content from another session. Returns 1 and
- * its log index, 0, or an error. */
+ * session or, with may_be_resent, the same ID and content from another session. Looks at up to
+ * before_max rows before Spooled.applied_index and after_max rows after it. Returns 1 and the
+ * log index, 0, or an error. */
 int read_spool_original(const struct statedb_view *view, const Store__MessagePut *put,
-                        size_t after_max, uint64_t *ret_index);
+                        size_t before_max, size_t after_max, uint64_t *ret_index);

@@ -174,7 +174,8 @@ static bool spool_has_original(const struct spool *spool, const Store__MessagePu
 
     if (number && spool->entries[number - 1].session_hash != spool_session_hash(put))
         return true;
-    return read_spool_original(replica_view(spool->replica), put, READ_SPOOL_NEAR, &index) == 1;
+    return read_spool_original(replica_view(spool->replica), put, READ_SPOOL_NEAR,
+                               READ_SPOOL_NEAR, &index) == 1;
 }
 
 static int spool_write_request(struct spool *spool, struct spool_request *request)

@@ -104,6 +104,7 @@ static void archive_add_side(struct apply *a, struct span user, struct span with
     row.with = apply_text(a, with);
     row.stamp_us = a->stamp_us;
     row.is_sent = is_sent;
+    row.origin_hash = is_sent ? a->origin_hash : 0;
     keyspace_user_number(&a->key, a->group, user, a->index);
     apply_put_new(a, KEYSPACE_ARCHIVE, &row.base);
     keyspace_mention(&a->key, a->group, with, KEYSPACE_MENTION_ARCHIVE, user);

@@ -34,12 +34,18 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     const bool may_have_moved =
         spooled->session_epoch != 0 &&
         (!session || session->ended_us || session->epoch != spooled->session_epoch);
+    /* The session's row shows whether any node has stored this stanza number. */
+    const bool is_number_new =
+        session && spooled->n > session->durable_n && spooled->n > session->spooled_n;
+    const bool may_be_stored = (may_have_moved && !is_number_new) || spooled->was_proposed;
     uint64_t index = 0;
 
-    if (!may_have_moved && !spooled->was_proposed && !spooled->may_be_resent)
+    if (!may_be_stored && !spooled->may_be_resent)
         return 0;
-    const int rc = read_spool_original(
-        a->view, c, may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
+    /* For may_be_resent, the node searched the rows before applied_index when it spooled. */
+    const int rc =
+        read_spool_original(a->view, c, may_be_stored ? READ_SPOOL_NEAR : 0,
+                            may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
     if (rc < 0)
         a->rc = rc;
     return index;
@@ -86,7 +92,9 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
         apply_message_return(a, c, refusal);
         return;
     }
+    a->origin_hash = read_spool_origin_hash(c);
     apply_message_store(a, c);
+    a->origin_hash = 0;
     if (spooled->is_delivered)
         apply_message_delivered(a, apply_bare(span_text(c->to)), a->index);
 }

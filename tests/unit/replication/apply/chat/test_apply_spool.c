@@ -114,11 +114,38 @@ static void the_same_id_is_a_duplicate_only_after_a_failed_resumption(void **sta
     (void)store_bind(s, 'a', STORE_ALICE, "a", true);
     const uint64_t index = put_normally(s, 1).index;
 
-    Store__Spooled resent = {.sequence = 1, .may_be_resent = true, .applied_index = index};
+    Store__Spooled resent = {.sequence = 1, .may_be_resent = true, .applied_index = index - 1};
     assert_int_equal(put_spooled(s, 'x', STORE_BOB, resent).outcome, DUPLICATE);
     resent.sequence = 2;
     resent.may_be_resent = false;
     assert_int_equal(put_spooled(s, 'x', STORE_BOB, resent).outcome, DONE);
+}
+
+static void an_original_is_found_before_the_applied_index_by_id_and_recipient(void **state)
+{
+    struct store *s = *state;
+    const uint64_t stored =
+        put_spooled(s, 'x', STORE_BOB, (Store__Spooled){.sequence = 1}).index;
+    Store__Spooled spooled = STORE__SPOOLED__INIT;
+    Store__MessagePut c = STORE__MESSAGE_PUT__INIT;
+    uint64_t found = 0;
+
+    spooled.may_be_resent = true;
+    spooled.applied_index = stored;
+    spooled.session_id = store_bytes(store_id(s, 'y'));
+    c.from = store_text(s, STORE_ALICE "/b");
+    c.to = store_text(s, STORE_BOB);
+    c.body = store_bytes("<body>hello</body>");
+    c.origin_id = store_text(s, "id");
+    c.spooled = &spooled;
+    assert_int_equal(read_spool_original(store_view(s), &c, 1, 0, &found), 1);
+    assert_int_equal(found, stored);
+    assert_int_equal(read_spool_original(store_view(s), &c, 0, 1, &found), 0);
+    c.origin_id = store_text(s, "other");
+    assert_int_equal(read_spool_original(store_view(s), &c, 1, 1, &found), 0);
+    c.origin_id = store_text(s, "id");
+    c.to = store_text(s, STORE_ALICE);
+    assert_int_equal(read_spool_original(store_view(s), &c, 1, 1, &found), 0);
 }
 
 static void a_client_resends_on_another_node_before_the_spool_is_committed(void **state)
@@ -192,6 +219,7 @@ int main(void)
         CASE(a_delivered_message_is_only_archived),
         CASE(a_proposal_that_was_committed_is_not_stored_again),
         CASE(the_same_id_is_a_duplicate_only_after_a_failed_resumption),
+        CASE(an_original_is_found_before_the_applied_index_by_id_and_recipient),
         CASE(a_client_resends_on_another_node_before_the_spool_is_committed),
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
         CASE(a_refusal_is_returned_to_the_sender),
