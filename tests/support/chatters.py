@@ -3,6 +3,7 @@
 do: it resumes on any node, or else logs in anew and resends what was not acknowledged."""
 import collections
 import random
+import sys
 import threading
 import time
 
@@ -12,6 +13,10 @@ from wire import CLIENT, SM, SM_NS, STREAM, Ended, Wire, signed_in
 
 LIMIT_S = 120
 PAUSE_S = 3  # between a client's messages, on average
+# Hundreds of threads that wait for the interpreter lock spend all the CPU on waking up. So few
+# clients log in at a time, and a waiting thread wakes up rarely.
+LOGINS = threading.Semaphore(8)
+SWITCH_INTERVAL_S = 0.5
 
 
 class Chatter(threading.Thread):
@@ -81,7 +86,8 @@ class Chatter(threading.Thread):
     def run(self):
         while not self.is_leaving.is_set():
             try:
-                self.connect()
+                with LOGINS:
+                    self.connect()
                 self.chat()
             except (Ended, OSError, AssertionError):
                 time.sleep(random.uniform(0.1, 1))
@@ -97,6 +103,8 @@ class Chatters:
         self.all = [Chatter(nodes, name, names[i ^ 1]) for i, name in enumerate(names)]
 
     def __enter__(self):
+        self.switch_interval_s = sys.getswitchinterval()
+        sys.setswitchinterval(SWITCH_INTERVAL_S)
         for one in self.all:
             one.start()
         return self
@@ -106,6 +114,7 @@ class Chatters:
             one.is_leaving.set()
         for one in self.all:
             one.join(LIMIT_S)
+        sys.setswitchinterval(self.switch_interval_s)
 
     def wait_progress(self):
         """Until every client has had a new message acknowledged, and has received one."""
