@@ -35,15 +35,15 @@ int node_ports_open_tls(const struct node_config *node, struct tlsctx **contexts
                                        node->tls.client_ca[0] ? node->tls.client_ca : NULL,
                                    .alpn = {"xmpp-client"},
                                    .session_id_context = "xmpp-client"};
-    int rc = tlsctx_new(&config, &contexts[C2S_DOOR_STARTTLS], why);
+    int rc = tlsctx_new(&config, &contexts[C2S_LISTENER_STARTTLS], why);
     config.session_id_context = "xmpps-client";
     config.is_alpn_required = true;
     if (rc == 0)
-        rc = tlsctx_new(&config, &contexts[C2S_DOOR_TLS], why);
+        rc = tlsctx_new(&config, &contexts[C2S_LISTENER_TLS], why);
     config.session_id_context = "web-client";
     config.alpn[0] = "http/1.1";
     config.client_ca_file = NULL; /* a browser would ask its user for a certificate */
     if (rc == 0)
-        rc = tlsctx_new(&config, &contexts[C2S_DOOR_WEB], why);
+        rc = tlsctx_new(&config, &contexts[C2S_LISTENER_WEB], why);
     return rc;
 }

@@ -179,7 +179,7 @@ static void node_reload_certificates(void *arg)
     CLEANUP(strbuf_done) struct strbuf why = {0};
     int rc = 0;
 
-    for (size_t i = 0; i < C2S_DOORS; i++)
+    for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         if (tlsctx_reload(node->tls[i], &why) < 0)
             rc = ERR_TLS;
     if (web_server_reload(node->web, &why) < 0 || sip_server_reload(node->sip, &why) < 0 ||
@@ -483,7 +483,7 @@ static int node_open_watch(struct presence_node *node)
     node_monitor_add_loop(node->watch, admin_server_loop(node->admin));
     if (node->cluster)
         node_monitor_add_loop(node->watch, cluster_loop(node->cluster));
-    for (size_t i = 0; i < C2S_DOORS; i++)
+    for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         node_monitor_add_context(node->watch, node->tls[i]);
     web_server_watch(node->web, node->watch);
     sip_server_watch(node->sip, node->watch);
@@ -541,7 +541,7 @@ static void node_done(struct presence_node *node)
     strbuf_done(&node->listener_warning);
     auth_service_free(node->admin_auth);
     credentials_free(node->credentials);
-    for (size_t i = 0; i < C2S_DOORS; i++)
+    for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         tlsctx_free(node->tls[i]);
     loop_free(node->main);
 }

@@ -37,7 +37,7 @@
 struct worker_port {
     struct worker *worker;
     struct listener *listener;
-    enum c2s_door door;
+    enum c2s_listener_kind listener_kind;
 };
 
 struct worker {
@@ -51,10 +51,10 @@ struct worker {
     struct push_service *push;
     struct redirect signpost;
     struct proxy_reader proxy_headers;
-    struct worker_port ports[C2S_DOORS + 1]; /* the last: of components */
-    struct hashmap guests;                   /* address bytes -> struct worker_guest */
-    enum log_level level;                    /* the cluster's, as last seen */
-    unsigned parts;                          /* still to close: connections, IM core */
+    struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last: of components */
+    struct hashmap guests;                            /* address bytes -> struct worker_guest */
+    enum log_level level;                             /* the cluster's, as last seen */
+    unsigned parts;                                   /* still to close: connections, IM core */
 };
 
 /* Connections of one peer address. */
@@ -143,13 +143,13 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         listener_release(port->listener);
         return;
     }
-    if (port->door == C2S_DOORS) {
+    if (port->listener_kind == C2S_LISTENER_COUNT) {
         component_open(w->components, fd, worker_guest_left, guest);
         return;
     }
-    c2s_open(w->c2s, fd, peer, port->door, worker_guest_left, guest);
+    c2s_open(w->c2s, fd, peer, port->listener_kind, worker_guest_left, guest);
     /* Who begins with STARTTLS is told to come again; to the others nothing can be said. */
-    if (port->door != C2S_DOOR_STARTTLS && c2s_service_is_full(w->c2s))
+    if (port->listener_kind != C2S_LISTENER_STARTTLS && c2s_service_is_full(w->c2s))
         listener_pause(port->listener);
 }
 
@@ -158,8 +158,9 @@ static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *a
     struct worker_port *port = arg;
     struct worker *w = port->worker;
     struct sockaddr_storage client = *peer;
-    if (port->door != C2S_DOORS && edge_policy_accept(replica_view(w->config.replica),
-                                                      port->door == C2S_DOOR_WEB, &client))
+    if (port->listener_kind != C2S_LISTENER_COUNT &&
+        edge_policy_accept(replica_view(w->config.replica),
+                           port->listener_kind == C2S_LISTENER_WEB, &client))
         proxy_reader_start(&w->proxy_headers, w->config.loop, fd, &client, worker_connected,
                            port);
     else
@@ -247,9 +248,10 @@ void worker_refresh(struct worker *w)
  */
 
 static int worker_listen(struct worker *w, struct worker_port *port,
-                         const struct node_config_listener *where, enum c2s_door door)
+                         const struct node_config_listener *where,
+                         enum c2s_listener_kind listener_kind)
 {
-    *port = (struct worker_port){.worker = w, .door = door};
+    *port = (struct worker_port){.worker = w, .listener_kind = listener_kind};
     if (!where->is_enabled)
         return 0;
     const unsigned workers = w->config.count;
@@ -278,7 +280,7 @@ static void worker_opened(void *arg)
         .im = w->config.im,
         .domain = w->config.domain,
         .tls = w->config.tls,
-        .hall = w->config.hall,
+        .bosh_shared = w->config.bosh_shared,
         .index = w->config.index,
         .admit = worker_admit_bosh,
         .left = worker_guest_left,
@@ -306,13 +308,13 @@ static void worker_opened(void *arg)
         w->peering = peering_service_open(w->config.im, w->config.index, node);
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
-    const struct node_config_listener *const wheres[C2S_DOORS + 1] = {
-        [C2S_DOOR_STARTTLS] = &node->listeners.xmpp,
-        [C2S_DOOR_TLS] = &node->listeners.xmpps,
-        [C2S_DOOR_WEB] = &node->listeners.web,
-        [C2S_DOORS] = &node->listeners.component};
-    for (int i = 0; i <= C2S_DOORS && rc == 0; i++) {
-        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_door)i);
+    const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {
+        [C2S_LISTENER_STARTTLS] = &node->listeners.xmpp,
+        [C2S_LISTENER_TLS] = &node->listeners.xmpps,
+        [C2S_LISTENER_WEB] = &node->listeners.web,
+        [C2S_LISTENER_COUNT] = &node->listeners.component};
+    for (int i = 0; i <= C2S_LISTENER_COUNT && rc == 0; i++) {
+        rc = worker_listen(w, &w->ports[i], wheres[i], (enum c2s_listener_kind)i);
         if (rc < 0)
             (void)snprintf(why, sizeof(why), "cannot listen on %s port %u", wheres[i]->address,
                            (unsigned)wheres[i]->port);
@@ -363,7 +365,7 @@ static void worker_closing(void *arg)
     if (w->peering)
         peering_service_close(w->peering, worker_part_closed, w);
     proxy_reader_cancel(&w->proxy_headers);
-    for (int i = 0; i <= C2S_DOORS; i++)
+    for (int i = 0; i <= C2S_LISTENER_COUNT; i++)
         listener_close(w->ports[i].listener);
     im_lifecycle_close_worker(w->config.im, w->config.index, worker_part_closed, w);
     c2s_service_close(w->c2s, worker_connections_closed, w);

@@ -12,7 +12,7 @@
 #include "node/xmpp/c2s/c2s.h"
 
 struct admin_server;
-struct bosh_hall;
+struct bosh_shared;
 struct cluster;
 struct credentials;
 struct redirect_guard;
@@ -33,8 +33,8 @@ struct worker_config {     /* everything borrowed for the worker's life */
     struct im *im;
     const struct node_config *node;
     const char *domain;
-    struct tlsctx *const *tls; /* enum c2s_door */
-    struct bosh_hall *hall;
+    struct tlsctx *const *tls; /* enum c2s_listener_kind */
+    struct bosh_shared *bosh_shared;
     struct credentials *credentials;
     const struct xmpp_metrics *metrics;
     struct pool *pool;

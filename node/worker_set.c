@@ -38,7 +38,7 @@ struct worker_set {
     struct upload_config uploads;
     struct im *im;
     struct spool *spool;
-    struct bosh_hall *hall;
+    struct bosh_shared *bosh_shared;
     unsigned count, opened_count, closed_count;
     struct loop *loops[WORKER_SET_WORKERS_MAX];
     struct worker *workers[WORKER_SET_WORKERS_MAX]; /* NULL: not started */
@@ -178,7 +178,7 @@ static int worker_set_start_worker(struct worker_set *crew, unsigned index)
                                          .node = crew->config.node,
                                          .domain = crew->domain,
                                          .tls = crew->config.tls,
-                                         .hall = crew->hall,
+                                         .bosh_shared = crew->bosh_shared,
                                          .credentials = crew->config.credentials,
                                          .metrics = &crew->metrics,
                                          .pool = crew->config.pool,
@@ -277,7 +277,7 @@ int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *
         .node_id = status.node_id,
         .replica = crew->config.replica,
         .desk = crew->config.cluster ? cluster_files(crew->config.cluster) : NULL};
-    crew->hall = bosh_hall_new(crew->loops, crew->count);
+    crew->bosh_shared = bosh_shared_new(crew->loops, crew->count);
     rc = im_new(&im, &crew->im);
     for (unsigned i = 0; i < crew->count && rc == 0; i++)
         rc = worker_set_start_worker(crew, i);
@@ -320,7 +320,7 @@ void worker_set_free(struct worker_set *crew)
         worker_free(crew->workers[i]);
         loop_free(crew->loops[i]);
     }
-    bosh_hall_free(crew->hall);
+    bosh_shared_free(crew->bosh_shared);
     free(crew->domain);
     free(crew);
 }

@@ -27,7 +27,7 @@ enum { WORKER_SET_WORKERS_MAX = 64 };
 struct worker_set_config { /* borrowed for the life of the worker set */
     struct loop *main;
     const struct node_config *node;
-    struct tlsctx *const *tls; /* enum c2s_door */
+    struct tlsctx *const *tls; /* enum c2s_listener_kind */
     struct credentials *credentials;
     struct pool *pool;
     struct admin_server *admin; /* runs ad-hoc admin commands from clients */

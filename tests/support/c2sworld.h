@@ -58,12 +58,12 @@ static struct redirect signpost; /* of no nodes, until a test has some */
 static struct redirect_guard detour;
 static struct register_limit newcomers;
 static struct testcert certificate;
-static struct tlsctx *tls, *doors[C2S_DOORS];
-static struct bosh_hall *hall;
+static struct tlsctx *tls, *listener_tls[C2S_LISTENER_COUNT];
+static struct bosh_shared *bosh_shared;
 static struct c2s_service *service;
 static struct listener *listener;
 static SSL_CTX *client_tls;
-static enum c2s_door door;
+static enum c2s_listener_kind listener_kind;
 static bool is_closed;
 static unsigned ended_count;
 
@@ -86,7 +86,7 @@ static inline void *c2s_test_admit(const struct sockaddr_storage *peer, void *ar
 static inline void c2s_test_came(int fd, const struct sockaddr_storage *peer, void *arg)
 {
     (void)arg;
-    c2s_open(service, fd, peer, door, c2s_test_ended, NULL);
+    c2s_open(service, fd, peer, listener_kind, c2s_test_ended, NULL);
 }
 
 static inline void c2s_test_closed(void *arg)
@@ -131,14 +131,14 @@ static inline int c2s_setup(void **state)
                                          .alpn = {"xmpp-client"},
                                          .session_id_context = "test"};
     assert_int_equal(tlsctx_new(&config, &tls, &why), 0);
-    for (size_t i = 0; i < C2S_DOORS; i++)
-        doors[i] = tls;
-    hall = bosh_hall_new(world.loops, 1);
+    for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
+        listener_tls[i] = tls;
+    bosh_shared = bosh_shared_new(world.loops, 1);
     const struct c2s_config c2s = {.loop = world.loops[0],
                                    .im = world.im,
                                    .domain = IMWORLD_DOMAIN,
-                                   .tls = doors,
-                                   .hall = hall,
+                                   .tls = listener_tls,
+                                   .bosh_shared = bosh_shared,
                                    .admit = c2s_test_admit,
                                    .left = c2s_test_ended,
                                    .web_port = 5443,
@@ -153,7 +153,7 @@ static inline int c2s_setup(void **state)
                                    .limits = limits};
     signpost = (struct redirect){.count = 0};
     service = c2s_service_open(&c2s);
-    door = C2S_DOOR_STARTTLS;
+    listener_kind = C2S_LISTENER_STARTTLS;
     is_closed = false;
     ended_count = 0;
     assert_int_equal(
@@ -176,7 +176,7 @@ static inline int c2s_teardown(void **state)
     credentials_free(credentials);
     pool_free(pool);
     tlsctx_free(tls);
-    bosh_hall_free(hall);
+    bosh_shared_free(bosh_shared);
     testcert_remove(&certificate);
     return 0;
 }

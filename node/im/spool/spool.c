@@ -58,8 +58,9 @@ static void spool_index_entry(struct spool *spool, const Store__MessagePut *put)
     const uint64_t hash = spool_content_hash(put);
 
     spool->synced_count++;
-    if (put->origin_id[0] != '\0') /* NOLINTNEXTLINE(performance-no-int-to-ptr): never read */
+    if (put->origin_id[0] != '\0')
         hashmap_set(&spool->contents, span_of(&hash, sizeof(hash)),
+                    /* NOLINTNEXTLINE(performance-no-int-to-ptr): never dereferenced */
                     (void *)spool->synced_count);
 }
 

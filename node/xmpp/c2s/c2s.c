@@ -146,7 +146,7 @@ static void c2s_take(struct c2s *c, const struct xml_reader_event *event, struct
     case XML_READER_OPENED: {
         const bool is_new =
             !xmpp_stream_is_secured(c->xmpp) ||
-            (c->door == C2S_DOOR_BOSH && !xmpp_stream_is_authenticated(c->xmpp));
+            (c->listener_kind == C2S_LISTENER_BOSH && !xmpp_stream_is_authenticated(c->xmpp));
         if (is_new && c2s_login_queue_is_far(c)) {
             action = xmpp_stream_fail(c->xmpp, STREAM_ERROR_RESOURCE_CONSTRAINT,
                                       "too many logins in progress", out);
@@ -416,7 +416,8 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
     struct c2s *c = arg;
     if (!c->sign_in)
         c->sign_in = c2s_sasl_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
-                                  c->web || c->door == C2S_DOOR_BOSH, &c2s_sign_in_events, c);
+                                  c->web || c->listener_kind == C2S_LISTENER_BOSH,
+                                  &c2s_sign_in_events, c);
     c2s_sasl_offer(c->sign_in, ret_offer);
     ret_offer->has_registration = c->service->config.admin &&
                                   !edge_policy_has(&c->peer, EDGE_OUTSIDE) &&
@@ -451,8 +452,8 @@ struct c2s_service *c2s_service_open(const struct c2s_config *config)
     s->config = *config;
     server_info_ver(im_view(config->im), &s->caps_ver);
     c2s_login_queue_open(s);
-    if (config->hall)
-        s->bosh = bosh_desk_open(config->hall, config->index, s);
+    if (config->bosh_shared)
+        s->bosh = bosh_desk_open(config->bosh_shared, config->index, s);
     return s;
 }
 
@@ -497,15 +498,15 @@ void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *a
 
 /* The parts of a connection but the socket. */
 static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage *peer,
-                           enum c2s_door door)
+                           enum c2s_listener_kind listener_kind)
 {
-    const bool is_direct_tls = door != C2S_DOOR_STARTTLS;
+    const bool is_direct_tls = listener_kind != C2S_LISTENER_STARTTLS;
     struct c2s *c = mem_zeroed(1, sizeof(*c));
     unsigned long salt = 0;
     entropy_fill(&salt, sizeof(salt));
     *c = (struct c2s){.service = s,
                       .peer = *peer,
-                      .door = door,
+                      .listener_kind = listener_kind,
                       .is_direct_tls = is_direct_tls,
                       .allowance = {.left = (int64_t)s->config.limits.burst,
                                     .at_ms = loop_now_ms(s->config.loop)},
@@ -516,14 +517,14 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                                             .arg = c,
                                             .domain = span_text(s->config.domain),
                                             .is_secured = is_direct_tls,
-                                            .is_framed = door >= C2S_DOOR_WEB,
+                                            .is_framed = listener_kind >= C2S_LISTENER_WEB,
                                             .caps_ver = strbuf_span(&s->caps_ver),
                                             .caps_node = SPAN(DISCO_CAPS_NODE),
                                             .sign_in_max = s->config.limits.sign_in_stanza_max,
                                             .stanza_max = s->config.limits.stanza_max};
     c->reader = xml_reader_new(&xml_reader_limits_stranger, salt);
     c->xmpp = xmpp_stream_new(&xmpp);
-    c->web = door == C2S_DOOR_WEB ? c2s_web_new(c) : NULL;
+    c->web = listener_kind == C2S_LISTENER_WEB ? c2s_web_new(c) : NULL;
     c->next = s->first;
     if (s->first)
         s->first->former = c;
@@ -533,9 +534,9 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
 }
 
 void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer,
-              enum c2s_door door, void (*ended)(void *arg), void *arg)
+              enum c2s_listener_kind listener_kind, void (*ended)(void *arg), void *arg)
 {
-    struct c2s *c = c2s_new(s, peer, door);
+    struct c2s *c = c2s_new(s, peer, listener_kind);
     c->ended = ended;
     c->ended_arg = arg;
 
@@ -547,6 +548,6 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
     c2s_apply_limits(c);
     wheel_set(loop_wheel(s->config.loop), &c->patience,
               loop_now_ms(s->config.loop) + s->config.limits.sign_in_ms);
-    if (c->is_direct_tls && door != C2S_DOOR_BOSH)
+    if (c->is_direct_tls && listener_kind != C2S_LISTENER_BOSH)
         c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
 }

@@ -17,7 +17,7 @@
 #include "node/xmpp/c2s/c2s_sasl.h"
 
 struct admin_server;
-struct bosh_hall;
+struct bosh_shared;
 struct c2s_service;
 struct redirect_guard;
 struct register_limit;
@@ -29,12 +29,12 @@ struct tlsctx;
 struct upload_config;
 
 /* The listener on which a client connected. */
-enum c2s_door {
-    C2S_DOOR_STARTTLS, /* 5222 */
-    C2S_DOOR_TLS,      /* 5223, ALPN xmpp-client */
-    C2S_DOOR_WEB,      /* 5443, HTTPS; c2s_web.h */
-    C2S_DOORS,
-    C2S_DOOR_BOSH = C2S_DOORS, /* through the web listener; no port of its own */
+enum c2s_listener_kind {
+    C2S_LISTENER_STARTTLS, /* 5222 */
+    C2S_LISTENER_TLS,      /* 5223, ALPN xmpp-client */
+    C2S_LISTENER_WEB,      /* 5443, HTTPS; c2s_web.h */
+    C2S_LISTENER_COUNT,
+    C2S_LISTENER_BOSH = C2S_LISTENER_COUNT, /* through the web listener; no port of its own */
 };
 
 enum { C2S_RESERVED_SIZE = 1024 };
@@ -57,10 +57,10 @@ struct c2s_config { /* everything borrowed for the life of the service */
     struct loop *loop;
     struct im *im;
     const char *domain;
-    struct tlsctx *const *tls; /* one per enum c2s_door */
-    uint16_t web_port;         /* the same on all nodes */
-    struct bosh_hall *hall;    /* NULL: no BOSH */
-    unsigned index;            /* this worker's index in hall */
+    struct tlsctx *const *tls;       /* one per enum c2s_listener_kind */
+    uint16_t web_port;               /* the same on all nodes */
+    struct bosh_shared *bosh_shared; /* NULL: no BOSH */
+    unsigned index;                  /* this worker's index in bosh_shared */
     /* Connection limit for BOSH sessions, which have no connection of their own. Returns a
      * handle to pass to left() when the client is gone, or NULL to refuse it. */
     void *(*admit)(const struct sockaddr_storage *peer, void *arg);
@@ -93,4 +93,4 @@ uint32_t c2s_service_count(const struct c2s_service *s);
 
 /* Takes ownership of an accepted socket. ended() is called once when the connection is gone. */
 void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer,
-              enum c2s_door door, void (*ended)(void *arg), void *arg);
+              enum c2s_listener_kind listener_kind, void (*ended)(void *arg), void *arg);

@@ -179,8 +179,9 @@ static int c2s_lay_line(struct c2s *c)
         .user = user,
         .lang = xmpp_stream_lang(c->xmpp),
         .address = span_text(address),
-        .tls = c->door == C2S_DOOR_BOSH ? SPAN("HTTPS")
-                                        : span_text(bytestream_tls_version(c->stream)),
+        .tls = c->listener_kind == C2S_LISTENER_BOSH
+                   ? SPAN("HTTPS")
+                   : span_text(bytestream_tls_version(c->stream)),
         .refuge = strbuf_span(&refuge),
         .metrics = config->sign_in.metrics,
         .pool = config->pool,

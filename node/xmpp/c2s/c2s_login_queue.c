@@ -30,7 +30,7 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
         c2s_start_sign_in(c);
         return;
     }
-    if (bytestream_start_tls(c->stream, c->service->config.tls[c->door]) < 0)
+    if (bytestream_start_tls(c->stream, c->service->config.tls[c->listener_kind]) < 0)
         bytestream_abort(c->stream);
 }
 

@@ -48,7 +48,8 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     CLEANUP(arena_done) struct arena arena = {0};
     const struct im *im = c->service->config.im;
     const Peering__Endpoint *node =
-        user.size && c->door < C2S_DOOR_WEB && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
+        user.size && c->listener_kind < C2S_LISTENER_WEB &&
+                !edge_policy_has(&c->peer, EDGE_OUTSIDE)
             ? peer_info_login(im_view(im), im_peer_of(im, user), user, &arena)
             : NULL;
     const uint32_t port = !node ? 0 : c->is_direct_tls ? node->xmpps_port : node->xmpp_port;
@@ -65,10 +66,10 @@ bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
     if (bytestream_tls_version(c->stream) &&
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
-    if (c->is_let_in || c->door == C2S_DOOR_BOSH || !c2s_redirect_table(c) ||
+    if (c->is_admitted || c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c) ||
         !redirect_is_away(config->signpost))
         return false;
-    c->is_let_in = true;
+    c->is_admitted = true;
     const struct span user = hints_claimed(c, &storage);
     const struct redirect_node *node =
         redirect_detour(config->signpost, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
@@ -88,6 +89,7 @@ void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *r
     const struct redirect_node *node =
         signpost ? redirect_refuge(signpost, user, c->is_direct_tls) : NULL;
     if (node &&
-        c->door < C2S_DOOR_WEB) /* XEP-0198 names hosts of TCP; host-meta names the others */
+        c->listener_kind <
+            C2S_LISTENER_WEB) /* XEP-0198 names hosts of TCP; host-meta names the others */
         redirect_format(node, c->is_direct_tls, ret_host);
 }

@@ -75,9 +75,9 @@ struct c2s {
     uint64_t line_bytes;               /* total bytes written by the session */
     struct c2s_mark *marks;            /* array of C2S_MARKS_MAX; NULL if not used recently */
     unsigned mark_first, mark_count;   /* a ring, oldest first */
-    enum c2s_door door;
+    enum c2s_listener_kind listener_kind;
     bool is_direct_tls; /* includes the web listener */
-    bool is_let_in;     /* the redirect check is done */
+    bool is_admitted;   /* the redirect check is done */
     bool is_bound;
     bool is_orderly; /* the client closed its stream */
     void (*ended)(void *arg);

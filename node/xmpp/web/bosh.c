@@ -24,7 +24,7 @@ enum {
     BOSH_SLOTS = 8, /* > 2 * (BOSH_HOLD_MAX + 1): requests ahead, and answers kept */
 };
 
-struct bosh_hall {
+struct bosh_shared {
     unsigned count;
     struct {
         struct loop *loop;
@@ -33,7 +33,7 @@ struct bosh_hall {
 };
 
 struct bosh_desk {
-    struct bosh_hall *hall;
+    struct bosh_shared *bosh_shared;
     unsigned index;
     struct c2s_service *c2s;
     struct hashmap sessions; /* sid -> struct bosh */
@@ -107,7 +107,7 @@ static void desk_take(struct bosh_desk *desk, struct bosh_call *call);
 static void bosh_call_arrived(struct message *message, void *owner)
 {
     struct bosh_call *call = (struct bosh_call *)message;
-    struct bosh_desk *desk = call->hall->places[call->index].desk;
+    struct bosh_desk *desk = call->bosh_shared->places[call->index].desk;
     (void)owner;
     if (desk && !desk->ended)
         desk_take(desk, call);
@@ -116,17 +116,18 @@ static void bosh_call_arrived(struct message *message, void *owner)
 }
 
 /* The worker that a session's id names; one that names none is looked for here, in vain. */
-static unsigned bosh_call_index(const struct bosh_hall *hall, unsigned here, struct span sid)
+static unsigned bosh_call_index(const struct bosh_shared *bosh_shared, unsigned here,
+                                struct span sid)
 {
     char digits[3] = "";
     if (sid.size != BOSH_SID_SIZE)
         return here;
     memcpy(digits, sid.ptr, 2);
     const unsigned long index = strtoul(digits, NULL, 16);
-    return index < hall->count ? (unsigned)index : here;
+    return index < bosh_shared->count ? (unsigned)index : here;
 }
 
-int bosh_ask(struct bosh_hall *hall, unsigned here, struct bosh_body *body,
+int bosh_ask(struct bosh_shared *bosh_shared, unsigned here, struct bosh_body *body,
              const struct sockaddr_storage *peer,
              void (*answered)(struct bosh_call *call, void *arg), void *arg,
              struct bosh_call **ret_call)
@@ -134,15 +135,15 @@ int bosh_ask(struct bosh_hall *hall, unsigned here, struct bosh_body *body,
     struct bosh_call *call = mem_zeroed(1, sizeof(*call));
     *call =
         (struct bosh_call){.message = {.deliver = bosh_call_arrived, .discard = bosh_call_lost},
-                           .hall = hall,
-                           .index = bosh_call_index(hall, here, body->sid),
+                           .bosh_shared = bosh_shared,
+                           .index = bosh_call_index(bosh_shared, here, body->sid),
                            .body = *body,
                            .peer = *peer,
-                           .home = hall->places[here].loop,
+                           .home = bosh_shared->places[here].loop,
                            .answered = answered,
                            .arg = arg};
     *ret_call = call;
-    const int rc = loop_post(hall->places[call->index].loop, &call->message);
+    const int rc = loop_post(bosh_shared->places[call->index].loop, &call->message);
     if (rc < 0) {
         *ret_call = NULL;
         free(call); /* the body is still the caller's */
@@ -158,7 +159,7 @@ static void desk_look_ended(struct bosh_desk *desk)
 {
     if (!desk->ended || hashmap_count(&desk->sessions) > 0)
         return;
-    desk->hall->places[desk->index].desk = NULL;
+    desk->bosh_shared->places[desk->index].desk = NULL;
     hashmap_done(&desk->sessions);
     desk->ended(desk->ended_arg);
     free(desk);
@@ -407,7 +408,7 @@ static int bosh_connect(struct bosh *b, const struct bosh_call *call, void *gues
         config->left(guest);
         return rc;
     }
-    c2s_open(b->desk->c2s, ends[0], &call->peer, C2S_DOOR_BOSH, config->left, guest);
+    c2s_open(b->desk->c2s, ends[0], &call->peer, C2S_LISTENER_BOSH, config->left, guest);
     return bytestream_open(config->loop, ends[1], &bosh_pipe_events, b, &b->pipe);
 }
 
@@ -456,12 +457,12 @@ static void desk_take(struct bosh_desk *desk, struct bosh_call *call)
         bosh_call_refuse(call, "item-not-found");
 }
 
-struct bosh_desk *bosh_desk_open(struct bosh_hall *hall, unsigned index,
+struct bosh_desk *bosh_desk_open(struct bosh_shared *bosh_shared, unsigned index,
                                  struct c2s_service *c2s)
 {
     struct bosh_desk *desk = mem_zeroed(1, sizeof(*desk));
-    *desk = (struct bosh_desk){.hall = hall, .index = index, .c2s = c2s};
-    hall->places[index].desk = desk;
+    *desk = (struct bosh_desk){.bosh_shared = bosh_shared, .index = index, .c2s = c2s};
+    bosh_shared->places[index].desk = desk;
     return desk;
 }
 
@@ -481,16 +482,17 @@ void bosh_desk_close(struct bosh_desk *desk, void (*ended)(void *arg), void *arg
     desk_look_ended(desk);
 }
 
-struct bosh_hall *bosh_hall_new(struct loop *const *loops, unsigned count)
+struct bosh_shared *bosh_shared_new(struct loop *const *loops, unsigned count)
 {
-    struct bosh_hall *hall = mem_zeroed(1, sizeof(*hall) + count * sizeof(hall->places[0]));
-    hall->count = count;
+    struct bosh_shared *bosh_shared =
+        mem_zeroed(1, sizeof(*bosh_shared) + count * sizeof(bosh_shared->places[0]));
+    bosh_shared->count = count;
     for (unsigned i = 0; i < count; i++)
-        hall->places[i].loop = loops[i];
-    return hall;
+        bosh_shared->places[i].loop = loops[i];
+    return bosh_shared;
 }
 
-void bosh_hall_free(struct bosh_hall *hall)
+void bosh_shared_free(struct bosh_shared *bosh_shared)
 {
-    free(hall);
+    free(bosh_shared);
 }

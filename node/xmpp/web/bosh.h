@@ -13,8 +13,8 @@
  * management a message therefore counts as delivered once it is in a response. The latest
  * responses are cached for retransmission.
  *
- * Threads: bosh_hall, the shared context, on any thread; bosh_desk on its worker; a call on the
- * loop that currently holds it, as shown above. */
+ * Threads: bosh_shared, the shared context, on any thread; bosh_desk on its worker; a call on
+ * the loop that currently holds it, as shown above. */
 #pragma once
 
 #include <stdbool.h>
@@ -26,7 +26,7 @@
 #include "proto/xmpp/stream/bosh_body.h"
 
 struct bosh_desk;
-struct bosh_hall;
+struct bosh_shared;
 struct c2s_service;
 struct loop;
 
@@ -36,19 +36,20 @@ enum {
 };
 
 /* Creates the context shared by all workers. loops are borrowed. */
-struct bosh_hall *bosh_hall_new(struct loop *const *loops, unsigned count);
-void bosh_hall_free(struct bosh_hall *hall); /* after the loops have ended; accepts NULL */
+struct bosh_shared *bosh_shared_new(struct loop *const *loops, unsigned count);
+void bosh_shared_free(
+    struct bosh_shared *bosh_shared); /* after the loops have ended; accepts NULL */
 
 /* The per-worker context; call on that worker's loop. After a close, ended() is called when the
  * last session is gone, possibly at once, and the context is then freed. */
-struct bosh_desk *bosh_desk_open(struct bosh_hall *hall, unsigned index,
+struct bosh_desk *bosh_desk_open(struct bosh_shared *bosh_shared, unsigned index,
                                  struct c2s_service *c2s);
 void bosh_desk_close(struct bosh_desk *desk, void (*ended)(void *arg), void *arg);
 
 /* A request in flight. */
 struct bosh_call {
     struct message message; /* must stay first */
-    struct bosh_hall *hall;
+    struct bosh_shared *bosh_shared;
     unsigned index; /* of the session's worker */
     struct bosh_body body;
     struct sockaddr_storage peer;
@@ -63,7 +64,7 @@ struct bosh_call {
 
 /* Submits a request and takes ownership of body. here: the connection's worker. Returns 0 and
  * the call, and answered() follows; or ERR_FULL or ERR_CLOSED. */
-int bosh_ask(struct bosh_hall *hall, unsigned here, struct bosh_body *body,
+int bosh_ask(struct bosh_shared *bosh_shared, unsigned here, struct bosh_body *body,
              const struct sockaddr_storage *peer,
              void (*answered)(struct bosh_call *call, void *arg), void *arg,
              struct bosh_call **ret_call);

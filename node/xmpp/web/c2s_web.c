@@ -189,8 +189,8 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
         web_answer_bosh(x, 204, SPAN(""));
         return;
     }
-    if (!span_is(x->request.method, "POST") || !config->hall) {
-        web_answer_bosh(x, config->hall ? 405 : 404, SPAN(""));
+    if (!span_is(x->request.method, "POST") || !config->bosh_shared) {
+        web_answer_bosh(x, config->bosh_shared ? 405 : 404, SPAN(""));
         return;
     }
     const int rc = bosh_body_parse(strbuf_span(&x->request.body),
@@ -203,8 +203,8 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
         return;
     }
     const struct sockaddr_storage peer = web_client_address(c, x);
-    if (bosh_ask(config->hall, config->index, &body, &peer, web_bosh_answered, c, &w->call) <
-        0) {
+    if (bosh_ask(config->bosh_shared, config->index, &body, &peer, web_bosh_answered, c,
+                 &w->call) < 0) {
         bosh_body_done(&body);
         web_answer_bosh(x, 503, SPAN(""));
         return;

@@ -26,7 +26,7 @@ static void direct_tls(void **state)
 {
     struct caller c;
     (void)state;
-    door = C2S_DOOR_TLS;
+    listener_kind = C2S_LISTENER_TLS;
     caller_connect(&c);
     caller_secure(&c);
     caller_send(&c, HEADER);
@@ -263,7 +263,7 @@ static void clients_learn_of_the_other_node(void **state)
     const char *first = NULL, *second = NULL;
     (void)state;
     two_nodes(FAILOVER_NORMAL, FAILOVER_NORMAL);
-    door = C2S_DOOR_TLS;
+    listener_kind = C2S_LISTENER_TLS;
     caller_connect(&c);
     caller_secure(&c);
     caller_send(&c, HEADER);

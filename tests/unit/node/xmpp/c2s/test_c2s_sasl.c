@@ -181,7 +181,7 @@ static void the_stream_is_from_who_signs_in(void **state)
 {
     struct caller c;
     (void)state;
-    door = C2S_DOOR_TLS;
+    listener_kind = C2S_LISTENER_TLS;
     caller_connect(&c);
     caller_secure(&c);
     caller_send(&c, "<stream:stream xmlns='jabber:client' "

@@ -47,7 +47,7 @@ static void page_ask(struct page *p, int connection, const char *payload)
 static void page_connect(struct page *p)
 {
     *p = (struct page){.rid = 1000};
-    door = C2S_DOOR_WEB;
+    listener_kind = C2S_LISTENER_WEB;
     for (int i = 0; i < 2; i++) {
         caller_connect(&p->callers[i]);
         caller_secure(&p->callers[i]);

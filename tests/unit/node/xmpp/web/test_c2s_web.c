@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The web's door over real loopback sockets: metadata, the way from HTTPS to a signed-in
+/* The web listener over real loopback sockets: metadata, the way from HTTPS to a signed-in
  * stream, and what ends it early. */
 #include "node/xmpp/web/c2s_web.h"
 
@@ -43,7 +43,7 @@ static void web_say(struct caller *c, const char *message)
 
 static void web_connect(struct caller *c)
 {
-    door = C2S_DOOR_WEB;
+    listener_kind = C2S_LISTENER_WEB;
     caller_connect(c);
     caller_secure(c);
 }
