@@ -15,6 +15,8 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "vcard", 1},
     {STORE__COMMAND__BODY_SUBSCRIBE, &store__subscribe__descriptor, "is_denial_omitted", 1},
     {STORE__COMMAND__BODY_ITEMS_CHANGE, &store__items_change__descriptor, "pubsub", 1},
+    {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "rows_max", 1},
+    {STORE__COMMAND__BODY_USER_REMOVE, &store__user_remove__descriptor, "is_purge_step", 1},
 };
 
 const struct command_level_table command_level_rules = {
