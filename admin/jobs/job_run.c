@@ -20,6 +20,7 @@
 
 enum {
     JOB_PAUSE_MS = 1000,
+    JOB_COMMANDS_IN_FLIGHT = 64, /* users' messages queue behind at most this many */
     JOB_CHUNK_LINES = 500,
     JOB_LINE_SUBJECT_MAX = 200, /* bytes */
     JOB_LINE_MESSAGE_MAX = 500,
@@ -32,7 +33,8 @@ struct job_change {
     struct job_change *next;
     struct job_run *run;
     struct job_item item;
-    size_t op; /* position in the batch; 0: a command */
+    size_t op; /* position in the batch; 0: none */
+    bool is_command;
 };
 
 /* ---- Reporting ------------------------------------------------------------------------ */
@@ -176,7 +178,9 @@ Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
 void job_run_send(struct job_run *run, struct job_item item, const Store__Command *command)
 {
     run->change_count++;
-    proposal_fill(&job_add_change(run, item)->proposal, command);
+    struct job_change *change = job_add_change(run, item);
+    change->is_command = true;
+    proposal_fill(&change->proposal, command);
 }
 
 bool job_run_is_full(const struct job_run *run)
@@ -259,6 +263,18 @@ static bool job_take_answer(struct job_run *run, const struct proposal *p)
     return p->rc == 0;
 }
 
+static void job_command_answered(struct proposal *p, void *owner);
+
+static void job_send_commands(struct job_run *run)
+{
+    while (run->unsent && run->pending_count < JOB_COMMANDS_IN_FLIGHT) {
+        struct job_change *change = run->unsent;
+        run->unsent = change->next;
+        if (change->is_command)
+            job_propose(run, &change->proposal, job_command_answered);
+    }
+}
+
 static void job_command_answered(struct proposal *p, void *owner)
 {
     const struct job_change *change = (struct job_change *)p;
@@ -276,6 +292,8 @@ static void job_command_answered(struct proposal *p, void *owner)
     else
         job_run_report(run, change->item, kind, "the change was refused: %s",
                        result->reason[0] ? result->reason : "not found or not valid");
+    if (run->pending_count == 0)
+        job_send_commands(run);
     job_schedule(run);
 }
 
@@ -296,15 +314,15 @@ static void job_batch_answered(struct proposal *p, void *owner)
     }
     for (struct job_change *change = run->changes; change; change = change->next) {
         struct object_error error;
-        if (&change->proposal == p)
-            continue;
         if (change->op == 0)
-            job_propose(run, &change->proposal, job_command_answered);
-        else if (object_batch_outcome(&run->batch, p->result, change->op, &error))
+            continue;
+        if (object_batch_outcome(&run->batch, p->result, change->op, &error))
             job_count(change->item);
         else
             job_report_error(run, change->item, &error);
     }
+    run->unsent = run->changes;
+    job_send_commands(run);
     job_schedule(run);
 }
 
@@ -312,7 +330,7 @@ static void job_clear_step(struct job_run *run)
 {
     for (struct job_change *change = run->changes; change; change = change->next)
         proposal_release(&change->proposal);
-    run->changes = NULL;
+    run->changes = run->unsent = NULL;
     run->changes_tail = &run->changes;
     run->change_count = 0;
     run->pause_ms = 0;

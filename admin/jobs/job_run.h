@@ -51,6 +51,7 @@ struct job_run {
     struct arena arena, report_arena;
     struct wheel_timer timer;
     struct job_change *changes, **changes_tail;
+    struct job_change *unsent; /* where the step's next command is looked for */
     size_t change_count, pending_count;
     Presenced__Admin__V1__JobReportLine **lines;
     size_t line_count;

@@ -10,10 +10,10 @@
 #include "replication/read/read_team.h"
 
 enum {
-    GROUPS_NAME_MAX = 64,    /* bytes of a team name */
-    GROUPS_TEAMS_MAX = 16,   /* of one user */
-    GROUPS_SHARED_MAX = 200, /* members of a shared contact group */
-    GROUPS_PER_CONTACT = 64, /* groups of a roster item */
+    GROUPS_NAME_MAX = 64,     /* bytes of a team name */
+    GROUPS_TEAMS_MAX = 16,    /* of one user */
+    GROUPS_SHARED_MAX = 1000, /* members of a shared contact group */
+    GROUPS_PER_CONTACT = 64,  /* groups of a roster item */
     GROUPS_STEP_USERS = 250,
 };
 
