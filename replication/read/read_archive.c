@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/read/read.h"
+#include "replication/read/read_purge.h"
 #include "replication/state/keyspace.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
@@ -173,13 +174,16 @@ static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *
     return 0;
 }
 
-/* Up to which index the archive is that of a room that is gone, and on its way out; 0: none. */
+/* Up to which index the archive is that of a removed room or user, and still being erased; 0:
+ * none. */
 static int archive_gone(const struct statedb_view *view, struct span user, uint64_t *ret_index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
 
     keyspace_room_gone(&key, KEYSPACE_GROUP, user);
     const int rc = statedb_get(view, KEYSPACE_CLUSTER, strbuf_span(&key), &value);
+    if (rc == 0)
+        return read_purge_index(view, user, ret_index);
     *ret_index = rc == 1 ? keyspace_tail_u64(strbuf_span(&value), sizeof(uint64_t)) : 0;
     return rc < 0 ? rc : 0;
 }

@@ -10,6 +10,7 @@
 #include "replication/apply/user/apply_block.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_object.h"
@@ -183,12 +184,13 @@ static void move_send_items(struct apply *a, char *user)
 /* Messages that are still waiting are archived when they arrive again. */
 static void move_send_messages(struct apply *a, char *user, enum keyspace_cf cf)
 {
+    const uint64_t purged = apply_purge_index(a, span_text(user));
     const struct apply_list rows = move_list(a, cf, user);
 
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_user_number(&a->key, a->group, span_text(user), index);
-        if (cf == KEYSPACE_ARCHIVE && apply_has(a, KEYSPACE_INBOX))
+        if (index <= purged || (cf == KEYSPACE_ARCHIVE && apply_has(a, KEYSPACE_INBOX)))
             continue;
         keyspace_number(&a->key, a->group, index);
         const Store__MessageRow *row =

@@ -14,6 +14,7 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_pubsub.h"
+#include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
@@ -232,9 +233,22 @@ void apply_users_end_sessions(struct apply *a, char *user)
         directory_revoke(a, user, row);
 }
 
-/* The order of the writes is part of the state's hash, and must not change. */
+static void directory_erase_messages(struct apply *a, struct span user, uint32_t rows_max)
+{
+    if (rows_max == 0) {
+        apply_archive_forget(a, user);
+        apply_message_forget(a, user);
+        return;
+    }
+    keyspace_text(&a->key, a->group, user);
+    apply_delete(a, KEYSPACE_PREFS);
+    apply_purge_begin(a, user, rows_max);
+}
+
+/* The order of the writes is part of the state's hash, and must not change. rows_max: as in
+ * UserRemove. */
 static void directory_erase(struct apply *a, char *name, const Store__UserRow *former,
-                            bool is_everywhere)
+                            bool is_everywhere, uint32_t rows_max)
 {
     const struct span user = span_text(name);
 
@@ -247,8 +261,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     if (is_everywhere) {
         apply_roster_forget(a, user);
         apply_block_forget(a, user);
-        apply_archive_forget(a, user);
-        apply_message_forget(a, user);
+        directory_erase_messages(a, user, rows_max);
     } else {
         apply_roster_forget_own(a, user);
         apply_block_forget_own(a, user);
@@ -277,7 +290,7 @@ void apply_users_remove_own(struct apply *a, char *user)
     const Store__UserRow *former = apply_user(a, span_text(user));
 
     if (former)
-        directory_erase(a, user, former, false);
+        directory_erase(a, user, former, false, 0);
 }
 
 void apply_users_remove(struct apply *a, const Store__UserRemove *c)
@@ -286,6 +299,10 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
 
     if (!apply_is_bare(user)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (c->is_purge_step) {
+        apply_purge_step(a, user, c->rows_max);
         return;
     }
     const Store__UserRow *former = apply_user(a, user);
@@ -298,5 +315,5 @@ void apply_users_remove(struct apply *a, const Store__UserRemove *c)
         return;
     }
     directory_erase(a, c->user, former,
-                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user));
+                    !apply_peer_of(a, user) && !apply_homes_is_duplicate(a, user), c->rows_max);
 }

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/user/apply_purge.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_purge.h"
+
+enum {
+    PURGE_ROWS_MAX = 10000,
+    PURGE_CONTACT_COST = 4, /* in rows: the scans for one conversation */
+};
+
+enum purge_phase {
+    PURGE_OWN,        /* the user's archive */
+    PURGE_CONTACTS,   /* what only the other side has archived */
+    PURGE_UNARCHIVED, /* what may wait in the other side's inbox */
+    PURGE_DONE,
+};
+
+/* No scan starts before the cursor: it would step over every row that was deleted so far. */
+struct purge {
+    struct span user;
+    struct span contact; /* cursor of PURGE_CONTACTS */
+    uint64_t phase;
+    uint64_t next; /* cursor: the lowest index that may be left */
+    uint64_t last; /* index of the removal */
+    size_t left;   /* rows that this step may still erase */
+};
+
+static uint64_t purge_index_of(const struct apply_found *row)
+{
+    return keyspace_tail_u64(row->key, sizeof(uint64_t));
+}
+
+/* The next rows whose keys are a->key and an index. Advances the cursor past them. */
+static struct apply_list purge_take(struct apply *a, struct purge *p, enum keyspace_cf cf)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    strbuf_add(&upper, strbuf_span(&a->key));
+    strbuf_add_u64be(&upper, p->last + 1);
+    strbuf_add_u64be(&a->key, p->next);
+    const struct apply_list rows = apply_list_range(a, cf, strbuf_span(&upper), p->left);
+    p->left -= rows.count;
+    p->next = p->left == 0 ? purge_index_of(&rows.rows[rows.count - 1]) + 1 : 0;
+    return rows;
+}
+
+/* Whether a row's key is a->key and an index after the removal. */
+static bool purge_has_newer(struct apply *a, const struct purge *p, enum keyspace_cf cf)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    strbuf_add(&upper, strbuf_span(&a->key));
+    keyspace_after_prefix(&upper);
+    strbuf_add_u64be(&a->key, p->last + 1);
+    return apply_list_range(a, cf, strbuf_span(&upper), 1).count > 0;
+}
+
+/* Deletes the mention that `owner` has archived messages with `with`, unless there are some
+ * from after the removal. */
+static void purge_mention(struct apply *a, const struct purge *p, struct span owner,
+                          struct span with)
+{
+    keyspace_mention(&a->key, a->group, with, KEYSPACE_MENTION_ARCHIVE, owner);
+    if (!apply_has(a, KEYSPACE_MENTIONS))
+        return;
+    keyspace_both(&a->key, a->group, owner, with);
+    if (purge_has_newer(a, p, KEYSPACE_ARCHIVE_BOTH))
+        return;
+    keyspace_pair(&a->key, a->group, owner, with);
+    if (purge_has_newer(a, p, KEYSPACE_ARCHIVE_WITH))
+        return;
+    keyspace_mention(&a->key, a->group, with, KEYSPACE_MENTION_ARCHIVE, owner);
+    apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+/* Removes a message from the conversation indexes, and from the contact's archive unless that
+ * is on hold. apply_archive_remove() would also scan the conversation, for each message. */
+static void purge_conversation_row(struct apply *a, const struct purge *p, struct span contact,
+                                   uint64_t index)
+{
+    keyspace_archive_both(&a->key, a->group, p->user, contact, index);
+    if (!apply_has(a, KEYSPACE_ARCHIVE_BOTH)) {
+        keyspace_archive_with(&a->key, a->group, p->user, contact, index);
+        apply_delete(a, KEYSPACE_ARCHIVE_WITH);
+        return;
+    }
+    const uint64_t stamp_us = keyspace_tail_u64(strbuf_span(&a->value), sizeof(uint64_t));
+    apply_delete(a, KEYSPACE_ARCHIVE_BOTH);
+    if (!span_equal(contact, p->user) && apply_policy_holds(a, contact)) {
+        /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's row */
+        keyspace_archive_with(&a->key, a->group, contact, p->user, index);
+        apply_put_number(a, KEYSPACE_ARCHIVE_WITH, stamp_us);
+        return;
+    }
+    keyspace_user_number(&a->key, a->group, contact, index);
+    apply_delete(a, KEYSPACE_ARCHIVE);
+}
+
+static void purge_own(struct apply *a, struct purge *p)
+{
+    keyspace_text(&a->key, a->group, p->user);
+    const struct apply_list rows = purge_take(a, p, KEYSPACE_ARCHIVE);
+    struct span previous = SPAN("");
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__ArchiveRow *row =
+            apply_unpack(a, &store__archive_row__descriptor, rows.rows[i].value);
+        if (!row)
+            return;
+        const struct span contact = span_text(row->with);
+        apply_delete_key(a, KEYSPACE_ARCHIVE, rows.rows[i].key);
+        purge_conversation_row(a, p, contact, purge_index_of(&rows.rows[i]));
+        apply_message_erase(a, purge_index_of(&rows.rows[i]));
+        if (!span_equal(contact, previous))
+            purge_mention(a, p, p->user, contact);
+        previous = contact;
+    }
+}
+
+static void purge_contact(struct apply *a, struct purge *p)
+{
+    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
+    keyspace_pair(&a->key, a->group, p->contact, p->user);
+    const struct apply_list rows = purge_take(a, p, KEYSPACE_ARCHIVE_WITH);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        apply_delete_key(a, KEYSPACE_ARCHIVE_WITH, rows.rows[i].key);
+        keyspace_user_number(&a->key, a->group, p->contact, purge_index_of(&rows.rows[i]));
+        apply_delete(a, KEYSPACE_ARCHIVE);
+        apply_message_erase(a, purge_index_of(&rows.rows[i]));
+    }
+    if (p->left > 0)
+        purge_mention(a, p, p->contact, p->user);
+}
+
+/* The cursor's contact is finished if `next` is 0. */
+static void purge_contacts(struct apply *a, struct purge *p)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_text(&upper, a->group, p->user);
+    strbuf_add_byte(&upper, KEYSPACE_MENTION_ARCHIVE + 1);
+    while (p->left > 0) {
+        keyspace_mention(&a->key, a->group, p->user, KEYSPACE_MENTION_ARCHIVE, p->contact);
+        if (p->next == 0)
+            strbuf_add_byte(&a->key, '\0');
+        const struct apply_list found =
+            apply_list_range(a, KEYSPACE_MENTIONS, strbuf_span(&upper), 1);
+        if (found.count == 0) {
+            p->next = 0;
+            return;
+        }
+        const struct span contact = span_from(keyspace_text_at(found.rows[0].key, 1), 1);
+        const bool is_held = apply_policy_holds(a, contact);
+        if (is_held || !span_equal(contact, p->contact))
+            p->next = 0;
+        p->contact = contact;
+        if (!is_held)
+            purge_contact(a, p);
+        p->left -= p->left < PURGE_CONTACT_COST ? p->left : PURGE_CONTACT_COST;
+    }
+}
+
+static void purge_unarchived(struct apply *a, struct purge *p)
+{
+    keyspace_text(&a->key, a->group, p->user);
+    const struct apply_list rows = purge_take(a, p, KEYSPACE_FEED_OF);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        apply_message_erase(a, purge_index_of(&rows.rows[i]));
+        apply_delete_key(a, KEYSPACE_FEED_OF, rows.rows[i].key);
+    }
+}
+
+/* A phase that leaves some of the step's rows unused is complete. */
+static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
+{
+    static void (*const phases[])(struct apply *, struct purge *) = {
+        [PURGE_OWN] = purge_own,
+        [PURGE_CONTACTS] = purge_contacts,
+        [PURGE_UNARCHIVED] = purge_unarchived,
+    };
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+
+    p->left = rows_max < PURGE_ROWS_MAX ? rows_max : PURGE_ROWS_MAX;
+    while (p->left > 0 && p->phase < PURGE_DONE) {
+        phases[p->phase](a, p);
+        p->phase += p->left > 0;
+    }
+    a->result->has_more = p->phase < PURGE_DONE;
+    read_purge_key(&a->key, a->group, p->user);
+    if (!a->result->has_more) {
+        apply_delete(a, KEYSPACE_CLUSTER);
+        return;
+    }
+    strbuf_add(&value, p->contact);
+    strbuf_add_u64be(&value, p->phase);
+    strbuf_add_u64be(&value, p->next);
+    strbuf_add_u64be(&value, p->last);
+    apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&value));
+}
+
+/* At once, because a new user of this name would receive it; inbox.max bounds it. A message
+ * that an archive still refers to is erased by a step. */
+static void purge_inbox(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        const Store__InboxRow *row =
+            apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
+        apply_delete_key(a, KEYSPACE_INBOX, rows.rows[i].key);
+        if (row && !row->is_archived)
+            (void)apply_message_release(a, purge_index_of(&rows.rows[i]));
+    }
+}
+
+void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max)
+{
+    struct purge p = {.user = user, .contact = SPAN(""), .last = a->index};
+
+    purge_inbox(a, user);
+    apply_dedupe_forget(a, user);
+    purge_run(a, &p, rows_max);
+}
+
+void apply_purge_step(struct apply *a, struct span user, uint32_t rows_max)
+{
+    read_purge_key(&a->key, a->group, user);
+    if (!apply_has(a, KEYSPACE_CLUSTER)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    const struct span value = arena_copy(a->arena, strbuf_span(&a->value));
+    struct purge p = {.user = user,
+                      .contact = span_first(value, value.size - 3 * sizeof(uint64_t)),
+                      .phase = keyspace_tail_u64(value, 3 * sizeof(uint64_t)),
+                      .next = keyspace_tail_u64(value, 2 * sizeof(uint64_t)),
+                      .last = keyspace_tail_u64(value, sizeof(uint64_t))};
+    purge_run(a, &p, rows_max);
+}
+
+uint64_t apply_purge_index(struct apply *a, struct span user)
+{
+    read_purge_key(&a->key, a->group, user);
+    return apply_get_number(a, KEYSPACE_CLUSTER);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Erases the messages of a removed user in bounded steps, so that a large archive does not hold
+ * up the log.
+ *
+ * The removal stores a purge row with its log index and a cursor. Readers skip the archive up
+ * to that index (read_purge.h) and steps erase nothing after it, so the name can be used again
+ * at once. The other side of a conversation keeps a message until a step reaches it, or for as
+ * long as its archive is on hold. */
+#pragma once
+
+#include <stdint.h>
+
+#include "base/util/span.h"
+
+struct apply;
+
+/* Empties the user's inbox and does the first step. */
+void apply_purge_begin(struct apply *a, struct span user, uint32_t rows_max);
+
+/* Erases at most rows_max messages, and sets has_more. NOT_FOUND: no purge is pending. */
+void apply_purge_step(struct apply *a, struct span user, uint32_t rows_max);
+
+/* The index up to which the user's archive rows are those of a removed user; 0: none. */
+uint64_t apply_purge_index(struct apply *a, struct span user);
