@@ -6,6 +6,7 @@
 #include "admin/access/audit_trail.h"
 #include "admin/admin_methods.h"
 #include "admin/calendar/calendar_admin.h"
+#include "admin/capacity/capacity_alarm.h"
 #include "admin/console/event_stream.h"
 #include "admin/core/admin_api.h"
 #include "admin/directory/directory_module.h"
@@ -24,6 +25,7 @@
 #include "admin/sip/sip_admin.h"
 #include "admin/sso/sso_module.h"
 #include "admin/telephony/telephony_module.h"
+#include "admin/users/user_purge.h"
 #include "base/util/mem.h"
 
 static const struct admin_module *const modules[] = {
@@ -37,6 +39,7 @@ static const struct admin_module *const modules[] = {
     &federation_module,   &push_module,
     &ils_module,          &pws_admin_module,
     &edge_module,         &calendar_admin_module,
+    &user_purge_module,   &capacity_alarm_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

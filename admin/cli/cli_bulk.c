@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl bulk ..., and the table of the job verbs. */
+/* presencectl bulk ..., group rebalance, and the table of the job verbs. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -153,7 +153,28 @@ static const struct cli_flag bulkcli_upload_flags[] = {
 
 static const struct cli_flag bulkcli_export_flags[] = {BULK_WHERE, {0}};
 
+static const struct cli_flag bulkcli_rebalance_flags[] = {
+    {"dry-run", NULL, "Only report who would move.", NULL},
+    {"include-unassigned", NULL, "Also assign the users who have no home node.", NULL},
+    CLI_JOB_NO_WAIT,
+    {0},
+};
+
+static int bulkcli_rebalance(struct cli_command *command)
+{
+    Presenced__Admin__V1__RebalanceRequest request =
+        PRESENCED__ADMIN__V1__REBALANCE_REQUEST__INIT;
+    if (command->arg_count > 0)
+        request.group = (char *)(uintptr_t)command->args[0];
+    request.dry_run = cli_command_flag(command, "dry-run") != NULL;
+    request.include_unassigned = cli_command_flag(command, "include-unassigned") != NULL;
+    return cli_job_submit(command, "/presenced.admin.v1.GroupService/Rebalance", &request.base);
+}
+
 static const struct cli_verb bulkcli_verbs[] = {
+    {"group", "rebalance", "[NAME] [--dry-run] [--include-unassigned]",
+     "Reassign users to home nodes by the groups' modes.", 0, 0, 1, .run = bulkcli_rebalance,
+     .flags = bulkcli_rebalance_flags},
     {"bulk", "update", "--where FIELD=PATTERN --FIELD VALUE",
      "Set fields of all users that a query selects.", 0, 0, 0, .run = bulkcli_update,
      .make_flags = bulkcli_update_flags},

@@ -62,6 +62,7 @@ static void status_row(struct cli_table *table,
     static const char *const healths[] = {"?", "ok", "DEGRADED", "DOWN"};
     const char *health = (unsigned)node->health < 4 ? healths[node->health] : "?";
     const bool is_heard = node->heard_us != 0; /* else nothing is known but its name */
+    const uint64_t capacity = node->capacity ? node->capacity->total : 0;
     char room[12][CLI_OUTPUT_CELL];
     const char *cells[] = {
         node->name,
@@ -73,6 +74,7 @@ static void status_row(struct cli_table *table,
         is_heard ? status_clock(room[3], node->clock_ahead_ms) : "",
         is_heard ? cli_output_bytes(room[4], node->disk_free) : "",
         is_heard ? cli_output_number(room[5], node->sessions) : "",
+        capacity ? cli_output_number(room[11], capacity) : "",
         node->version,
         node->address,
         node->state,
@@ -98,6 +100,9 @@ static void status_print_words(const Presenced__Admin__V1__ClusterStatus *status
         if (node->state_reason[0])
             (void)printf("%s: %s: %s\n", node->name, node->state, node->state_reason);
     }
+    for (size_t i = 0; i < status->n_capacity_alarms; i++)
+        (void)printf("capacity alarm: %s\n      %s\n", status->capacity_alarms[i]->text,
+                     status->capacity_alarms[i]->hint);
     cli_cluster_print_notes(status);
 }
 
@@ -121,9 +126,9 @@ Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command
 int cli_cluster_status(struct cli_command *command)
 {
     static const char *const headers[] = {
-        "NODE",       "HEALTH",    "ROLE",    ">TERM",   ">BEHIND", ">CONTACT", ">CLOCK",
-        ">DISK FREE", ">SESSIONS", "VERSION", "ADDRESS", "STATE",   "GROUP",    ">COMMITTED",
-        ">APPLIED",   ">STARTS",   ">UP",     ">STORE",  "REASON"};
+        "NODE",       "HEALTH",    "ROLE",      ">TERM",   ">BEHIND", ">CONTACT", ">CLOCK",
+        ">DISK FREE", ">SESSIONS", ">CAPACITY", "VERSION", "ADDRESS", "STATE",    "GROUP",
+        ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "REASON"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
@@ -132,7 +137,7 @@ int cli_cluster_status(struct cli_command *command)
     const bool is_text = !cli_command_print(command, status);
     if (is_text) {
         struct cli_table *table =
-            cli_output_table(headers, command->format == CLI_WIDE ? 19 : 12);
+            cli_output_table(headers, command->format == CLI_WIDE ? 20 : 13);
         for (size_t i = 0; i < status->n_nodes; i++)
             status_row(table, status, status->nodes[i]);
         cli_output_print(table);

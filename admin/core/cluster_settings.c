@@ -61,6 +61,12 @@ static const struct settings_key keys[] = {
                  "requests; above it, reading is throttled."),
     SETTINGS_U32(struct cluster_settings, resources_max, "xmpp.resources_max", "20", "1",
                  "1000", "Maximum sessions per user; above it, the oldest ends."),
+    SETTINGS_U32(struct cluster_settings, node_sessions, "capacity.node_sessions", "25000", "1",
+                 "10000000",
+                 "Client sessions (XMPP and SIP) that one node is sized for. It sets the "
+                 "capacity alarm and refuses no login."),
+    SETTINGS_U32(struct cluster_settings, alarm_percent, "capacity.alarm_percent", "90", "1",
+                 "100", "Share of the capacity above which the capacity alarm is raised."),
     SETTINGS_U32(struct cluster_settings, roster_max, "roster.max", "2000", "1", "100000",
                  "Maximum contacts per user."),
     SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "false",

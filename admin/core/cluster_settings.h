@@ -78,6 +78,8 @@ struct cluster_settings {
     uint32_t reach;                      /* xmpp.reach, recipients per second */
     uint32_t work_ms;                    /* xmpp.work, per second */
     uint32_t resources_max;              /* sessions per user */
+    uint32_t node_sessions;              /* capacity.node_sessions */
+    uint32_t alarm_percent;              /* capacity.alarm_percent */
     uint32_t roster_max;                 /* contacts per user */
     bool roster_auto_accept;             /* approve subscription requests automatically */
     bool shows_offline_phone;            /* show the phones of users who are signed out */

@@ -6,6 +6,7 @@
 #include "admin/bulk/bulk_export.h"
 #include "admin/bulk/bulk_insert.h"
 #include "admin/bulk/bulk_lines.h"
+#include "admin/bulk/bulk_rebalance.h"
 #include "admin/bulk/bulk_update.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/node_config.h"
@@ -24,8 +25,8 @@ enum {
 };
 
 static const struct job_type *const job_types[] = {
-    &bulk_update_type,      &bulk_insert_type, &bulk_contacts_type,
-    &bulk_credentials_type, &bulk_lines_type,  &ldapsync_type,
+    &bulk_update_type, &bulk_insert_type, &bulk_contacts_type,  &bulk_credentials_type,
+    &bulk_lines_type,  &ldapsync_type,    &bulk_rebalance_type,
 };
 
 struct job_scheduler {
@@ -135,6 +136,8 @@ static const struct rpc_method job_methods[] = {
                  bulk_contacts_submit),
     ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
                  export_contacts_response, ADMIN, bulk_export_contacts),
+    ADMIN_METHOD("GroupService", "Rebalance", rebalance_request, job, OPERATOR,
+                 bulk_rebalance_submit),
 };
 
 const struct admin_module job_module = {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/capacity/capacity_alarm.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
@@ -132,8 +133,8 @@ static int by_name(const void *a, const void *b)
     return strcmp(one->name, other->name);
 }
 
-static void status_collect_nodes(const struct admin_api *api, struct arena *arena,
-                                 struct admin_status_nodes *ret_nodes)
+void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena,
+                                struct admin_status_nodes *ret_nodes)
 {
     struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
     const size_t known_count = known ? known->count : 0;
@@ -165,7 +166,7 @@ static void status_collect_nodes(const struct admin_api *api, struct arena *aren
 
 void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
 {
-    status_collect_nodes(admin_api_of(call), &call->arena, ret_nodes);
+    admin_status_collect_nodes(admin_api_of(call), &call->arena, ret_nodes);
 }
 
 /* ---- GetStatus -------------------------------------------------------------------------- */
@@ -232,7 +233,7 @@ Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_ap
     CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
     struct clusterhealth *health = arena_zeroed(arena, sizeof(*health));
-    status_collect_nodes(api, arena, &all);
+    admin_status_collect_nodes(api, arena, &all);
     /* One without data yet cannot know a leader, and says so of itself. */
     clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
                         health);
@@ -251,6 +252,7 @@ Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_ap
         answer.nodes[answer.n_nodes++] = node;
     }
     status_fill_words(arena, health, &answer);
+    capacity_alarm_describe(api, &all, arena, &answer);
     if (read_cluster(replica_view(api->replica), &row) == 1) {
         answer.is_initialised = true;
         answer.cluster_id.len = row->cluster_id.len;

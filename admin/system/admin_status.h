@@ -32,6 +32,8 @@ struct admin_status_nodes {
     bool is_initialised;              /* and has its data */
 };
 void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes);
+void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena,
+                                struct admin_status_nodes *ret_nodes);
 
 /* Adds this node's session counts and any reasons for degraded service to its report. The first
  * reason is the one to act on. For cluster_config.look; any thread. */

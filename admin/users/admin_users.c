@@ -9,12 +9,14 @@
 #include "admin/directory/directory_user.h"
 #include "admin/object/object_edit.h"
 #include "admin/users/admin_team.h"
+#include "admin/users/user_purge.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/saslprep.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
@@ -432,6 +434,8 @@ void admin_users_remove_account(struct rpc_call *call, const char *user,
     Store__UserRemove body = STORE__USER_REMOVE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     body.user = (char *)(uintptr_t)name;
+    if (read_node_has_level(replica_view(admin_api_of(call)->replica), 1))
+        body.rows_max = USER_PURGE_STEP_ROWS;
     command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
     command.user_remove = &body;
     admin_propose(call, &command, user_removed);

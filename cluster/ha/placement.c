@@ -115,6 +115,12 @@ placement_home_node(const struct placement *p, struct span user, const char *ass
     return is_found ? placement_best(p, user, group, 0) : NULL;
 }
 
+uint64_t placement_in_group(const struct placement *p, struct span user, uint64_t group)
+{
+    const struct placement_node *node = placement_best(p, user, group, 0);
+    return node ? node->id : 0;
+}
+
 struct placement_home placement_find_assigned(const struct placement *p, struct span user,
                                               const char *assignment)
 {

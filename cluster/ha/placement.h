@@ -50,7 +50,10 @@ int placement_read(const struct statedb_view *view, struct placement *ret_placem
 /* user: bare address, prepared. */
 struct placement_home placement_find(const struct placement *p, struct span user);
 
-/* The same for a known assignment: a node name, PLACEMENT_UNASSIGNED, or "". An assignment to a
- * node that is not in the cluster counts as "". Pure. */
+/* The node that a group's mode selects for the user; 0 if the group has no nodes. Pure. */
+uint64_t placement_in_group(const struct placement *p, struct span user, uint64_t group);
+
+/* placement_find() for a known assignment: a node name, PLACEMENT_UNASSIGNED, or "". An
+ * assignment to a node that is not in the cluster counts as "". Pure. */
 struct placement_home placement_find_assigned(const struct placement *p, struct span user,
                                               const char *assignment);

@@ -37,6 +37,16 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has less than 2 GiB free for its data."}
+      - alert: PresencedCapacityLow
+        expr: max by (job, scope) (presenced_capacity_alarm{scope!="failover"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }}: the client sessions of a {{ $labels.scope }} are near or above its capacity."}
+      - alert: PresencedFailoverCapacityLow
+        expr: max by (job) (presenced_capacity_alarm{scope="failover"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.job }} would be near or above its capacity after a node failure."}
       - alert: PresencedDiskSlow
         expr: histogram_quantile(0.99, rate(presenced_raft_fsync_seconds_bucket[5m])) > 0.25
         for: 10m

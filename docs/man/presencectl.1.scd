@@ -79,6 +79,11 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *group list*, *group remove* _NAME_ [--yes]
 	List the groups with their nodes' states, or remove a group. Its nodes stay in the cluster.
 
+*group rebalance* [_NAME_] [--dry-run] [--include-unassigned] [--no-wait]
+	Undo explicit home node assignments, so that users follow their groups' modes. With _NAME_,
+	only the users of that group, who stay in it. Groups with the mode _none_ keep their users.
+	Nobody is logged out.
+
 # USERS
 
 *user add* _USER_ [--password-stdin]
@@ -104,7 +109,9 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	Subscribe two users to each other's presence.
 
 *user remove* _USER_ [--yes]
-	Remove a user and all of the user's data.
+	Remove a user and all of the user's data. The name is free at once. A large archive is erased
+	in the background, and contacts see their copies of its messages until then; the metric
+	_presenced\_user\_purges\_pending_ counts such users.
 
 *user disable* _USER_, *user enable* _USER_
 	Refuse or allow a user's logins. The data is kept.

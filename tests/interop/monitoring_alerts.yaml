@@ -86,6 +86,24 @@ tests:
             exp_annotations: {summary: "b has less than 2 GiB free for its data."}
   - interval: 1m
     input_series:
+      - {series: 'presenced_capacity_alarm{job="presenced",instance="a",scope="node"}', values: 0x40 1x50}
+      - {series: 'presenced_capacity_alarm{job="presenced",instance="a",scope="failover"}', values: 1x90}
+      - {series: 'presenced_capacity_alarm{job="presenced",instance="b",scope="failover"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedCapacityLow, eval_time: 30m}
+      - alertname: PresencedCapacityLow
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, scope: node, severity: warning}
+            exp_annotations: {summary: "presenced: the client sessions of a node are near or above its capacity."}
+      - {alertname: PresencedFailoverCapacityLow, eval_time: 0m}
+      - alertname: PresencedFailoverCapacityLow
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "presenced would be near or above its capacity after a node failure."}
+  - interval: 1m
+    input_series:
       - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="0.1"}', values: 0+9x90}
       - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="1.0"}', values: 0+9x90}
       - {series: 'presenced_raft_fsync_seconds_bucket{job="presenced",instance="a",le="+Inf"}', values: 0+9x90}

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of the API's messages that pages read. 64-bit integers are strings.
 
+export interface Capacity {
+  used: string;
+  total: string;
+}
+
 export interface NodeStatus {
   name: string;
   health: "OK" | "DEGRADED" | "DOWN";
@@ -9,6 +14,7 @@ export interface NodeStatus {
   isLeader: boolean;
   trailsBy: string;
   sessions: string;
+  capacity?: Capacity;
   address: string;
   version: string;
   state: string;
@@ -27,6 +33,8 @@ export interface ClusterStatus {
   reason: string;
   hint: string;
   notes: { text: string; hint: string }[];
+  capacity?: Capacity;
+  capacityAlarms: { text: string; hint: string }[];
 }
 
 export interface Sample {

@@ -49,6 +49,12 @@ function words(field: string): Column<Values> {
   return [label(field), (row) => translate(String(row[field]))];
 }
 
+function Rebalance({ group }: { group?: string }) {
+  return <Action id="GroupService_Rebalance" name={t("Rebalance users")} subject={group} values={{ group }}
+                 ask={["dryRun", "includeUnassigned"]} text={t("Users get their home nodes by the group's mode. Nobody is logged out.")}
+                 result={({ name }) => <p><a href="#/jobs">{t("Show the job")}</a> {String(name)}</p>} />;
+}
+
 export function Nodes({ live }: { live: Live }) {
   return (
     <>
@@ -58,7 +64,7 @@ export function Nodes({ live }: { live: Live }) {
                          [t("Reason"), (node) => node.reason || translate(node.stateReason)],
                          "sessions", "trailsBy", "address", "version"]} />
       </Section>
-      <Section title={t("Redundancy groups")} command="group list" tools={<AddGroup />}>
+      <Section title={t("Redundancy groups")} command="group list" tools={<><Rebalance /><AddGroup /></>}>
         <PagedTable<Group> id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
           columns={["name", [t("Nodes"), (group) => group.nodes.map((node) => node.name).join(", ")],
                     [t("Mode"), (group) => enumLabel(group.mode)], "isHa"]}
@@ -66,6 +72,7 @@ export function Nodes({ live }: { live: Live }) {
             <>
               <Action id="GroupService_Change" name={t("Edit")} subject={name} values={{ name }}
                       ask={["mode", "ha", "fallbackSeconds"]} initial={{ mode, ha: isHa ? "ON" : "OFF" }} />
+              <Rebalance group={name} />
               <Action id="GroupService_Remove" name={t("Remove")} subject={name} values={{ name }} look="danger" />
             </>
           )} />

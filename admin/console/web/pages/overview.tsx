@@ -3,7 +3,7 @@ import { t } from "../core/i18n";
 import type { Live } from "../core/live";
 import { Chart } from "../ui/chart";
 import { Badge, Section } from "../ui/widgets";
-import { Topology } from "./topology";
+import { capacityText, Topology } from "./topology";
 
 export function Overview({ live }: { live: Live }) {
   const { status, samples } = live;
@@ -12,7 +12,9 @@ export function Overview({ live }: { live: Live }) {
     <>
       <Section title={t("Topology")} command="cluster status" tools={<Badge state={status.isDegraded ? "DEGRADED" : "Healthy"} />}>
         {status.isDegraded && <p role="status" class="notice warn">{status.reason} <small>{status.hint}</small></p>}
+        {status.capacityAlarms.map((alarm) => <p role="status" class="notice warn">{alarm.text} <small>{alarm.hint}</small></p>)}
         <Topology live={live} />
+        <p class="muted">{capacityText(status.capacity)}</p>
         {status.notes.map((note) => <p class="muted">{note.text} <small>{note.hint}</small></p>)}
       </Section>
       <Section title={t("Last 10 minutes")}>

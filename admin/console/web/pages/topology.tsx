@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { enumLabel, t, translate } from "../core/i18n";
 import { POLL, useQuery, type Live } from "../core/live";
-import type { Group, NodeStatus, ObjectList, Peer } from "../core/types";
+import type { Capacity, Group, NodeStatus, ObjectList, Peer } from "../core/types";
 import { Badge, toneOf } from "../ui/widgets";
+
+export function capacityText(capacity?: Capacity) {
+  return capacity && Number(capacity.total) ? t("Capacity: {0} of {1} client sessions", capacity.used, capacity.total) : "";
+}
 
 function NodeCard({ node }: { node: NodeStatus }) {
   const isDown = node.health === "DOWN";
@@ -12,6 +16,7 @@ function NodeCard({ node }: { node: NodeStatus }) {
       <span>{[node.address, node.isLeader && t("Leader"), node.role === "witness" && t("Witness")].filter(Boolean).join(" · ")}</span>
       <span>{[node.state, node.stateReason].filter(Boolean).map(translate).join(": ")}</span>
       <span>{node.reason || (!isDown && t("Sessions: {0}", node.sessions))}</span>
+      <span>{capacityText(node.capacity)}</span>
     </a>
   );
 }

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GroupService.Rebalance: a job that reassigns users to home nodes by their groups' modes.
+ *
+ * Automatic assignment (placement.h) is always balanced, so the job only has to undo explicit
+ * assignments. It leaves those to groups with the mode "none". Sessions are not moved. */
+#pragma once
+
+#include "admin/jobs/job_run.h"
+#include "proto/rpc/rpc_call.h"
+
+extern const struct job_type bulk_rebalance_type;
+
+void bulk_rebalance_submit(struct rpc_call *call, const ProtobufCMessage *request);

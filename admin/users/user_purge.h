@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* On the leader, proposes the steps that erase removed users' messages (apply_purge.h). It
+ * pauses after each step for as long as the step took, so other commands keep at least half of
+ * the replication thread. */
+#pragma once
+
+#include "admin/admin_module.h"
+
+enum { USER_PURGE_STEP_ROWS = 500 }; /* a few milliseconds to apply */
+
+extern const struct admin_module user_purge_module;
