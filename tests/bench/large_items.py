@@ -1,0 +1,281 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Measures other users' message latency while three nodes work on something large.
+
+    group      an LDAP group that is a shared contact group: created, changed, deleted; a login
+    contacts   a user with many contacts: login, presence changes, removal
+    archive    the removal of a user with many archived messages
+
+Each row has the time that the operation took, and the p99 and maximum latency of messages that
+uninvolved users exchange between nodes meanwhile. Latency counts from a message's scheduled time.
+A row fails if a message is lost, or if the maximum exceeds --stall-ms.
+"""
+import argparse
+import contextlib
+import json
+import multiprocessing
+import os
+import select
+import shutil
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from types import SimpleNamespace
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import machine
+from accounts import DOMAIN, PASSWORD
+from cases import expect, wait_for
+from jobs import add_directory, document
+from load_run import Load
+from nodes import Nodes
+from server import ROOT
+from sip_site import metric
+from slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
+from wire import CLIENT, Wire, signed_in
+
+PARTS = ("group", "contacts", "archive")
+PROBE_PAIRS, PROBE_RATE = 4, 200  # messages a second over all pairs
+LIMIT_S = 1500
+ARCHIVED, POPULAR, FIRST_MEMBER = "u0", "u2", 3  # u1 is the other side of u0's conversation
+
+
+def probe(nodes, pipe):
+    """Sends at a fixed rate until the pipe is written to; answers with (due, latency) pairs."""
+    pairs = [[signed_in(nodes[(pair + side) % len(nodes)], f"probe{2 * pair + side}")
+              for side in (0, 1)] for pair in range(PROBE_PAIRS)]
+    receivers = {receiver.socket: receiver for _, receiver in pairs}
+    samples, sent, begun, deadline = [], 0, time.monotonic(), None
+    pipe.send("ready")
+    while not deadline or (len(samples) < sent and time.monotonic() < deadline):
+        due = begun + sent / PROBE_RATE
+        if not deadline and pipe.poll():
+            deadline = time.monotonic() + 120
+        if not deadline and due <= time.monotonic():
+            sender, receiver = pairs[sent % PROBE_PAIRS]
+            sender.message(receiver.jid, repr(due))
+            sent += 1
+            continue
+        wait_s = 0.1 if deadline else max(0, due - time.monotonic())
+        for ready in select.select(receivers, [], [], wait_s)[0]:
+            wire = receivers[ready]
+            with contextlib.suppress(BlockingIOError, TimeoutError):
+                wire.feed(0.001)
+            while wire.queue:
+                if body := wire.next().findtext(CLIENT + "body"):
+                    samples.append((float(body), time.monotonic() - float(body)))
+    pipe.send((samples, sent - len(samples)))
+    for pair in pairs:
+        for wire in pair:
+            wire.leave()
+
+
+class Site(Nodes):
+    """The archive is filled while the first node is alone, which takes a third of the CPU time."""
+
+    def __init__(self, options, folder):
+        self.sizes, self.rows = options, []
+
+        def make_load(nodes):
+            place = SimpleNamespace(folder=folder, build=Path(options.build), users=0,
+                                    ca=nodes.nodes[0].pki / "ca.pem")
+            return Load(place, machine.CORES)
+        users = FIRST_MEMBER + max(options.members + 1, options.contacts)
+        super().__init__(3, make_load, users)
+
+    def begin(self, *arguments):
+        super().begin(*arguments)
+        self.nodes[0].add_users(*(f"probe{n}" for n in range(2 * PROBE_PAIRS)))
+        if "archive" in self.sizes.part:
+            filled = self.load.run(self, "archive", {"messages": self.sizes.messages, "pages": 1},
+                                   LIMIT_S)
+            expect(filled["code"] == 0, "the archive was not filled:", filled["trouble"])
+
+    @contextlib.contextmanager
+    def measured(self, name):
+        """Adds a row for the block and the second after it."""
+        ours, theirs = multiprocessing.Pipe()
+        process = multiprocessing.get_context("fork").Process(
+            target=probe, args=(self.nodes, theirs), daemon=True)
+        process.start()
+        theirs.close()
+        try:
+            ours.recv()
+            cpu, begun = self.cpu_us(), time.monotonic()
+            yield
+            took = time.monotonic() - begun
+            time.sleep(1)
+            ours.send("stop")
+            samples, lost = ours.recv()
+            process.join(60)
+        finally:
+            process.kill()
+        latencies = sorted(1000 * latency for _, latency in samples)
+        row = {"name": name, "took_s": took, "cpu_s": (self.cpu_us() - cpu) / 1e6, "lost": lost,
+               "p99_ms": latencies[len(latencies) * 99 // 100], "max_ms": latencies[-1]}
+        row["is_ok"] = not lost and row["max_ms"] <= self.sizes.stall_ms
+        self.rows.append(row)
+        print(f"{'ok' if row['is_ok'] else 'not ok'} {len(self.rows)} - {name}: {took:.2f} s, "
+              f"{row['cpu_s']:.1f} s of CPU; others' p99 {row['p99_ms']:.1f} ms, max "
+              f"{row['max_ms']:.1f} ms, {lost} lost", flush=True)
+
+    @contextlib.contextmanager
+    def online(self, count):
+        """The first members are logged in, with roster and presence."""
+        go, phase = (self.load.place.folder / name for name in ("go", "phase"))
+        go.unlink(missing_ok=True)
+        phase.unlink(missing_ok=True)
+        options = {"first": FIRST_MEMBER, "users": count, "rate": 1, "seconds": 1, "warmup": 0,
+                   "go-file": go, "phase-file": phase}
+        with ThreadPoolExecutor(1) as pool:
+            holder = pool.submit(self.load.run, self, "refuge", options, LIMIT_S)
+            try:
+                wait_for("logins", lambda: holder.done() or
+                         (phase.exists() and "ready" in phase.read_text()), LIMIT_S)
+                yield
+            finally:
+                go.touch()
+        expect(holder.result()["code"] == 0, "clients failed:", holder.result()["trouble"])
+
+    def log_in(self, user, contacts, online):
+        """Returns when the client has its roster and the presence of its online contacts."""
+        wire = Wire(self.nodes[1], is_direct=True, limit_s=60)
+        wire.login(user, PASSWORD)
+        wire.bind()
+        items = wire.ask("<query xmlns='jabber:iq:roster'/>")[0]
+        expect(len(items) == contacts, user, "has", len(items), "contacts, not", contacts)
+        wire.send("<presence/>")
+        seen = set()
+        while len(seen) < online:
+            seen.add(wire.until(lambda e: e.tag == CLIENT + "presence" and
+                                e.get("from") != wire.jid, 60).get("from"))
+        return wire
+
+    def job(self, *arguments):
+        node = self.nodes[0]
+        name = node.ctl(*arguments, "--no-wait").stdout.strip()
+        while (job := document(node, "job", "show", name))["state"] in ("queued", "running"):
+            time.sleep(0.25)
+        expect(job["state"] == "succeeded" and not job.get("failed") and not job.get("warnings"),
+               str(job)[:1000])
+
+
+def part_group(site):
+    size = site.sizes.members
+    online = min(site.sizes.online, size - 1)
+    names = [f"u{FIRST_MEMBER + n}" for n in range(size + 1)]
+    slapd = Slapd([person(name) for name in names], site.nodes[0].pki).start()
+    try:
+        add_directory(site.nodes[0], "staff", slapd, "--sync-groups", "--shared-contact-groups",
+                      base=SUFFIX)
+        site.job("ldap", "sync", "staff")
+        with site.online(online):
+            slapd.add(group("Everyone", *names[:size]))
+            with site.measured(f"create a shared group of {size}, {online} online"):
+                site.job("ldap", "sync", "staff")
+            with site.measured("a member logs in"):
+                site.log_in(names[size - 1], size - 1, online).leave()
+            slapd.replace(f"cn=Everyone,{GROUPS}",
+                          member=[person_dn(name) for name in [*names[:size - 1], names[size]]])
+            with site.measured("replace one member"):
+                site.job("ldap", "sync", "staff")
+            slapd.delete(f"cn=Everyone,{GROUPS}")
+            with site.measured("delete the group"):
+                site.job("ldap", "sync", "staff")
+            site.log_in(names[size], 0, 0).leave()
+    finally:
+        slapd.close()
+
+
+def part_contacts(site):
+    count = site.sizes.contacts
+    table = site.load.place.folder / "contacts.csv"
+    table.write_text("".join(f"{one},{DOMAIN},{other},{DOMAIN},,Contacts\n"
+                             for n in range(FIRST_MEMBER, FIRST_MEMBER + count)
+                             for one, other in ((POPULAR, f"u{n}"), (f"u{n}", POPULAR))))
+    site.job("bulk", "import-contacts", table)
+    with site.online(count):
+        with site.measured(f"a user with {count} online contacts logs in"):
+            wire = site.log_in(POPULAR, count, count)
+        with site.measured("five presence changes of that user, a second apart"):
+            for number in range(5):
+                wire.send(f"<presence><status>{number}</status></presence>")
+                wire.until(lambda e: e.get("from") == wire.jid, 60)
+                time.sleep(1)
+        with site.measured("remove that user"):
+            site.nodes[0].ctl("user", "remove", POPULAR, "--yes")
+        wire.cut()
+
+
+def is_purged(node):
+    """A build without the metric erases the messages with the account."""
+    with contextlib.suppress(TypeError):
+        return metric(node, "user_purges_pending") == 0
+    return True
+
+
+def part_archive(site):
+    node = site.nodes[0]
+    with site.measured(f"remove a user with {site.sizes.messages} archived messages"):
+        node.ctl("user", "remove", ARCHIVED, "--yes")
+        node.ctl("user", "add", ARCHIVED, "--password-stdin", stdin=PASSWORD)
+        site.wait_well()
+        wire = site.log_in(ARCHIVED, 0, 0)
+        expect(wire.archive() == [], "a new user of that name sees the archive")
+        wire.leave()
+        time.sleep(1.5)  # the metric is updated once a second
+        while not is_purged(node):
+            time.sleep(0.5)
+    with site.measured("the other side reads its archive"):
+        wire = site.log_in("u1", 0, 0)
+        expect(wire.archive() == [], "the other side still has the conversation")
+        wire.leave()
+
+
+def parse():
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", nargs="*", choices=[*PARTS, []])
+    for name, default, text in (("members", 1000, "of the shared group"),
+                                ("online", 200, "members who are logged in"),
+                                ("contacts", 2000, "of one user, all logged in"),
+                                ("messages", 1_000_000, "in the removed user's archive"),
+                                ("stall-ms", 250, "the highest latency that passes")):
+        parser.add_argument(f"--{name}", type=int, default=default, help=f"{text} ({default})")
+    parser.add_argument("--build", default=str(ROOT / "build" / "release"))
+    parser.add_argument("--folder", default="/var/tmp", help="for the nodes' data")
+    parser.add_argument("--list", action="store_true")
+    options = parser.parse_args()
+    options.part = options.part or PARTS
+    return options
+
+
+def main():
+    options = parse()
+    if options.list:
+        print("\n".join(PARTS))
+        return 0
+    machine.take_files()
+    os.environ["PRESENCED_BUILD"] = options.build
+    folder = Path(tempfile.mkdtemp(prefix="bench-", dir=options.folder))
+    tempfile.tempdir = str(folder)
+    with contextlib.ExitStack() as stack:
+        stack.callback(shutil.rmtree, folder, ignore_errors=True)
+        site = stack.enter_context(contextlib.closing(Site(options, folder)))
+        with site.measured("nothing else"):
+            time.sleep(4)
+        for name, run in zip(PARTS, (part_group, part_contacts, part_archive), strict=True):
+            if name in options.part:
+                run(site)
+    print(f"1..{len(site.rows)}")
+    out = ROOT / "build" / "bench"
+    out.mkdir(parents=True, exist_ok=True)
+    (out / "large_items.json").write_text(json.dumps(
+        {"machine": machine.describe(), "rows": site.rows}, indent=1))
+    return 0 if all(row["is_ok"] for row in site.rows) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
