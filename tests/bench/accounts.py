@@ -40,3 +40,21 @@ def keys_file(count):
     client, _, server = map(base64_text, client_keys())
     return "".join(f"{name} {base64_text(SALT)} {ITERATIONS} {client} {server}\n"
                    for name in names(count))
+
+
+def portable(numbers, group):
+    """These accounts as an XEP-0227 file; each has the others of its group as contacts."""
+    stored, server = map(base64_text, verifier())
+    secret = ("<scram-credentials xmlns='urn:xmpp:pie:0#scram' mechanism='SCRAM-SHA-256'>"
+              f"<iter-count>{ITERATIONS}</iter-count><salt>{base64_text(SALT)}</salt>"
+              f"<server-key>{server}</server-key><stored-key>{stored}</stored-key>"
+              "</scram-credentials>")
+
+    def user(number):
+        first = number - number % group
+        items = "".join(f"<item jid='u{other}@{DOMAIN}' subscription='both'/>"
+                        for other in range(first, first + group) if other != number)
+        return (f"<user name='u{number}'>{secret}<query xmlns='jabber:iq:roster'>{items}</query>"
+                "</user>\n")
+    return (f"<server-data xmlns='urn:xmpp:pie:0'><host jid='{DOMAIN}'>\n"
+            f"{''.join(map(user, numbers))}</host></server-data>\n")

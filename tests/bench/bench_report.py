@@ -110,6 +110,8 @@ def machine_text(machine, places=""):
                       for key in ("load_before", "load_after"))
     places = places or (f"servers on core {machine['server_core']}, load on core "
                         f"{machine['load_core']}")
+    if machine.get("tls_groups"):
+        places += f". Clients negotiated the TLS group {', '.join(machine['tls_groups'])}"
     return (f"Measured {machine['date']} on {machine['cores']} cores of {machine['cpu']}, "
             f"{machine['memory_mib'] // 1024} GiB, Linux {machine['kernel']}; {places}. "
             f"Load average {load}. fdatasync of 4 KB, median: {machine['sync_ms']:.3f} ms. "

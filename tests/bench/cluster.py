@@ -3,6 +3,7 @@
 """What a cluster costs and how fast it is, on loopback: tests/bench/README.md.
 
     cluster.py [PART...] [--clients N] [--rounds N] [--quick] [--accounts FOLDER]
+               [--baseline [FOLDER]] [--sides SIDE,..] [--tls-group NAME]
                [--build F] [--folder F] [--write-docs] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), scale (many clients, and a
@@ -19,13 +20,15 @@ import time
 import traceback
 from pathlib import Path
 
+import baseline
 import bench_report
 import machine
 from cluster_report import TARGETS, TITLE, markdown
-from crowd import ACTIVE, NODES, Crowd, parts
+from crowd import ACTIVE, NODES, WORK, Crowd, parts
 from figures import Figures
-from load_run import Load
+from load_run import GROUPS, Load
 from nodes import Nodes
+from released import RELEASED, released_build
 from under_test import ROOT
 from xmpp import OUT, line, say, tap, version
 
@@ -45,15 +48,33 @@ class Bench:
         self.seconds = 1 if arguments.quick else 5
         self.rounds = arguments.rounds or (1 if arguments.quick else 3)
         self.figures = Figures()
-        self.figures.crowd = None
+        self.figures.crowd, self.sides = None, {}
 
-    def nodes(self, count, users, friends=0):
-        def make_load(nodes):
-            ca = nodes.nodes[0].pki / "ca.pem"
-            return Load(Room(self.folder, Path(self.arguments.build), ca), machine.CORES)
+    def make_load(self, nodes):
+        ca = nodes.nodes[0].pki / "ca.pem"
+        return Load(Room(self.folder, Path(self.arguments.build), ca), machine.CORES)
+
+    def nodes(self, count, users, **options):
         (self.folder / "presenced.keys").unlink(missing_ok=True)
         say(f"{count} nodes, {users} accounts")
-        return Nodes(count, make_load, users, friends, self.arguments.accounts)
+        return Nodes(count, self.make_load, users, **options)
+
+    def released(self):
+        given = self.arguments.baseline
+        return released_build(is_optimized=True) if given is True else Path(given)
+
+    def accounts(self, clients):
+        """(count, folder) of the accounts for that many clients. In a comparison the release
+        makes them, because it cannot read the data of a later version."""
+        users = sum(parts(clients)) + ACTIVE
+        home = Path(self.arguments.accounts or self.folder)
+        kept = home / f"{users}-{RELEASED}"
+        if not kept.exists() and not self.arguments.baseline:
+            kept = home / str(users)
+        if not kept.exists():
+            self.nodes(1, users, has_rosters=True, kept=kept,
+                       build=self.arguments.baseline and self.released()).close()
+        return users, kept
 
     def measure(self, nodes, path, row, scenario, options):
         result = nodes.load.run(nodes, scenario, {"seconds": self.seconds, **options})
@@ -81,20 +102,35 @@ class Bench:
         finally:
             nodes.close()
 
-    def many(self):
-        clients = self.arguments.clients
-        friends = sum(parts(clients)) + ACTIVE
-        nodes = self.nodes(NODES, friends, friends)
+    def side(self, side):
+        """One crowd on a new cluster; see baseline.py for the sides."""
+        clients = self.arguments.clients // (10 if side == "tenth" else 1)
+        baseline.path(self.arguments.clients, side).unlink(missing_ok=True)
+        users, kept = self.accounts(clients)
+        say(f"scale, {side}")
+        nodes = self.nodes(NODES, users, has_rosters=True, kept=kept,
+                           build=side == "baseline" and self.released())
         try:
-            self.figures.crowd, worked = Crowd(nodes, clients, self.seconds).run()
-            for path, result in worked.items():
-                self.keep(path, "crowd", result)
+            crowd, worked = Crowd(nodes, clients, self.seconds, side == "current").run(
+                is_presence_only=side == "tenth")
         finally:
             nodes.close()
+        baseline.save(self.arguments.clients, side, {"crowd": crowd, **worked})
+
+    def read_sides(self):
+        """The saved sides, whether this run or an earlier one measured them."""
+        sides = baseline.load(self.arguments.clients)
+        self.sides = sides if self.arguments.baseline else {}
+        current = sides.get("current", {})
+        self.figures.crowd = current.get("crowd")
+        for path in WORK.keys() & current.keys():
+            self.figures.add(path, "crowd", "presenced", current[path])
+            GROUPS.add(current[path]["tls_group"])
 
     def run(self, chosen):
         for wanted, stage in (({"latency", "marks"}, lambda: self.three(chosen)),
-                              ({"scale"}, self.many)):
+                              *(({"scale"}, lambda side=side: self.side(side))
+                                for side in self.arguments.sides)):
             if not wanted & chosen:
                 continue
             try:
@@ -103,6 +139,8 @@ class Bench:
                 say(traceback.format_exc().replace("\n", "\n# "))
                 self.figures.add("-".join(sorted(wanted & chosen)), "run", "presenced",
                                  {"failed_to_run": str(why)[:300]})
+        if "scale" in chosen:
+            self.read_sides()
 
 
 def parse():
@@ -112,12 +150,22 @@ def parse():
     parser.add_argument("--clients", type=int, default=0, help="30000, or 600 with --quick")
     parser.add_argument("--rounds", type=int, default=0)
     parser.add_argument("--accounts", help="keeps accounts and rosters there for the next run")
+    parser.add_argument("--baseline", nargs="?", const=True, metavar="FOLDER",
+                        help=f"compares scale with {RELEASED}, built from the history or in FOLDER")
+    parser.add_argument("--sides", help="measures only these of baseline,current,tenth, or none; "
+                                        "the report takes the others from earlier runs")
+    parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"))
     parser.add_argument("--folder", default="/var/tmp", help="where the data of nodes goes")
     for switch in ("quick", "write-docs", "list"):
         parser.add_argument(f"--{switch}", action="store_true")
     arguments = parser.parse_args()
     arguments.clients = arguments.clients or (600 if arguments.quick else 30000)
+    known = baseline.SIDES if arguments.baseline else ("current",)
+    sides = arguments.sides.split(",") if arguments.sides else known
+    arguments.sides = [side for side in sides if side != "none"]
+    if not set(arguments.sides) <= set(known):
+        parser.error("--sides takes none, current and, with --baseline, baseline and tenth")
     return arguments
 
 
@@ -127,6 +175,7 @@ def main():
         print("latency\nmarks\nscale")
         return 0
     machine.take_files()
+    Load.tls_group = arguments.tls_group
     begun = time.monotonic()
     os.environ["PRESENCED_BUILD"] = arguments.build
     folder = Path(tempfile.mkdtemp(prefix="bench-", dir=arguments.folder))
@@ -138,17 +187,18 @@ def main():
         bench.run(set(arguments.part) or {"latency", "marks", "scale"})
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-    about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun)
-    text = markdown(bench.figures, about, arguments.quick)
+    about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
+                 tls_groups=sorted(GROUPS))
+    text = markdown(bench.figures, about, arguments.quick, bench.sides)
     OUT.mkdir(parents=True, exist_ok=True)
     (OUT / "cluster.md").write_text(f"# {TITLE}\n\n{text}")
     (OUT / "cluster.json").write_text(json.dumps(
-        {"machine": about, "crowd": bench.figures.crowd,
+        {"machine": about, "crowd": bench.figures.crowd, "sides": bench.sides,
          "rows": [{"path": path, "row": row, "results": servers["presenced"]}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
     if arguments.write_docs:
         bench_report.write_docs(ROOT / "docs" / "performance.md", text, "cluster", TITLE)
-    return 1 if tap(bench.figures, TARGETS) else 0
+    return 1 if tap(bench.figures, TARGETS + baseline.targets(bench.sides)) else 0
 
 
 if __name__ == "__main__":

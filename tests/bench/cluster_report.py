@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The report of a cluster's run, in Markdown, and its targets."""
+import baseline
 from bench_report import machine_text, number, spread, target_table
 from figures import Target, own
 
@@ -78,11 +79,13 @@ def crowd_text(c):
     return "| | |\n|---|---|\n" + "\n".join(f"| {what} | {value} |" for what, value in lines)
 
 
-def markdown(figures, machine, is_quick):
+def markdown(figures, machine, is_quick, sides):
     parts = [machine_text(machine, "nodes and load share all cores")]
     if is_quick:
         parts.append("A quick look: too short for its figures to be a basis of anything.")
     parts += ["### Targets", target_table(figures, TARGETS)]
+    if sides:
+        parts += ["### Against the last release", baseline.markdown(sides)]
     if ("one", "3") in figures.rows or ("chat", "on") in figures.rows:
         parts += ["### Three nodes", table(figures, [k for k in ROWS if k[1] != "crowd"])]
     if figures.crowd:

@@ -11,17 +11,18 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from flood import settled_kb
-from machine import Failed, wait_until
+from machine import Failed, wait_quiet, wait_until
 from nodes import GROUP
-from xmpp import say
+from xmpp import line, say
 
 NODES = 6
 PROCESS_MAX = 12000  # clients of one generator
 ACTIVE = 24 * GROUP  # who write and change their status
-SETTLE_S = 10
-KILL_AFTER_S, WRITE_S = 5, 60
+KILL_AFTER_S, CALM_S, WRITE_S = 3, 2, 240  # before the kill; after the last is back; at most
 RATE = 200  # messages a second meanwhile
 STAY_S = 1500
+WORK = {"presence": ("presence", {"group": GROUP, "window": 1}),
+        "chat_open": ("chat", {"rate": RATE}), "chat": ("chat", {"window": 1})}
 
 
 def whole(count):
@@ -36,10 +37,10 @@ def parts(clients):
 
 
 class Crowd:
-    """One run; figures is what came of it."""
+    """One run; figures is what came of it. Memory takes time to settle, so it is optional."""
 
-    def __init__(self, nodes, clients, seconds):
-        self.nodes, self.seconds = nodes, seconds
+    def __init__(self, nodes, clients, seconds, has_memory=True):
+        self.nodes, self.seconds, self.has_memory = nodes, seconds, has_memory
         victims = nodes.followers()
         self.victim, self.home = victims[-1], victims[0]
         self.home_count, self.rest_count = parts(clients)
@@ -55,7 +56,8 @@ class Crowd:
         phase = self.folder / f"phase-{first}"
         options = {"first": first, "users": count, "address": ",".join(addresses),
                    "rate": rate, "seconds": WRITE_S, "inflight": 64, "phase-file": phase,
-                   "go-file": self.go}
+                   "go-file": self.go, "then": "drop"}
+        phase.unlink(missing_ok=True)
         self.holders.append(self.pool.submit(self.nodes.load.run, self.nodes, "refuge", options,
                                              STAY_S))
         return phase
@@ -69,8 +71,9 @@ class Crowd:
         wait_until(f"{word} of {len(phases)} generators", is_there, limit_s=limit_s)
 
     def settle(self):
-        time.sleep(SETTLE_S)
-        settled_kb(self.nodes)
+        wait_quiet(share=0.15)
+        if self.has_memory:
+            settled_kb(self.nodes)
         return self.nodes.pss_each()
 
     def sign_in(self):
@@ -103,19 +106,23 @@ class Crowd:
         after = self.settle()
         figures.update(total_kb=sum(after.values()), fresh_kb=sum(before.values()),
                        each_kb=after)
-        cpu = self.nodes.cpu_us()
-        time.sleep(self.seconds)
-        figures["idle_cpu_share"] = (self.nodes.cpu_us() - cpu) / self.seconds / 1e6
+        if self.has_memory:
+            cpu = self.nodes.cpu_us()
+            time.sleep(self.seconds)
+            figures["idle_cpu_share"] = (self.nodes.cpu_us() - cpu) / self.seconds / 1e6
         return phases
 
-    def work(self):
+    def work(self, paths=tuple(WORK)):
         """What the few who are active cost, with all others there."""
         first = self.figures["clients"]
         common = {"first": first, "users": ACTIVE, "sm": "on", "seconds": self.seconds}
-        run = self.nodes.load.run
-        return {"presence": run(self.nodes, "presence", {**common, "group": GROUP, "window": 1}),
-                "chat": run(self.nodes, "chat", {**common, "window": 1}),
-                "chat_open": run(self.nodes, "chat", {**common, "rate": RATE})}
+        results = {}
+        for path in paths:
+            scenario, options = WORK[path]
+            wait_quiet(3, 0.15)
+            results[path] = self.nodes.load.run(self.nodes, scenario, {**common, **options})
+            say(f"{path}: {line(results[path])}")
+        return results
 
     def kill(self, phases):
         """SIGKILL to one node while people write; returns what each generator saw."""
@@ -125,19 +132,26 @@ class Crowd:
         time.sleep(KILL_AFTER_S)
         self.figures["has_led"] = self.nodes.leader() is self.victim
         self.victim.kill()
+        wait_until("the clients are back", lambda: all(
+            holder.done() or "back" in phase.read_text()
+            for holder, phase in zip(self.holders[1:], phases[1:])), limit_s=STAY_S)
+        time.sleep(CALM_S)
+        self.go.unlink()
         return [holder.result() for holder in self.holders]
 
-    def run(self):
-        """Returns (figures, {what: result of those who worked})."""
+    def run(self, is_presence_only=False):
+        """Returns (figures, {what: result of those who worked}); the nodes are dead afterwards."""
         try:
             phases = self.sign_in()
+            if is_presence_only:
+                return self.figures, self.work(["presence"])
             worked = self.work()
-            seen = self.kill(phases)
+            self.figures.update(summary(self.kill(phases)[1:]))
+            return self.figures, worked
         finally:
-            self.go.touch()
+            self.nodes.load.stop()
+            self.nodes.kill()
             self.pool.shutdown()
-        self.figures.update(summary(seen[1:]))
-        return self.figures, worked
 
 
 def summary(seen):

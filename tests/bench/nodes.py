@@ -7,31 +7,47 @@ is kept there, and the next run begins with it.
 """
 import shutil
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-from accounts import names
+from accounts import keys_file, names, portable
 from machine import pss_kb
 from server import Cluster
 from xmpp import say
 
 GROUP = 21  # everyone has 20 contacts
-CHUNK = 250 * GROUP  # befriended at once
+CHUNK, IMPORTS = 25 * GROUP, 16  # accounts of one import; imports at once
 SETTINGS = {"xmpp.rate": "1GiB", "xmpp.burst": "1GiB", "auth.iterations": "4096",
             "auth.trusted_networks": "127.0.0.0/8"}  # all clients come from one address
 EXTRA = "log:\n  level: warn\nlimits:\n  connections_per_address_max: 0\n"
 
 
+def import_with_rosters(node, count):
+    """Several imports run at once, so that they share the node's syncs."""
+    def part(begin):
+        file = node.folder / f"users-{begin}.xml"
+        file.write_text(portable(range(begin, min(begin + CHUNK, count)), GROUP))
+        node.ctl("user", "import", file, "--format", "xep0227")
+        file.unlink()
+    say(f"importing {count} accounts with rosters")
+    with ThreadPoolExecutor(IMPORTS) as pool:
+        list(pool.map(part, range(0, count, CHUNK)))
+
+
 class Nodes(Cluster):
-    """COUNT nodes on loopback, and so many accounts; the first `friends` have rosters. limits: more
-    lines of that section of the node file."""
+    """COUNT nodes on loopback, and so many accounts, with rosters or without. limits: more lines
+    of that section of the node file. build: the folder of the programs. kept: the folder of the
+    first node's data, which is made if it is missing."""
 
     kind = "presenced"
 
-    def __init__(self, count, make_load, users, friends=0, kept=None, limits=""):
+    def __init__(self, count, make_load, users, has_rosters=False, kept=None, limits="",
+                 build=None):
+        self.build = build
         super().__init__(0, extra=EXTRA + limits)
         try:
-            self.begin(make_load, users, friends, kept and Path(kept) / f"{users}-{friends}")
+            self.begin(make_load, users, has_rosters, kept)
             while len(self.nodes) < count:
                 self.add()
             self.wait_well()
@@ -39,31 +55,36 @@ class Nodes(Cluster):
             self.close()
             raise
 
-    def begin(self, make_load, users, friends, kept):
+    def fresh(self, name=None, **options):
+        node = super().fresh(name, **options)
+        node.build = self.build or node.build
+        return node
+
+    def begin(self, make_load, users, has_rosters, kept):
         """The first node, with all that there is to know."""
         first = self.fresh()
         self.load = make_load(self)
-        keys = self.load.place.folder / "presenced.keys"
+        if has_rosters:
+            (self.load.place.folder / "presenced.keys").write_text(keys_file(users))
         if kept and kept.exists():
-            shutil.copytree(kept / "data", first.folder / "data")
-            shutil.copy(kept / "keys", keys)
+            shutil.copytree(kept, first.folder / "data")
             first.is_formed = True
             first.start()
             return
         first.start()
         for name, value in SETTINGS.items():
             first.ctl("setting", "set", name, value)
-        self.import_users(first, users)
-        if friends:
-            say(f"rosters for {friends}")
-        for begin in range(0, friends, CHUNK):
-            self.load.run(self, "befriend", {"first": begin, "group": GROUP, "limit": 600,
-                                             "users": min(CHUNK, friends - begin)}, 600)
-        if kept and friends:
+        (import_with_rosters if has_rosters else self.import_users)(first, users)
+        if kept:
             first.stop()
-            shutil.copytree(first.folder / "data", kept / "data")
-            shutil.copy(keys, kept / "keys")
+            shutil.copytree(first.folder / "data", f"{kept}.new", dirs_exist_ok=True)
+            Path(f"{kept}.new").rename(kept)
             first.start()
+
+    def kill(self):
+        """Ends all nodes at once, which saves draining their clients."""
+        for node in self.living():
+            node.kill()
 
     def import_users(self, node, count, step=5000):
         """In pieces, each within presencectl's patience."""

@@ -3,7 +3,7 @@
 """presenced against ejabberd and Prosody, in one run: tests/bench/README.md.
 
     xmpp.py [STAGE...] [--rows ROW,..] [--servers NAME,..] [--rounds N] [--minutes M]
-            [--quick] [--folder F] [--keep] [--write-docs] [--list]
+            [--quick] [--tls-group NAME] [--folder F] [--keep] [--write-docs] [--list]
 
 STAGE: signin plain idle idle_no_sm chat durable presence churn queue archive flood ...; `chat`
 is what relay, daily and durable have in common. NAME: a server, or the kind of some. TAP on
@@ -25,7 +25,7 @@ import bench_report
 import flood
 import machine
 from figures import FAULTS, Figures, is_met, targets
-from load_run import Load
+from load_run import GROUPS, Load
 from machine import Failed
 from matrix import FEATURES, QUICK, SERVERS, Scale, stages
 from under_test import ROOT, Place
@@ -195,6 +195,7 @@ def parse():
     parser.add_argument("--servers", default="")
     parser.add_argument("--rounds", type=int, default=0)
     parser.add_argument("--minutes", type=float, default=26, help="no new round beyond these")
+    parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"))
     parser.add_argument("--folder", default="/var/tmp", help="where the data of servers goes")
     for switch in ("quick", "keep", "write-docs", "list"):
@@ -241,6 +242,7 @@ def main():
     signal.signal(signal.SIGTERM, ended)
     wanted = [w for w in arguments.servers.split(",") if w]
     machine.take_load_core()
+    Load.tls_group = arguments.tls_group
     begun, build = time.monotonic(), Path(arguments.build)
     folder = tempfile.mkdtemp(prefix="bench-", dir=arguments.folder)
     about = {**machine.describe(), "load_before": os.getloadavg(), "presenced": version(build),
@@ -252,7 +254,8 @@ def main():
         bench = Bench(place, scale, chosen, lambda name: not wanted or any(
             name == w or name.startswith(w + "-") for w in wanted))
         bench.run(has_flood, arguments.minutes * 60)
-        about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun)
+        about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
+                     tls_groups=sorted(GROUPS))
         write(bench, about, arguments)
     finally:
         if not arguments.keep:

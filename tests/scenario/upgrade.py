@@ -4,37 +4,18 @@
 import json
 import pathlib
 import re
-import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, Writer, says
-from server import DOMAIN, ROOT, Cluster, Server
+from released import released_build
+from server import DOMAIN, Cluster, Server
 from wire import CLIENT, signed_in
 
-RELEASED = "a33fadf"
 MESSAGES = 150  # of each writer
 STORE_DAMAGED = 3  # exit status of presenced
-
-
-def released_build():
-    """The programs of the release, built once from the repository's history."""
-    folder = ROOT / "build" / f"released-{RELEASED}"
-    if not (folder / "bin/done").exists():
-        archive = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True,
-                                 check=False)
-        if archive.returncode:
-            raise Skip(f"needs a clone with commit {RELEASED}: git fetch --unshallow")
-        folder.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
-        for command in (["cmake", "-GNinja", "-B", "bin", "-DBUILD_TESTING=OFF"],
-                        ["cmake", "--build", "bin", "--target", "presenced", "presencectl"]):
-            done = subprocess.run(command, cwd=folder, text=True, capture_output=True, check=False)
-            expect(done.returncode == 0, done.stdout[-2000:], done.stderr[-2000:])
-        (folder / "bin/done").touch()
-    return folder / "bin"
 
 
 def restart(cluster, node, build):

@@ -94,9 +94,14 @@ int load_client_crowd_init(struct load_client_crowd *crowd, const struct load_op
         return -EIO;
     const int rc = load_hub_init(&crowd->hub, options->ca, options->domain, options->is_direct,
                                  options->users < MANY, &client_events);
-    if (rc < 0 || !options->keys_file)
+    if (rc < 0)
         return rc;
-    return load_keys_read(&crowd->keys, options->keys_file);
+    /* One group, so that neither the system's nor a server's preference changes the cost. */
+    if (SSL_CTX_set1_groups_list(crowd->hub.tls, options->tls_group) != 1) {
+        (void)fprintf(stderr, "xmpp_load: --tls-group %s: unknown group\n", options->tls_group);
+        return ERR_TLS;
+    }
+    return options->keys_file ? load_keys_read(&crowd->keys, options->keys_file) : 0;
 }
 
 void load_client_crowd_done(struct load_client_crowd *crowd)

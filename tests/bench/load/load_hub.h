@@ -26,6 +26,7 @@ struct load_hub {
     SSL_CTX *tls;
     X509 *known;        /* the leaf whose chain was checked */
     const char *domain; /* borrowed */
+    const char *group;  /* negotiated in the last TLS handshake; NULL before the first */
     struct scratchbio *scratch;
     const struct load_hub_events *events;
     struct load_line **lines, **dirty;

@@ -222,6 +222,7 @@ static bool line_shake(struct load_line *line)
     if (rc != 1)
         return false;
     line->is_secured = true;
+    line->hub->group = SSL_group_to_name(line->ssl, (int)SSL_get_negotiated_group(line->ssl));
     line->hub->events->secured(line);
     return line->epoch == epoch;
 }

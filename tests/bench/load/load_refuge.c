@@ -4,7 +4,8 @@
  * address: that node is to be killed meanwhile. Who loses the connection comes back at another
  * address at once, and again and again. An operation is somebody who is back, its latency the
  * time without a stream. Messages to the others are timed apart, those that were due while
- * somebody was away (`storm_`) and the rest (`calm_`). */
+ * somebody was away (`storm_`) and the rest (`calm_`). The phase file gets `back` when all
+ * clients of the last address have reconnected. Removing --go-file ends the writing early. */
 #include <unistd.h>
 
 #include "base/util/err.h"
@@ -17,6 +18,8 @@ struct refuge {
     uint64_t *broken_us; /* of each client; 0: it is there */
     uint64_t *again_us;  /* when it tries next; 0: it does not wait */
     uint32_t away, resumed, anew, tries;
+    uint32_t expected; /* clients of the last address */
+    uint32_t cursor;   /* where the search for waiting clients continues */
     uint64_t sent, storm_us, calm_us; /* first lost, last back */
     struct load_histogram storm, calm;
     bool has_begun;
@@ -44,8 +47,11 @@ static void refuge_online(struct load_world *w, struct load_client *c)
     s->resumed += c->is_resumed;
     s->anew += !c->is_resumed;
     s->broken_us[c->index] = 0;
-    if (--s->away == 0)
-        s->calm_us = w->crowd.hub.now_us;
+    if (--s->away > 0)
+        return;
+    s->calm_us = w->crowd.hub.now_us;
+    if (s->resumed + s->anew >= s->expected)
+        load_report_phase(w, "back", s->calm_us);
 }
 
 /* Everyone goes to another one of the addresses that are left. */
@@ -96,9 +102,12 @@ static const struct load_world_events refuge_events = {refuge_online, refuge_gon
 
 static void refuge_return(struct load_world *w, struct refuge *s)
 {
-    for (uint32_t i = 0; i < w->client_count && s->away > 0; i++) {
-        if (s->again_us[i] == 0 || s->again_us[i] > w->crowd.hub.now_us ||
-            w->signing >= w->options->inflight)
+    for (uint32_t seen = 0;
+         seen < w->client_count && w->signing < s->away && w->signing < w->options->inflight;
+         seen++) {
+        const uint32_t i = s->cursor;
+        s->cursor = (i + 1) % w->client_count;
+        if (s->again_us[i] == 0 || s->again_us[i] > w->crowd.hub.now_us)
             continue;
         s->again_us[i] = 0;
         load_world_start(w, &w->clients[i]);
@@ -116,15 +125,24 @@ static void refuge_write(struct load_world *w, struct refuge *s, uint64_t due_us
                        due_us);
 }
 
+static bool refuge_may_write(const struct load_world *w)
+{
+    return !w->options->go_file || access(w->options->go_file, F_OK) == 0;
+}
+
 /* Writes for --seconds; then until all are back, at the longest GRACE_US. */
 static int refuge_measure(struct load_world *w, struct refuge *s)
 {
     const uint64_t rate = w->options->rate ? w->options->rate : RATE;
-    const uint64_t until_us = w->begin_us + w->options->seconds_ms * 1000ULL;
-    uint64_t due_us = w->begin_us;
+    uint64_t until_us = w->begin_us + w->options->seconds_ms * 1000ULL;
+    uint64_t due_us = w->begin_us, checked_us = w->begin_us;
     uint64_t written = 0;
     while (w->crowd.hub.now_us < until_us ||
            (s->away > 0 && w->crowd.hub.now_us < until_us + GRACE_US)) {
+        if (w->crowd.hub.now_us > checked_us + LOOK_US && w->crowd.hub.now_us < until_us) {
+            checked_us = w->crowd.hub.now_us;
+            until_us = refuge_may_write(w) ? until_us : checked_us;
+        }
         for (; due_us <= w->crowd.hub.now_us && due_us < until_us;
              due_us = w->begin_us + ++written * 1000000 / rate)
             refuge_write(w, s, due_us);
@@ -141,7 +159,7 @@ static int refuge_measure(struct load_world *w, struct refuge *s)
 
 static int refuge_wait(struct load_world *w)
 {
-    while (w->options->go_file && access(w->options->go_file, F_OK) != 0) {
+    while (!refuge_may_write(w)) {
         const int rc = load_world_turn(w, w->crowd.hub.now_us + LOOK_US);
         if (rc < 0)
             return rc;
@@ -175,6 +193,8 @@ int load_refuge_run(struct load_world *w, const struct load_options *o)
     load_tally_init(&w->tally, w->client_count);
     s->broken_us = mem_zeroed(w->client_count, sizeof(s->broken_us[0]));
     s->again_us = mem_zeroed(w->client_count, sizeof(s->again_us[0]));
+    for (uint32_t i = 0; i < w->client_count; i++)
+        s->expected += refuge_is_homeless(w, i);
     rc = load_world_sign_in(w, 0, w->client_count);
     if (rc == 0)
         rc = load_world_settle(w, 0, w->client_count);
@@ -189,7 +209,7 @@ int load_refuge_run(struct load_world *w, const struct load_options *o)
         refuge_report(w, s);
         s->has_begun = false;
     }
-    if (rc == 0)
+    if (rc == 0 && !o->is_dropping)
         rc = load_world_leave(w);
     free(s->broken_us);
     free(s->again_us);

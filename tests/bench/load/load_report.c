@@ -109,6 +109,8 @@ int load_report_print(struct load_world *w, int rc, FILE *out)
     (void)json_object_set_new(report, "scenario", json_string(w->options->scenario));
     if (rc < 0)
         (void)json_object_set_new(report, "error", json_string(err_name(rc)));
+    if (w->crowd.hub.group)
+        (void)json_object_set_new(report, "tls_group", json_string(w->crowd.hub.group));
     if (w->end_us > 0)
         report_window(w, report);
     report_set(report, "failed", (double)w->failed);
