@@ -86,7 +86,7 @@ def target_table(figures, targets):
         value = target.measured(figures)
         bound = "≥" if target.is_least else "≤"
         met = "not measured" if value is None else "yes" if is_met(target, value) else "**no**"
-        lines.append(f"| {target.text} | {bound} {target.limit:g} {target.unit} | "
+        lines.append(f"| {target.text} | {bound} {round(target.limit, 3):g} {target.unit} | "
                      f"{number(value)} {target.unit if value is not None else ''} | {met} |")
     return "\n".join(lines)
 

@@ -6,14 +6,15 @@
                [--baseline [FOLDER]] [--sides SIDE,..] [--tls-group NAME]
                [--build F] [--folder F] [--write-docs] [--list]
 
-PART: latency (an idle cluster), marks (what resumable streams cost), scale (many clients, and a
-node that is killed). TAP on standard output, tables in build/bench/cluster.md, all figures in
-build/bench/cluster.json.
+PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
+each), scale (many clients, and a node that is killed). TAP on standard output, tables in
+build/bench/cluster.md, all figures in build/bench/cluster.json.
 """
 import argparse
 import json
 import os
 import shutil
+import signal
 import sys
 import tempfile
 import time
@@ -23,16 +24,19 @@ from pathlib import Path
 import baseline
 import bench_report
 import machine
+import versus
 from cluster_report import TARGETS, TITLE, markdown
 from crowd import ACTIVE, NODES, WORK, Crowd, parts
+from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
 from nodes import Nodes
 from released import RELEASED, released_build
-from under_test import ROOT
-from xmpp import OUT, line, say, tap, version
+from under_test import ROOT, Place
+from xmpp import OUT, ended, line, say, tap, version
 
 CHAT_USERS = 200
+PARTS = ("latency", "marks", "ejabberd", "scale")
 
 
 class Room:
@@ -102,6 +106,28 @@ class Bench:
         finally:
             nodes.close()
 
+    def beside_ejabberd(self):
+        """One cluster runs at a time, so that an idle one takes no CPU from another."""
+        users = versus.QUICK_USERS if self.arguments.quick else versus.USERS
+        nodes = self.nodes(versus.NODES, users, has_rosters=True)
+        self.compare("presenced", nodes, nodes.load, users)
+        place = Place(self.folder, users, Path(self.arguments.build))
+        for storage in versus.STORAGES:
+            say(f"{versus.NODES} ejabberd nodes on {storage}")
+            peer = EjabberdCluster(place, storage, versus.NODES)
+            self.compare(peer.name, peer, Load(place, machine.CORES), users)
+
+    def compare(self, name, cluster, load, users):
+        try:
+            for path, (scenario, options) in versus.workloads(users, min(self.seconds, 2)).items():
+                for _ in range(self.rounds):
+                    machine.wait_quiet(3, 0.15)
+                    result = load.run(cluster, scenario, options)
+                    self.figures.add(path, versus.ROW, name, result)
+                    say(f"{name} {path}: {line(result)}")
+        finally:
+            cluster.close()
+
     def side(self, side):
         """One crowd on a new cluster; see baseline.py for the sides."""
         clients = self.arguments.clients // (10 if side == "tenth" else 1)
@@ -129,6 +155,7 @@ class Bench:
 
     def run(self, chosen):
         for wanted, stage in (({"latency", "marks"}, lambda: self.three(chosen)),
+                              ({"ejabberd"}, self.beside_ejabberd),
                               *(({"scale"}, lambda side=side: self.side(side))
                                 for side in self.arguments.sides)):
             if not wanted & chosen:
@@ -146,7 +173,7 @@ class Bench:
 def parse():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("part", nargs="*", choices=["latency", "marks", "scale", []])
+    parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     parser.add_argument("--clients", type=int, default=0, help="30000, or 600 with --quick")
     parser.add_argument("--rounds", type=int, default=0)
     parser.add_argument("--accounts", help="keeps accounts and rosters there for the next run")
@@ -172,8 +199,9 @@ def parse():
 def main():
     arguments = parse()
     if arguments.list:
-        print("latency\nmarks\nscale")
+        print("\n".join(PARTS))
         return 0
+    signal.signal(signal.SIGTERM, ended)
     machine.take_files()
     Load.tls_group = arguments.tls_group
     begun = time.monotonic()
@@ -184,7 +212,7 @@ def main():
              "presenced": version(Path(arguments.build)), "sync_ms": machine.sync_ms(folder)}
     bench = Bench(arguments, folder)
     try:
-        bench.run(set(arguments.part) or {"latency", "marks", "scale"})
+        bench.run(set(arguments.part or PARTS))
     finally:
         shutil.rmtree(folder, ignore_errors=True)
     about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
@@ -194,7 +222,8 @@ def main():
     (OUT / "cluster.md").write_text(f"# {TITLE}\n\n{text}")
     (OUT / "cluster.json").write_text(json.dumps(
         {"machine": about, "crowd": bench.figures.crowd, "sides": bench.sides,
-         "rows": [{"path": path, "row": row, "results": servers["presenced"]}
+         "rows": [{"path": path, "row": row, "results": servers.get("presenced"),
+                   "peers": {k: v for k, v in servers.items() if k != "presenced"}}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
     if arguments.write_docs:
         bench_report.write_docs(ROOT / "docs" / "performance.md", text, "cluster", TITLE)

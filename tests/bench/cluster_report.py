@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The report of a cluster's run, in Markdown, and its targets."""
 import baseline
+import versus
 from bench_report import machine_text, number, spread, target_table
 from figures import Target, own
 
@@ -14,7 +15,8 @@ ROWS = {
     ("chat", "crowd"): "chat, closed loop",
     ("chat_open", "crowd"): "chat at a steady rate"}
 COLUMNS = (("rate /s", "rate"), ("CPU us, all nodes", "cpu_us"), ("delivery p50 ms", "p50_ms"),
-           ("p99 ms", "p99_ms"), ("ack p50 ms", "ack_p50_ms"), ("ack p99 ms", "ack_p99_ms"))
+           ("p99 ms", "p99_ms"), ("ack p50 ms", "ack_p50_ms"), ("ack p99 ms", "ack_p99_ms"),
+           ("network bytes", "loopback_bytes"))
 BACK_S = 60
 
 
@@ -34,7 +36,8 @@ TARGETS = (
     Target("back", "a node is killed: the last of its clients is back after", "s",
            crowd("max_ms", 0.001), BACK_S),
     Target("away", "clients that did not come back", "", crowd("away"), 0),
-    Target("lost", "messages lost or doubled meanwhile", "", crowd("faults"), 0))
+    Target("lost", "messages lost or doubled meanwhile", "", crowd("faults"), 0),
+    *versus.TARGETS)
 
 
 def table(figures, keys):
@@ -88,6 +91,8 @@ def markdown(figures, machine, is_quick, sides):
         parts += ["### Against the last release", baseline.markdown(sides)]
     if ("one", "3") in figures.rows or ("chat", "on") in figures.rows:
         parts += ["### Three nodes", table(figures, [k for k in ROWS if k[1] != "crowd"])]
+    if any(row == versus.ROW for _, row in figures.rows):
+        parts += ["### Three nodes beside ejabberd", versus.markdown(figures)]
     if figures.crowd:
         parts += ["### Many clients", crowd_text(figures.crowd),
                   "With all of them there:", table(figures, [k for k in ROWS if k[1] == "crowd"])]

@@ -39,7 +39,8 @@ def parts(clients):
 class Crowd:
     """One run; figures is what came of it. Memory takes time to settle, so it is optional."""
 
-    def __init__(self, nodes, clients, seconds, has_memory=True):
+    def __init__(self, nodes, clients, seconds, has_memory=True, options=None):
+        self.options = options or {}  # of the generators that hold the clients
         self.nodes, self.seconds, self.has_memory = nodes, seconds, has_memory
         victims = nodes.followers()
         self.victim, self.home = victims[-1], victims[0]
@@ -56,7 +57,7 @@ class Crowd:
         phase = self.folder / f"phase-{first}"
         options = {"first": first, "users": count, "address": ",".join(addresses),
                    "rate": rate, "seconds": WRITE_S, "inflight": 64, "phase-file": phase,
-                   "go-file": self.go, "then": "drop"}
+                   "go-file": self.go, "then": "drop", **self.options}
         phase.unlink(missing_ok=True)
         self.holders.append(self.pool.submit(self.nodes.load.run, self.nodes, "refuge", options,
                                              STAY_S))
@@ -149,9 +150,12 @@ class Crowd:
             self.figures.update(summary(self.kill(phases)[1:]))
             return self.figures, worked
         finally:
-            self.nodes.load.stop()
-            self.nodes.kill()
-            self.pool.shutdown()
+            self.close()
+
+    def close(self):
+        self.nodes.load.stop()
+        self.nodes.kill()
+        self.pool.shutdown()
 
 
 def summary(seen):

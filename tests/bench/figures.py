@@ -71,7 +71,7 @@ def times_peer(path, row, field, prefix="ejabberd"):
     """presenced's figure as a multiple of the best such peer's."""
     def measured(figures):
         value = figures.median(path, row, "presenced", field)
-        peer = figures.best_peer(path, row, field, prefix, not field.endswith("_ms"))
+        peer = figures.best_peer(path, row, field, prefix, field.endswith("rate"))
         return value / peer if value is not None and peer else None
     return measured
 
@@ -92,6 +92,10 @@ def targets(scale):
                own("idle", "daily", "pss_per_session_kb"), 20),
         Target("signin_cpu", "sign-in, SCRAM-SHA-256, CPU", "ms",
                own("signin", "daily", "cpu_us", 0.001), 0.55),
+        Target("signin_peer_cpu", "sign-in, CPU, against ejabberd", "x",
+               times_peer("signin", "daily", "cpu_us"), 1 / 3),
+        Target("idle_peer_memory", "idle session, PSS, against ejabberd", "x",
+               times_peer("idle", "daily", "pss_per_session_kb"), 1 / 3),
         Target("signin_failures", f"storm of {scale.storm_users} sign-ins: failures", "",
                storm_failures, 0),
         Target("signin_p99", f"sign-in p99, {scale.inflight} in flight, against ejabberd", "x",

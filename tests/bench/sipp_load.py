@@ -95,7 +95,7 @@ def watcher(user, sender, notifications, expires=3600):
 
 
 class Sipp:
-    def __init__(self, address, steps, calls, concurrent, port=5070, transport="u1"):
+    def __init__(self, address, steps, calls, concurrent, port=5070, transport="u1", extra=()):
         self.folder = tempfile.TemporaryDirectory(prefix="sipp-")
         self.path = pathlib.Path(self.folder.name)
         self.calls = calls
@@ -142,6 +142,7 @@ class Sipp:
                 "-trace_err",
                 "-fd",
                 "1",
+                *map(str, extra),
             ],
             cwd=self.path,
             stdin=subprocess.DEVNULL,

@@ -152,7 +152,7 @@ def tap(figures, all_targets):
             bound = "at least" if target.is_least else "at most"
             results.append((f"target.{target.name}", is_met(target, value),
                             f"{target.text}: {bench_report.number(value)} {target.unit}, "
-                            f"{bound} {target.limit:g}"))
+                            f"{bound} {round(target.limit, 3):g}"))
     for number, (name, is_good, text) in enumerate(results, 1):
         flat = text.replace("\n", " ").replace("#", "")
         print(f"{'ok' if is_good else 'not ok'} {number} - {name} - {flat}")

@@ -99,6 +99,13 @@ def fan_out():
 
 
 @case
+def only_the_given_tls_group_is_negotiated():
+    for options, wanted in (((), "x25519"), (("--tls-group", "P-256"), "secp256r1")):
+        for report in in_each_build("signin", *options):
+            expect(report["tls_group"].lower() == wanted, report)
+
+
+@case
 def presence_among_contacts():
     for _ in range(2):  # the second finds them friends already
         for report in in_each_build("befriend", "--users", USERS, "--group", GROUP):

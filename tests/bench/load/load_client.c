@@ -129,6 +129,7 @@ void load_client_done(struct load_client *client)
     load_line_done(&client->line);
     strbuf_done(&client->proof);
     free(client->jid);
+    free(client->token);
     free(client->resume_id);
 }
 
@@ -208,4 +209,11 @@ void load_client_send(struct load_client *client, const char *format, ...)
         abort(); /* of ours, and short */
     strbuf_add(load_client_out(client), span_of(text, (size_t)size));
     load_client_sent(client);
+}
+
+void load_client_greet(struct load_client *client)
+{
+    load_client_send(client,
+                     "<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>");
+    load_client_send(client, "<presence/>");
 }

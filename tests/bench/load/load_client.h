@@ -58,6 +58,7 @@ struct load_client {
     uint64_t begun_us;                 /* of this sign-in */
     char *jid;                         /* full, of the last bind */
     struct strbuf proof;               /* while proving: the signature we expect */
+    char *token;                       /* NULL: logs in with the password */
     char *resume_id;                   /* NULL: nothing to resume */
     uint32_t received;                 /* stanzas since <enabled/>: our h */
     uint32_t unasked;                  /* stanzas sent since our last <r/> */
@@ -92,6 +93,9 @@ void load_client_sent(struct load_client *client);
 /* Both in one. */
 void load_client_send(struct load_client *client, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Requests the roster and sends initial presence, as a client does after its login. */
+void load_client_greet(struct load_client *client);
 
 /* Sends <r/> when stanzas have waited for one a second; called now and then. */
 void load_client_ask(struct load_client *client);

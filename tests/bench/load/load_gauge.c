@@ -89,9 +89,20 @@ static bool gauge_spread(struct gauge_process *all, size_t count)
     return has_spread;
 }
 
+static uint64_t gauge_loopback_bytes(void)
+{
+    char text[32] = "";
+    const int fd = open("/sys/class/net/lo/statistics/tx_bytes", O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    const ssize_t size = read(fd, text, sizeof(text) - 1);
+    (void)close(fd);
+    return size > 0 ? strtoull(text, NULL, 10) : 0;
+}
+
 void load_gauge_read(const int *pids, unsigned pid_count, struct load_gauge *ret_gauge)
 {
-    struct load_gauge gauge = {0};
+    struct load_gauge gauge = {.loopback_bytes = gauge_loopback_bytes()};
     const uint64_t tick_us = 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
     struct gauge_process *all = mem_zeroed(PROCESSES_MAX, sizeof(*all));
     const size_t count = pid_count ? gauge_processes(all) : 0;

@@ -95,14 +95,20 @@ static void negotiation_prove(struct load_client *c, struct span name, struct sp
         negotiation_refused(c, element);
         return;
     }
-    if (o->is_plain)
+    const char *mechanism = "SCRAM-SHA-256";
+    if (c->token) {
+        mechanism = "OAUTHBEARER"; /* RFC 7628, 3.1 */
+        strbuf_printf(&first, "n,,\001auth=Bearer %s\001\001", c->token);
+    } else if (o->is_plain) {
+        mechanism = "PLAIN";
         strbuf_printf(&first, "%cu%u%c%s", 0, c->account, 0, o->password);
-    else
+    } else {
         strbuf_printf(&first, "n,,n=u%u,r=%.*s", c->account,
                       SPAN_ARG(negotiation_nonce(c, nonce)));
+    }
     struct strbuf *out = load_client_out(c);
     strbuf_printf(out, "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='%s'>",
-                  o->is_plain ? "PLAIN" : "SCRAM-SHA-256");
+                  mechanism);
     base64_encode(out, strbuf_span(&first));
     strbuf_add_text(out, "</auth>");
     strbuf_clear(&c->proof);
@@ -133,7 +139,7 @@ static int negotiation_respond(struct load_client *c, struct span element)
 static bool negotiation_is_proven(const struct load_client *c, struct span element)
 {
     CLEANUP(strbuf_done) struct strbuf shown = {0};
-    if (c->crowd->options->is_plain)
+    if (c->token || c->crowd->options->is_plain)
         return true;
     if (c->proof.size == 0 || base64_decode(&shown, load_scan_text(element)) != 0)
         return false;

@@ -18,11 +18,11 @@ enum load_options_sm { LOAD_OPTIONS_NO_SM, LOAD_OPTIONS_SM, LOAD_OPTIONS_ACKS };
 struct load_options {
     const char *scenario;
     const char *address, *ca, *domain, *password, *keys_file, *phase_file, *go_file, *watch;
-    const char *homes, *second_domain, *tls_group;
+    const char *homes, *second_domain, *tls_group, *tokens_file, *status;
     uint32_t port, first, users, inflight, sm_every, bytes;
     uint32_t is_direct, is_plain, has_sm, has_csi, has_carbons, hint;
     uint32_t seconds_ms, warmup_ms, limit_ms, hold_ms; /* given in seconds */
-    uint32_t count, is_dropping;                       /* signin, refuge */
+    uint32_t count, is_dropping, has_roster;           /* signin, refuge */
     uint32_t window, rate, is_to_full;                 /* chat, presence, churn */
     uint32_t resources, senders, group, message_rate;
     uint32_t messages, page, pages, is_filling; /* queue, archive */

@@ -11,6 +11,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
+#include "tests/bench/load/load_status.h"
 
 enum { AGAIN_US = 1000000, GRACE_US = 60000000, LOOK_US = 100000, RATE = 100 };
 
@@ -18,10 +19,11 @@ struct refuge {
     uint64_t *broken_us; /* of each client; 0: it is there */
     uint64_t *again_us;  /* when it tries next; 0: it does not wait */
     uint32_t away, resumed, anew, tries;
-    uint32_t expected; /* clients of the last address */
-    uint32_t cursor;   /* where the search for waiting clients continues */
+    uint32_t expected;                /* clients of the last address */
+    uint32_t cursor;                  /* where the search for waiting clients continues */
     uint64_t sent, storm_us, calm_us; /* first lost, last back */
     struct load_histogram storm, calm;
+    struct load_status status;
     bool has_begun;
 };
 
@@ -30,17 +32,11 @@ static bool refuge_is_homeless(const struct load_world *w, uint32_t client)
     return w->clients[client].account % w->options->place_count + 1 == w->options->place_count;
 }
 
-static void refuge_greet(struct load_client *c)
-{
-    load_client_send(c, "<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq>");
-    load_client_send(c, "<presence/>");
-}
-
 static void refuge_online(struct load_world *w, struct load_client *c)
 {
     struct refuge *s = w->scenario;
     if (!c->is_resumed)
-        refuge_greet(c);
+        load_client_greet(c);
     if (s->broken_us[c->index] == 0)
         return;
     load_world_operation(w, s->broken_us[c->index]);
@@ -86,6 +82,8 @@ static void refuge_stanza(struct load_world *w, struct load_client *c, struct sp
 {
     struct refuge *s = w->scenario;
     struct load_message m;
+    if (span_is(name, "presence"))
+        load_status_presence(&s->status, c, stanza);
     if (load_world_received(w, name, stanza, 0, &m) != 0)
         return;
     if ((m.flow + 1) % w->client_count != c->index)
@@ -178,6 +176,8 @@ static void refuge_report(struct load_world *w, const struct refuge *s)
     load_report_latency(w->extra, "storm_", &s->storm);
     load_report_latency(w->extra, "calm_", &s->calm);
     load_report_number(w, "storm_messages", (double)s->storm.count);
+    if (w->options->status)
+        load_report_number(w, "status_seen", (double)s->status.seen);
     w->failed += s->away;
 }
 
@@ -191,6 +191,7 @@ int load_refuge_run(struct load_world *w, const struct load_options *o)
     if (o->place_count < 2)
         return ERR_INVALID; /* nowhere to go */
     load_tally_init(&w->tally, w->client_count);
+    load_status_init(&s->status, w);
     s->broken_us = mem_zeroed(w->client_count, sizeof(s->broken_us[0]));
     s->again_us = mem_zeroed(w->client_count, sizeof(s->again_us[0]));
     for (uint32_t i = 0; i < w->client_count; i++)
@@ -213,5 +214,6 @@ int load_refuge_run(struct load_world *w, const struct load_options *o)
         rc = load_world_leave(w);
     free(s->broken_us);
     free(s->again_us);
+    load_status_done(&s->status);
     return rc;
 }

@@ -95,6 +95,8 @@ static void report_window(const struct load_world *w, json_t *report)
     report_set(report, "cpu_user_us", load_report_each(user_us, operations));
     report_set(report, "cpu_sys_us", load_report_each(sys_us, operations));
     report_set(report, "load_cpu_us", load_report_each(own_us, operations));
+    report_set(report, "loopback_bytes",
+               load_report_each((double)(b->loopback_bytes - a->loopback_bytes), operations));
     report_set(report, "pss_before_kb", (double)a->pss_kb);
     report_set(report, "pss_after_kb", (double)b->pss_kb);
     load_report_latency(report, "", &w->histogram);

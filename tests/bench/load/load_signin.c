@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signin: --users sign in, --inflight at once; an operation is a sign-in, from connect() to
  * the answer to bind (and <enabled/>). With --count beyond --users each leaves at once and
- * comes again, until there were so many sign-ins; else all stay until the last is in. */
+ * comes again, until there were so many sign-ins; else all stay until the last is in. With
+ * --roster each also gets its roster and sends presence, and the measured window lasts until
+ * the presence of contacts has stopped arriving. */
 #include "base/util/mem.h"
 #include "tests/bench/load/load_scenarios.h"
+
+enum { SIGNIN_QUIET_US = 100000, SIGNIN_QUIET_MAX_US = 60000000 };
 
 struct signin {
     uint32_t started, finished, wanted;
@@ -24,6 +28,8 @@ static void signin_online(struct load_world *w, struct load_client *c)
     struct signin *s = w->scenario;
     s->finished++;
     load_world_operation(w, c->begun_us);
+    if (w->options->has_roster)
+        load_client_greet(c);
     if (s->is_round)
         signin_depart(w, c);
 }
@@ -65,7 +71,15 @@ int load_signin_run(struct load_world *w, const struct load_options *o)
         if (rc < 0)
             return rc;
     }
+    if (o->has_roster && !s->is_round) {
+        rc = load_world_settle(w, 0, o->users);
+        if (rc == 0)
+            rc = load_world_quiet(w, SIGNIN_QUIET_US, SIGNIN_QUIET_MAX_US);
+        if (rc < 0)
+            return rc;
+    }
     load_world_end(w);
+    load_report_number(w, "stanzas", (double)w->stanzas);
     load_report_number(w, "sessions", w->online);
     for (uint32_t i = 0; i < o->users && o->is_dropping; i++)
         if (load_client_is_online(&w->clients[i]))

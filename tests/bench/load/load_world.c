@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/bench/load/load_world.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -58,6 +59,28 @@ static void world_acked(struct load_client *c, uint64_t asked_us)
         load_histogram_add(&w->acks, load_hub_clock_us() - asked_us);
 }
 
+/* Line N of the file, counted from 0, is the access token of account uN. */
+static int world_read_tokens(struct load_world *w, const char *path)
+{
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return -errno;
+    char *line = NULL;
+    size_t capacity = 0;
+    uint32_t next = 0;
+    for (uint32_t account = 0; next < w->client_count && getline(&line, &capacity, file) > 0;
+         account++)
+        for (; next < w->client_count && w->clients[next].account == account; next++)
+            w->clients[next].token = mem_text(line, strcspn(line, "\n"));
+    free(line);
+    (void)fclose(file);
+    if (next == w->client_count)
+        return 0;
+    (void)fprintf(stderr, "xmpp_load: %s has no token for u%" PRIu32 "\n", path,
+                  w->clients[next].account);
+    return ERR_INVALID;
+}
+
 int load_world_init(struct load_world *w, const struct load_options *options,
                     uint32_t client_count, uint32_t resources,
                     const struct load_world_events *events)
@@ -81,7 +104,7 @@ int load_world_init(struct load_world *w, const struct load_options *options,
                          i % resources);
         w->clients[i].index = i;
     }
-    return 0;
+    return options->tokens_file ? world_read_tokens(w, options->tokens_file) : 0;
 }
 
 void load_world_done(struct load_world *w)
