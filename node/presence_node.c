@@ -29,6 +29,7 @@
 #include "node/node_monitor.h"
 #include "node/node_ports.h"
 #include "node/node_report.h"
+#include "node/stop_watchdog.h"
 #include "node/presence_node_core.h"
 #include "node/sip_thread/sip_server.h"
 #include "node/web/pws_server.h"
@@ -41,7 +42,7 @@
 enum {
     NODE_MAILBOX_MAX = 4096,     /* messages to the main thread */
     NODE_POOL_QUEUE_MAX = 65536, /* sign-ins with PLAIN that wait for a thread */
-    NODE_STOP_MS = 20000,        /* for an orderly stop; then the process just ends */
+    NODE_STOP_MS = 30000,        /* for an orderly stop; then the process just ends */
     NODE_LEADERLESS_MS = 3000, /* of it, for a leader that takes the farewells; two elections */
     NODE_QUORUM_WAIT_MS = 4000, /* at the start, before serving from local state */
     NODE_DEBUG_MS = 600000,     /* of debug level after USR1 */
@@ -246,7 +247,7 @@ static void node_replica_closed(void *arg)
     node->is_replica_closed = true;
     if (!node->is_cluster_closed)
         return; /* it was closed before its turn: node_farewell_overdue() */
-    wheel_cancel(loop_wheel(node->main), &node->stop_deadline);
+    stop_watchdog_step(node->watchdog, "main loop");
     wheel_cancel(loop_wheel(node->main), &node->debug_end);
     wheel_cancel(loop_wheel(node->main), &node->quorum_wait);
     node_monitor_close(node->watch);
@@ -264,6 +265,7 @@ static void node_cluster_closed(void *arg)
 {
     struct presence_node *node = arg;
     node->is_cluster_closed = true;
+    stop_watchdog_step(node->watchdog, "store");
     if (node->is_replica_closed)
         node_replica_closed(node);
     else
@@ -280,6 +282,7 @@ static void node_admin_closed(void *arg)
 {
     struct presence_node *node = arg;
     wheel_cancel(loop_wheel(node->main), &node->session_teardown_end);
+    stop_watchdog_step(node->watchdog, "node links");
     if (node->cluster)
         cluster_close(node->cluster);
     else
@@ -303,6 +306,7 @@ static void node_front_end_closed(void *arg)
     struct presence_node *node = arg;
     if (--node->front_end_count > 0)
         return;
+    stop_watchdog_step(node->watchdog, "admin server");
     node_jobs_close(node->jobs, node_jobs_closed, node);
     node->jobs = NULL;
 }
@@ -313,14 +317,6 @@ static void node_hub_closed(void *arg)
     struct presence_node *node = arg;
     if (--node->hub_count == 0)
         worker_set_close(node->crew);
-}
-
-static void node_stop_overdue(struct wheel_timer *timer, void *arg)
-{
-    (void)timer;
-    (void)arg;
-    log_error("node: graceful shutdown timed out, exiting");
-    _exit(PRESENCE_NODE_EXIT_CANNOT_START);
 }
 
 /* Sessions wait until the store knows of their end. Nobody can tell it without a leader: their
@@ -346,8 +342,8 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
     node->exit = why;
     (void)sd_notify(0, "STOPPING=1");
     log_info("node: stopping");
-    wheel_set(loop_wheel(node->main), &node->stop_deadline,
-              loop_now_ms(node->main) + NODE_STOP_MS);
+    node->watchdog = stop_watchdog_start(NODE_STOP_MS, PRESENCE_NODE_EXIT_CANNOT_START);
+    stop_watchdog_step(node->watchdog, "client sessions");
     wheel_set(loop_wheel(node->main), &node->session_teardown_end,
               loop_now_ms(node->main) + NODE_LEADERLESS_MS);
     node->front_end_count = 2;
@@ -522,6 +518,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
 /* Everything that is left, after the main loop has ended or has never run. */
 static void node_done(struct presence_node *node)
 {
+    stop_watchdog_step(node->watchdog, "service threads");
     web_server_halt(node->web);
     sip_server_halt(node->sip);
     calendar_thread_halt(node->calendar);
@@ -529,9 +526,12 @@ static void node_done(struct presence_node *node)
     admin_server_halt(node->admin);
     pool_free(node->pool); /* a login's job may still return to the admin loop */
     admin_server_free(node->admin);
+    stop_watchdog_step(node->watchdog, "cluster thread");
     cluster_halt(node->cluster);
+    stop_watchdog_step(node->watchdog, "databases");
     replica_free(node->replica);
     cluster_free(node->cluster);
+    stop_watchdog_step(node->watchdog, "worker threads");
     credentials_halt(node->credentials);
     worker_set_free(node->crew);
     web_server_free(node->web);
@@ -544,6 +544,7 @@ static void node_done(struct presence_node *node)
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         tlsctx_free(node->tls[i]);
     loop_free(node->main);
+    stop_watchdog_free(node->watchdog);
 }
 
 static enum presence_node_exit node_exit_of(int rc)
@@ -561,7 +562,6 @@ int presence_node_run(const struct node_config *config, const char *version)
     node.hooks.cluster_initialised = node_cluster_initialised;
     CLEANUP(strbuf_done) struct strbuf why = {0};
 
-    node.stop_deadline = (struct wheel_timer){.expired = node_stop_overdue, .arg = &node};
     node.session_teardown_end =
         (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};

@@ -28,7 +28,8 @@ struct presence_node {
 
     struct loop *main;
     struct node_monitor *watch;
-    struct wheel_timer stop_deadline, session_teardown_end, debug_end, quorum_wait;
+    struct stop_watchdog *watchdog; /* NULL until the node stops */
+    struct wheel_timer session_teardown_end, debug_end, quorum_wait;
     bool is_cluster_closed, is_replica_closed;
     struct pool *pool;
     struct tlsctx *tls[C2S_LISTENER_COUNT];

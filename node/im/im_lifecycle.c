@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -94,11 +95,19 @@ static void im_worker_close_discard(struct message *m)
     (void)m; /* part of the worker */
 }
 
-static struct session *im_worker_any_session(struct im_worker *w)
+/* Ending a session can end others, so each is looked up again by its id. */
+static void im_worker_end_sessions(struct im_worker *w)
 {
-    void *value = NULL;
-    size_t position = 0;
-    return hashmap_next(&w->sessions, &position, NULL, &value) ? value : NULL;
+    CLEANUP(strbuf_done) struct strbuf ids = {0};
+    struct span id;
+    for (size_t position = 0; hashmap_next(&w->sessions, &position, &id, NULL);)
+        strbuf_add(&ids, id);
+    for (size_t at = 0; at < ids.size; at += SESSION_ID_SIZE) {
+        struct session *s = hashmap_find(&w->sessions, span_of(ids.data + at, SESSION_ID_SIZE));
+        if (s)
+            session_teardown_end(s, session_teardown_may_move(s) ? SESSION_END_ELSEWHERE
+                                                                 : SESSION_END_SHUTDOWN);
+    }
 }
 
 void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(void *arg),
@@ -117,9 +126,7 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     push_trigger_close(&w->unreached);
     drain_close(&w->drain);
     progress_flush(&w->progress);
-    for (struct session *s = im_worker_any_session(w); s; s = im_worker_any_session(w))
-        session_teardown_end(s, session_teardown_may_move(s) ? SESSION_END_ELSEWHERE
-                                                             : SESSION_END_SHUTDOWN);
+    im_worker_end_sessions(w);
     session_teardown_give_up(w);
     progress_flush(&w->progress);
     im_worker_settled(w);
