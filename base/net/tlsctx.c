@@ -239,8 +239,9 @@ static void tls_set_rules(const struct tlsctx *t, SSL_CTX *ctx)
 {
     (void)SSL_CTX_set_min_proto_version(ctx, t->shared->is_tls13_only ? TLS1_3_VERSION
                                                                       : TLS1_2_VERSION);
-    (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
-                                       SSL_OP_CIPHER_SERVER_PREFERENCE);
+    /* No SSL_OP_CIPHER_SERVER_PREFERENCE: it would also impose the system's first group on
+     * every TLS 1.2 client, and P-384 costs 25 times as much as X25519. */
+    (void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     (void)SSL_CTX_set_cipher_list(ctx, "ECDHE+AESGCM:ECDHE+CHACHA20");
     (void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
+#include <openssl/err.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -83,6 +84,58 @@ static void a_long_connection_gets_a_new_ticket(void **state)
     assert_ptr_not_equal(SSL_get_session(client), first);
     assert_true(SSL_SESSION_has_ticket(SSL_get_session(client)));
     SSL_SESSION_free(first);
+    SSL_free(client);
+    SSL_free(server);
+    SSL_CTX_free(ctx);
+    tlsctx_free(t);
+    testcert_remove(&cert);
+}
+
+struct group_case {
+    const char *name;
+    int version;
+    const char *allowed, *offered; /* by the server and the client, in order of preference */
+    int group;                     /* NID_undef: the handshake fails */
+    int hello_count;
+};
+
+static const struct group_case groups[] = {
+    {"1.3, X25519 key share", TLS1_3_VERSION, "P-384:P-256:X25519", "X25519:P-384", NID_X25519,
+     1},
+    {"1.3, P-256 key share", TLS1_3_VERSION, "P-384:P-256:X25519", "P-256:P-384",
+     NID_X9_62_prime256v1, 1},
+    {"1.2, client prefers X25519", TLS1_2_VERSION, "P-384:P-256:X25519", "X25519:P-256:P-384",
+     NID_X25519, 1},
+    {"1.3, restricted groups", TLS1_3_VERSION, "P-384", "X25519:P-384", NID_secp384r1, 2},
+    {"1.3, no common group", TLS1_3_VERSION, "P-384", "X25519:P-256", NID_undef, 1},
+};
+
+static void count_hellos(int is_sent, int version, int type, const void *bytes, size_t size,
+                         SSL *ssl, void *count)
+{
+    (void)version, (void)ssl;
+    *(int *)count += is_sent && type == SSL3_RT_HANDSHAKE && size > 0 &&
+                     *(const uint8_t *)bytes == SSL3_MT_CLIENT_HELLO;
+}
+
+static void client_chooses_among_allowed_groups(void **state)
+{
+    const struct group_case *c = *state;
+    struct testcert cert;
+    int hello_count = 0;
+    testcert_make(&cert, "a.test", 3600);
+    struct tlsctx *t = make_ctx(&cert, "c2s");
+    SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+    (void)SSL_CTX_set_max_proto_version(ctx, c->version);
+    SSL *client = SSL_new(ctx), *server = tlsctx_ssl(t);
+    assert_int_equal(SSL_set1_groups_list(server, c->allowed), 1);
+    assert_int_equal(SSL_set1_groups_list(client, c->offered), 1);
+    SSL_set_msg_callback(client, count_hellos);
+    SSL_set_msg_callback_arg(client, &hello_count);
+    const bool is_connected = shake_hands(client, server);
+    assert_int_equal(is_connected ? SSL_get_negotiated_group(server) : NID_undef, c->group);
+    assert_int_equal(hello_count, c->hello_count);
+    ERR_clear_error();
     SSL_free(client);
     SSL_free(server);
     SSL_CTX_free(ctx);
@@ -335,8 +388,9 @@ static void bad_config_is_refused_with_a_reason(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(tickets) + COUNT_OF(alpns) + COUNT_OF(bads)];
+    struct CMUnitTest tests[COUNT_OF(groups) + COUNT_OF(tickets) + COUNT_OF(alpns) + COUNT_OF(bads)];
     size_t count = 0;
+    ROWS(groups, client_chooses_among_allowed_groups);
     ROWS(tickets, ticket_on_another_node);
     ROWS(alpns, alpn_is_chosen);
     ROWS(bads, bad_config_is_refused_with_a_reason);
