@@ -9,7 +9,9 @@
 #include "base/util/mem.h"
 
 enum {
-    READ_CACHE_SIZE = 16 << 20,
+    READ_CACHE_MIN = 16 << 20,
+    READ_CACHE_MAX = 1 << 30,
+    READ_CACHE_SHARE = 16, /* it grows by this fraction of the table files */
     OPEN_FILES_MAX = 256,
     BACKGROUND_JOBS = 2,
     WAL_SIZE_MAX = 64 << 20,    /* an idle family is flushed when it holds this much back */
@@ -64,7 +66,7 @@ int rocks_error(char *error, struct strbuf *why)
 static rocksdb_cache_t *rocks_cache(void)
 {
     rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
-    rocksdb_lru_cache_options_set_capacity(options, READ_CACHE_SIZE);
+    rocksdb_lru_cache_options_set_capacity(options, READ_CACHE_MIN);
     rocksdb_lru_cache_options_set_num_shard_bits(options, 0);
     rocksdb_cache_t *cache = rocksdb_cache_create_lru_opts(options);
     rocksdb_lru_cache_options_destroy(options);
@@ -231,6 +233,7 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): rocks_close() frees the array */
         return rocks_explain(config, error, why);
     }
+    rocks_fit_cache(&r);
     *ret_rocks = r;
     r = (struct rocks){0};
     return 0;
@@ -250,25 +253,42 @@ void rocks_close(struct rocks *r)
     *r = (struct rocks){0};
 }
 
-static bool rocks_is_warm(const struct rocks *r)
+/* The sum of a property over all families. */
+static uint64_t rocks_total(const struct rocks *r, const char *property)
 {
     uint64_t all = 0;
     for (size_t i = 0; i < r->family_count; i++) {
         uint64_t size = 0;
-        (void)rocksdb_property_int_cf(r->db, r->families[i], "rocksdb.cur-size-all-mem-tables",
-                                      &size);
+        (void)rocksdb_property_int_cf(r->db, r->families[i], property, &size);
         all += size;
     }
-    return all > COOL_MEMTABLES_MAX;
+    return all;
+}
+
+uint64_t rocks_size(const struct rocks *r)
+{
+    return rocks_total(r, "rocksdb.total-sst-files-size");
+}
+
+size_t rocks_cache_size(uint64_t data_size)
+{
+    const uint64_t size = READ_CACHE_MIN + data_size / READ_CACHE_SHARE;
+    return size < READ_CACHE_MAX ? size : READ_CACHE_MAX;
+}
+
+void rocks_fit_cache(const struct rocks *r)
+{
+    if (r->cache)
+        rocksdb_cache_set_capacity(r->cache, rocks_cache_size(rocks_size(r)));
 }
 
 void rocks_cool(const struct rocks *r)
 {
     if (r->cache) {
         rocksdb_cache_set_capacity(r->cache, COOL_CACHE_SIZE);
-        rocksdb_cache_set_capacity(r->cache, READ_CACHE_SIZE);
+        rocks_fit_cache(r);
     }
-    if (!rocks_is_warm(r))
+    if (rocks_total(r, "rocksdb.cur-size-all-mem-tables") <= COOL_MEMTABLES_MAX)
         return;
     rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(options, 1);

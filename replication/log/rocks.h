@@ -37,6 +37,16 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
 /* A zeroed one is fine. */
 void rocks_close(struct rocks *r);
 
+/* Bytes of all table files. Any thread. */
+uint64_t rocks_size(const struct rocks *r);
+
+/* The capacity of the block cache for table files of that size, in bytes. Their indexes and
+ * filters take up to 3 % and must fit, or each lookup reads a whole index from disk. */
+size_t rocks_cache_size(uint64_t data_size);
+
+/* Adjusts the block cache to the table files; call it as they grow. Any thread. */
+void rocks_fit_cache(const struct rocks *r);
+
 /* Releases memory: flushes the memtables if they are large and drops the caches. Errors appear
  * at the next write. Any thread; blocks. */
 void rocks_cool(const struct rocks *r);

@@ -344,13 +344,7 @@ int statedb_checkpoint(const struct statedb *db, const char *path)
 uint64_t statedb_size(const struct statedb *db)
 {
     struct statedb_disk *base = statedb_core_enter(db);
-    uint64_t total = 0;
-    for (size_t i = 0; i < base->rocks.family_count; i++) {
-        uint64_t size = 0;
-        if (rocksdb_property_int_cf(base->rocks.db, base->rocks.families[i],
-                                    "rocksdb.total-sst-files-size", &size) == 0)
-            total += size;
-    }
+    const uint64_t total = rocks_size(&base->rocks);
     reader_count_leave(&base->readers);
     return total;
 }

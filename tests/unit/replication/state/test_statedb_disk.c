@@ -149,9 +149,20 @@ static void a_witness_keeps_the_cluster_alone(void **state)
     strbuf_done(&why);
 }
 
+static void block_cache_grows_with_the_data(void **state)
+{
+    static const struct {
+        uint64_t data_mib, cache_mib;
+    } rows[] = {{0, 16}, {160, 26}, {4096, 272}, {1 << 20, 1024}};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
+        assert_int_equal(rocks_cache_size(rows[i].data_mib << 20), rows[i].cache_mib << 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(block_cache_grows_with_the_data),
         cmocka_unit_test(no_reader_misses_a_row),
         cmocka_unit_test(a_scan_ends_on_what_it_began_with),
         cmocka_unit_test(a_witness_keeps_the_cluster_alone),
