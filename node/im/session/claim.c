@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/log.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -79,8 +80,11 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
                          struct session *s, uint64_t h)
 {
     const session_resumed_fn resumed = r->resumed;
-    if (outcome == SESSION_RESUME_BUSY)
+    if (outcome == SESSION_RESUME_BUSY) {
+        log_info("im: resumption refused, its claim was not committed",
+                 LOG_STR("user", r->user_name), LOG_U64("degraded", r->worker->outage.is_on));
         degraded_mode_resume_failed(&r->worker->outage, span_text(r->user_name));
+    }
     void *arg = r->arg;
     const bool is_cancelled = r->is_cancelled;
     claim_free(r);

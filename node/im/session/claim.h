@@ -40,7 +40,7 @@ struct session_request {
     uint64_t epoch;                             /* expected epoch */
     uint64_t seen_index; /* bind: newer sessions of the resource are not replaced */
     uint64_t failed_h;
-    unsigned tries, look_count;
+    unsigned tries, look_count, read_count;
     struct wheel_timer patience;   /* bind: wait while there is no leader */
     struct live_receive_echo echo; /* ensures local state is no older than the request */
     struct takeover_sent sent;     /* for a session that another node served */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/faults.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -24,6 +25,7 @@
 enum {
     LOOK_MS = 50,
     LOOKS_MAX = 40, /* for 2 s */
+    READS_MAX = 40, /* refused linearizable reads, also LOOK_MS apart */
 };
 
 /* ---- Of a session that is served here -----------------------------------------------------
@@ -177,6 +179,14 @@ static void resumption_taken_over(struct session_request *r)
     resumption_complete(s);
 }
 
+/* The other nodes answer with their mirrors of the user's sessions. */
+static void resumption_ask_peers(struct session_request *r)
+{
+    live_receive_forget(&r->worker->inlet, &r->echo);
+    r->echo.done = NULL;
+    live_receive_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
+}
+
 static void resumption_take_over(struct session_request *r, const Store__SessionRow *row)
 {
     struct user *u = NULL;
@@ -193,8 +203,7 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     free(r->resource);
     r->resource = mem_text(row->resource, strlen(row->resource));
     r->claimed = resumption_taken_over;
-    live_receive_forget(&r->worker->inlet, &r->echo);
-    live_receive_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
+    resumption_ask_peers(r);
     claim_send(r);
 }
 
@@ -220,6 +229,9 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.client_h = resumption_full_h(row->client_h, r->client_h);
     end.is_resume_failed = true;
     r->failed_h = inbound_seq_stored_h(row->safe);
+    if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
+        log_warn("im: a session cannot be resumed, because no node has its mirror",
+                 LOG_SPAN("user", span_text(row->user)));
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_SESSION_END;
     command.session_end = &end;
@@ -233,12 +245,14 @@ static void resumption_look_due(struct wheel_timer *t, void *arg)
     resumption_look(arg);
 }
 
-/* The live copy may be on its way. */
+/* The mirror may be on its way, or only other nodes have it. */
 static bool resumption_may_wait(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     if (w->is_alone || r->is_cancelled || r->look_count++ >= LOOKS_MAX)
         return false;
+    if (r->look_count == 1)
+        resumption_ask_peers(r);
     r->retry.expired = resumption_look_due;
     r->retry.arg = r;
     wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
@@ -336,17 +350,38 @@ static void resumption_look(struct session_request *r)
     claim_answer_later(r);
 }
 
+static void resumption_inform(struct session_request *r);
+
+static void resumption_inform_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    resumption_inform(arg);
+}
+
+/* An overloaded node can lose sight of the leader for a moment, or have a full mailbox. Only
+ * degraded mode is a reason to make the client give up its session. */
+static void resumption_read_refused(struct session_request *r, int rc)
+{
+    struct im_worker *w = r->worker;
+    if (rc == ERR_CLOSED || w->is_closing || r->is_cancelled || ++r->read_count >= READS_MAX) {
+        claim_answer_later(r);
+        return;
+    }
+    r->retry.expired = resumption_inform_due;
+    r->retry.arg = r;
+    wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
+}
+
 static void resumption_informed(struct readindex_read *read, void *owner)
 {
     struct session_request *r =
         (struct session_request *)((char *)read - offsetof(struct session_request, barrier));
     (void)owner;
-    if (read->rc == 0) {
+    const int rc = FAULT("resumption.read") ? ERR_NOT_LEADER : read->rc;
+    if (rc == 0)
         resumption_look(r);
-        return;
-    }
-    r->outcome = SESSION_RESUME_BUSY;
-    claim_answer_later(r);
+    else
+        resumption_read_refused(r, rc);
 }
 
 /* This node may be behind, and the client may give up and go on elsewhere while it is asked for
@@ -357,11 +392,15 @@ static void resumption_inform(struct session_request *r)
     r->barrier.home = r->worker->loop;
     r->barrier.ready = resumption_informed;
     r->outcome = SESSION_RESUME_BUSY;
+    int rc = 0;
     if (r->worker->is_alone)
         resumption_look(r);
-    else if (r->worker->outage.is_on ||
-             replica_read(im_replica(r->worker->im), &r->barrier) < 0)
+    else if (r->worker->outage.is_on)
         claim_answer_later(r);
+    else
+        rc = replica_read(im_replica(r->worker->im), &r->barrier);
+    if (rc < 0)
+        resumption_read_refused(r, rc);
 }
 
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,

@@ -388,7 +388,8 @@ static void bad_config_is_refused_with_a_reason(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(groups) + COUNT_OF(tickets) + COUNT_OF(alpns) + COUNT_OF(bads)];
+    struct CMUnitTest
+        tests[COUNT_OF(groups) + COUNT_OF(tickets) + COUNT_OF(alpns) + COUNT_OF(bads)];
     size_t count = 0;
     ROWS(groups, client_chooses_among_allowed_groups);
     ROWS(tickets, ticket_on_another_node);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client goes on with its session at another node, when its own one dies or without a reason.
  */
+#include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -225,6 +226,29 @@ static void a_third_node_tells_how_the_client_was(void **state)
     assert_int_equal(t->b2.session->live.shown->priority, 7);
 }
 
+static void missing_mirror_is_fetched_from_another_node(void **state)
+{
+    struct test *t = *state;
+    t->c.is_deaf[N3][N2] = true;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    resume_at_n3(t);
+    assert_true(t->b2.session->live.is_available);
+}
+
+static void resumption_retries_a_refused_read(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    assert_int_equal(faults_arm("resumption.read", 1, 2), 0);
+    resume_at_n3(t);
+    assert_int_equal(faults_passed("resumption.read"), 3);
+    faults_reset();
+}
+
 /* It has come, and waits for a message that its node took to the grave. */
 static void what_waits_to_be_heard_counts(void **state)
 {
@@ -345,6 +369,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_refusal_survives_its_node, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_third_node_tells_how_the_client_was, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(missing_mirror_is_fetched_from_another_node,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(resumption_retries_a_refused_read, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(what_waits_to_be_heard_counts, imcluster_setup,
                                         imcluster_teardown),
