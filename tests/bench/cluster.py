@@ -30,7 +30,7 @@ from crowd import ACTIVE, NODES, WORK, Crowd, parts
 from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
-from nodes import Nodes
+from nodes import Nodes, kept_folder
 from released import RELEASED, released_build
 from under_test import ROOT, Place
 from xmpp import OUT, ended, line, say, tap, version
@@ -68,13 +68,9 @@ class Bench:
         return released_build(is_optimized=True) if given is True else Path(given)
 
     def accounts(self, clients):
-        """(count, folder) of the accounts for that many clients. In a comparison the release
-        makes them, because it cannot read the data of a later version."""
+        """(count, folder) of the accounts for that many clients, made if they are missing."""
         users = sum(parts(clients)) + ACTIVE
-        home = Path(self.arguments.accounts or self.folder)
-        kept = home / f"{users}-{RELEASED}"
-        if not kept.exists() and not self.arguments.baseline:
-            kept = home / str(users)
+        kept = kept_folder(self.arguments.accounts or self.folder, users, self.arguments.baseline)
         if not kept.exists():
             self.nodes(1, users, has_rosters=True, kept=kept,
                        build=self.arguments.baseline and self.released()).close()

@@ -72,7 +72,7 @@ class Crowd:
         wait_until(f"{word} of {len(phases)} generators", is_there, limit_s=limit_s)
 
     def settle(self):
-        wait_quiet(share=0.15)
+        wait_quiet(2 * self.seconds, 0.15)
         if self.has_memory:
             settled_kb(self.nodes)
         return self.nodes.pss_each()

@@ -23,12 +23,12 @@ import tokens
 import web_logins
 from accounts import DOMAIN, PASSWORD, names
 from bench_report import machine_text, number
-from cases import expect
+from cases import expect, wait_for
 from cluster import Room
-from crowd import NODES, Crowd, parts, summary
+from crowd import ACTIVE, NODES, Crowd, parts, summary
 from jobs import add_directory, document, ended
 from load_run import GROUPS, Load
-from nodes import GROUP, Nodes
+from nodes import GROUP, Nodes, kept_folder
 from provisioning import Telephony, add_app_user, login_of
 from server import ROOT
 from sipp_load import PIDF, SOURCE, Sipp, request
@@ -37,12 +37,19 @@ from xmpp import OUT, say, version
 
 TITLE = "The whole deployment"
 STATUS = "On the phone"
-CONTACTS_STEP = 200 * GROUP  # users of one contact list file
 SIP_CONCURRENT = 32
 
 
+def finished(node, name):
+    def ended_job():
+        time.sleep(0.2)
+        job = document(node, "job", "show", name)
+        return job.get("state") not in ("queued", "running") and job
+    return wait_for("the end of the sync", ended_job, 1200)
+
+
 class Deployment:
-    def __init__(self, stack, folder, build, clients):
+    def __init__(self, stack, folder, build, clients, accounts):
         self.stack, self.clients = stack, clients
         self.users = sum(parts(clients))
         self.tokens = folder / "tokens"
@@ -50,7 +57,8 @@ class Deployment:
 
         def make_load(nodes):
             return Load(Room(folder, build, nodes.nodes[0].pki / "ca.pem"), machine.CORES)
-        self.nodes = self.own(Nodes(NODES, make_load, 0))
+        self.nodes = self.own(Nodes(NODES, make_load, self.users + ACTIVE, has_rosters=True,
+                                    kept=kept_folder(accounts, self.users + ACTIVE)))
         self.central = self.nodes.nodes[0]
         self.telephony = self.own(Telephony(pki=self.central.pki)).start()
         self.slapd = self.own(Slapd(
@@ -76,22 +84,14 @@ class Deployment:
         say(f"{title}: {self.steps[-1]['seconds']:.1f} s")
 
     def sync_users(self):
+        """The central cluster has the users already, with their contacts; the sync adopts them."""
         for node, is_central in ((self.central, True), (self.telephony, False)):
             node.ctl("template", "add", "staff", "--home-cluster",
                      f"--im-enabled={str(is_central).lower()}")
             add_directory(node, "corp", self.slapd, "--template", "staff")
-            ended(document(node, "ldap", "sync", "corp"), created=self.users)
+            job = document(node, "ldap", "sync", "corp", "--no-wait")
+            ended(finished(node, job["name"]), **{"updated" if is_central else "created": self.users})
             node.ctl("ldapauth", "update", "--enabled")
-        self.nodes.wait_well()
-
-    def import_contacts(self):
-        table = self.central.folder / "contacts.csv"
-        for begin in range(0, self.users, CONTACTS_STEP):
-            table.write_text("".join(
-                f"u{user},{DOMAIN},u{user - user % GROUP + place},{DOMAIN},,Team\n"
-                for user in range(begin, min(begin + CONTACTS_STEP, self.users))
-                for place in range(GROUP) if place != user % GROUP))
-            self.central.ctl("bulk", "import-contacts", table)
         self.nodes.wait_well()
 
     def connect_clusters(self):
@@ -122,8 +122,6 @@ class Deployment:
     def run(self):
         with self.step("LDAP sync into both clusters"):
             self.sync_users()
-        with self.step(f"Import of {GROUP - 1} contacts for each user"):
-            self.import_contacts()
         self.connect_clusters()
         with self.step("OAuth code grant with an LDAP bind"):
             granted = web_logins.grant_all(self.telephony, self.users)
@@ -177,6 +175,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--clients", type=int,
                         default=int(os.environ.get("PRESENCED_BENCH_USERS", "75000")))
+    parser.add_argument("--accounts", help="keeps accounts and rosters there, as cluster.py does")
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
     parser.add_argument("--folder", default="/var/tmp", help="where the servers keep their data")
     parser.add_argument("--list", action="store_true")
@@ -195,7 +194,8 @@ def main():
         about = {**machine.describe(("slapd", "sip-tester", "libssl3")),
                  "load_before": os.getloadavg(), "presenced": version(arguments.build),
                  "sync_ms": machine.sync_ms(folder)}
-        deployment = Deployment(stack, folder, arguments.build, arguments.clients)
+        deployment = Deployment(stack, folder, arguments.build, arguments.clients,
+                                arguments.accounts or folder)
         deployment.run()
     expect(deployment.figures["killed_clients"] and deployment.figures["messages"],
            "the kill affected no client, or nobody wrote")

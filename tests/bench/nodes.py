@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from accounts import keys_file, names, portable
 from machine import pss_kb
+from released import RELEASED
 from server import Cluster
 from xmpp import say
 
@@ -21,6 +22,13 @@ CHUNK, IMPORTS = 25 * GROUP, 16  # accounts of one import; imports at once
 SETTINGS = {"xmpp.rate": "1GiB", "xmpp.burst": "1GiB", "auth.iterations": "4096",
             "auth.trusted_networks": "127.0.0.0/8"}  # all clients come from one address
 EXTRA = "log:\n  level: warn\nlimits:\n  connections_per_address_max: 0\n"
+
+
+def kept_folder(home, users, needs_release=False):
+    """Where the data with so many accounts is kept. Any build can start from the release's data,
+    but the release cannot read that of a later version."""
+    released = Path(home) / f"{users}-{RELEASED}"
+    return released if needs_release or released.exists() else Path(home) / str(users)
 
 
 def import_with_rosters(node, count):

@@ -13,7 +13,6 @@ import epas
 import tokens
 from accounts import DOMAIN, PASSWORD
 from cases import expect
-from load_run import Load
 
 CONNECTIONS = 24
 HTTPS_PORT = 8443
@@ -22,7 +21,6 @@ HTTPS_PORT = 8443
 def for_each_user(nodes, users, function):
     """[function(connection, number)] of all users; the connections take the nodes in turn."""
     context = ssl.create_default_context(cafile=nodes[0].pki / "ca.pem")
-    context.set_ecdh_curve(Load.tls_group)
     results = [None] * users
 
     def work(first):
