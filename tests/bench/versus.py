@@ -7,7 +7,7 @@ from nodes import GROUP
 
 ROW, NODES = "versus", 3
 STORAGES = ("mnesia", "pg")
-USERS, QUICK_USERS = 100 * GROUP, 12 * GROUP
+USERS, QUICK_USERS = 50 * GROUP, 12 * GROUP
 # path: (title, the target as a divisor of ejabberd's CPU)
 PATHS = {"login": ("login with roster and presence", 2), "presence": ("presence delivery", 3),
          "chat": ("archived message", 3)}

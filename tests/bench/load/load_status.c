@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/bench/load/load_status.h"
 
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "tests/bench/load/load_report.h"
 
@@ -8,19 +9,20 @@ void load_status_init(struct load_status *status, const struct load_world *w)
 {
     *status = (struct load_status){0};
     if (w->options->status)
-        status->is_seen = mem_zeroed((size_t)w->client_count * w->options->group, sizeof(bool));
+        status->shown_by =
+            mem_zeroed((size_t)w->client_count * w->options->group, sizeof(uint64_t));
 }
 
 void load_status_done(struct load_status *status)
 {
-    free(status->is_seen);
-    status->is_seen = NULL;
+    free(status->shown_by);
+    status->shown_by = NULL;
 }
 
 void load_status_presence(struct load_status *status, const struct load_client *client,
                           struct span stanza)
 {
-    if (!status->is_seen)
+    if (!status->shown_by)
         return;
     const struct load_world *w = load_world_of(client);
     const uint32_t group = w->options->group;
@@ -33,9 +35,12 @@ void load_status_presence(struct load_status *status, const struct load_client *
     const struct span element = load_scan_inner(stanza, "status");
     const bool is_shown = !span_is_none(element) &&
                           span_equal(load_scan_text(element), span_text(w->options->status));
-    bool *is_seen = &status->is_seen[(size_t)client->index * group + contact % group];
-    status->seen = status->seen + is_shown - *is_seen;
-    *is_seen = is_shown;
+    uint64_t *shown_by = &status->shown_by[(size_t)client->index * group + contact % group];
+    const uint64_t resource = hashmap_hash(from) | 1;
+    if (!is_shown && *shown_by != resource)
+        return; /* another resource of the contact */
+    status->seen = status->seen + is_shown - (*shown_by != 0);
+    *shown_by = is_shown ? resource : 0;
     if (status->was_complete || status->seen < (uint64_t)w->client_count * (group - 1))
         return;
     status->was_complete = true;

@@ -7,7 +7,9 @@
 #include "tests/bench/load/load_world.h"
 
 struct load_status {
-    bool *is_seen; /* [client][place in the group]; NULL without --status */
+    /* [client][place in the group]: a hash of the full JID that shows the status, or 0. NULL
+     * without --status. */
+    uint64_t *shown_by;
     uint64_t seen;
     bool was_complete;
 };
