@@ -82,7 +82,8 @@ class Site(Nodes):
             place = SimpleNamespace(folder=folder, build=Path(options.build), users=0,
                                     ca=nodes.nodes[0].pki / "ca.pem")
             return Load(place, machine.CORES)
-        users = FIRST_MEMBER + max(options.members + 1, options.contacts)
+        users = FIRST_MEMBER + max(options.members + 1 if "group" in options.part else 0,
+                                   options.contacts if "contacts" in options.part else 0)
         super().__init__(3, make_load, users)
 
     def begin(self, *arguments):
