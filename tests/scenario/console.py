@@ -327,6 +327,12 @@ def settings_groups_contacts_and_tokens():
         page.go("nodes")
         act(page, row("pair1"), "Edit", {"Mode": "ACTIVE_STANDBY"})
         page.see(row("pair1"), "Active standby")
+        act(page, row("pair1"), "Rebalance users")
+        page.go("jobs")
+        page.see("tr:has-text('pair1'):has-text('succeeded')", "pair1")
+        page.go("overview")
+        page.see("main p.muted", "client sessions")
+        page.go("nodes")
         with (
             contextlib.closing(Server(name="n4", pki=node().pki)) as new,
             browser().open(new.start_blank()) as blank,
