@@ -39,7 +39,9 @@ from wire import CLIENT, Wire, signed_in
 PARTS = ("group", "contacts", "archive")
 PROBE_PAIRS, PROBE_RATE = 4, 200  # messages a second over all pairs
 LIMIT_S = 1500
-ARCHIVED, POPULAR, FIRST_MEMBER = "u0", "u2", 3  # u1 is the other side of u0's conversation
+FILL_BATCH = 200
+PARTNERS = [f"partner{n}" for n in range(10)]  # of the user with the large archive
+ARCHIVED, POPULAR, FIRST_MEMBER = "u0", "u1", 2
 
 
 def probe(nodes, pipe):
@@ -72,6 +74,36 @@ def probe(nodes, pipe):
             wire.leave()
 
 
+def fill_conversation(node, partner, count):
+    """The receiver only counts end tags."""
+    sender = Wire(node, is_direct=True, limit_s=60)
+    sender.login(ARCHIVED, PASSWORD)
+    sender.bind()
+    receiver = signed_in(node, partner)
+    receiver.socket.settimeout(60)
+    stanza = f"<message to='{partner}@{DOMAIN}' type='chat'><body>{'x' * 100}</body></message>"
+    sent, received, tail = 0, 0, b""
+    while received < count:
+        if sent < count and sent - received <= FILL_BATCH:
+            batch = min(FILL_BATCH, count - sent)
+            sender.send(stanza * batch)
+            sent += batch
+            continue
+        data = receiver.socket.recv(65536)
+        expect(data, "the receiver's connection ended after", received, "messages")
+        received += (tail + data).count(b"</body>")
+        tail = (tail + data)[1 - len(b"</body>"):]
+    sender.leave()
+    receiver.cut()
+
+
+def fill_archive(node, count):
+    """Several conversations at once, because one session receives only 6,000 messages a second."""
+    node.add_users(*PARTNERS)
+    with ThreadPoolExecutor(len(PARTNERS)) as pool:
+        list(pool.map(lambda name: fill_conversation(node, name, count // len(PARTNERS)), PARTNERS))
+
+
 class Site(Nodes):
     """The archive is filled while the first node is alone, which takes a third of the CPU time."""
 
@@ -90,9 +122,7 @@ class Site(Nodes):
         super().begin(*arguments)
         self.nodes[0].add_users(*(f"probe{n}" for n in range(2 * PROBE_PAIRS)))
         if "archive" in self.sizes.part:
-            filled = self.load.run(self, "archive", {"messages": self.sizes.messages, "pages": 1},
-                                   LIMIT_S)
-            expect(filled["code"] == 0, "the archive was not filled:", filled["trouble"])
+            fill_archive(self.nodes[0], self.sizes.messages)
 
     @contextlib.contextmanager
     def measured(self, name):
@@ -229,8 +259,8 @@ def part_archive(site):
         time.sleep(1.5)  # the metric is updated once a second
         while not is_purged(node):
             time.sleep(0.5)
-    with site.measured("the other side reads its archive"):
-        wire = site.log_in("u1", 0, 0)
+    with site.measured("a partner reads its archive"):
+        wire = signed_in(node, PARTNERS[0])
         expect(wire.archive() == [], "the other side still has the conversation")
         wire.leave()
 
