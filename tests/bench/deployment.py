@@ -90,7 +90,8 @@ class Deployment:
                      f"--im-enabled={str(is_central).lower()}")
             add_directory(node, "corp", self.slapd, "--template", "staff")
             job = document(node, "ldap", "sync", "corp", "--no-wait")
-            ended(finished(node, job["name"]), **{"updated" if is_central else "created": self.users})
+            count = "updated" if is_central else "created"
+            ended(finished(node, job["name"]), **{count: self.users})
             node.ctl("ldapauth", "update", "--enabled")
         self.nodes.wait_well()
 
