@@ -6,6 +6,6 @@
 
 #include "admin/admin_module.h"
 
-enum { USER_PURGE_STEP_ROWS = 500 }; /* a few milliseconds to apply */
+enum { USER_PURGE_STEP_ROWS = 128 }; /* about 4 ms to apply */
 
 extern const struct admin_module user_purge_module;

@@ -120,9 +120,9 @@ def rebalance_of_one_group_keeps_its_users():
 def removed_users_messages_are_erased_in_the_background():
     n1, n2 = pair()
     sender, receiver = signed_in(n1, "user3"), signed_in(n2, "user4")
-    for number in range(560):  # more than one step; the rest fits one page of the archive
+    for number in range(200):  # more than one step; the rest fits one page of the archive
         sender.message(f"user4@{DOMAIN}", str(number))
-    receiver.wait_message("559", LIMIT_S)
+    receiver.wait_message("199", LIMIT_S)
     n1.ctl("user", "remove", "user3", "--yes")
     sender.cut()
     n1.add_users("user3")
