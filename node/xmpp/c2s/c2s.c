@@ -387,7 +387,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
         break;
     case XMPP_STREAM_BIND:
     case XMPP_STREAM_RESUME:
-        c2s_channel_ask(c, action);
+        c2s_login_queue_bind(c, action);
         break;
     case XMPP_STREAM_CLOSE:
         c2s_end(c, true);

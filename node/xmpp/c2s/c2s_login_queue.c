@@ -6,7 +6,9 @@
 #include "base/event/pool.h"
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"
+#include "base/sys/monoclock.h"
 #include "base/util/hashmap.h"
+#include "node/xmpp/c2s/c2s_channel.h"
 #include "node/xmpp/c2s/c2s_state.h"
 
 enum {
@@ -62,24 +64,44 @@ static void turn_ticked(struct wheel_timer *timer, void *arg)
         turn_set_timer(s);
 }
 
+static void turn_batch_ended(struct wheel_timer *timer, void *arg)
+{
+    struct c2s_service *s = arg;
+    struct c2s *c = NULL;
+    wheel_cancel(loop_wheel(s->config.loop), timer);
+    while ((c = login_batch_take(&s->turns.batch)) != NULL)
+        if (c->stream && !bytestream_is_closing(c->stream))
+            c2s_channel_ask(c, c->batched);
+}
+
 void c2s_login_queue_open(struct c2s_service *s)
 {
     login_limit_init(&s->turns.pacing, loop_now_ms(s->config.loop));
     s->turns.timer = (struct wheel_timer){.expired = turn_ticked, .arg = s};
+    s->turns.batch_end = (struct wheel_timer){.expired = turn_batch_ended, .arg = s};
 }
 
 void c2s_login_queue_close(struct c2s_service *s)
 {
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.timer);
+    wheel_cancel(loop_wheel(s->config.loop), &s->turns.batch_end);
 }
 
 /* ---- One connection --------------------------------------------------------------------- */
+
+static void turn_set_coming(struct c2s *c, bool is_coming)
+{
+    struct login_batch *b = &c->service->turns.batch;
+    b->coming_count = b->coming_count + is_coming - c->is_coming;
+    c->is_coming = is_coming;
+}
 
 void c2s_login_queue_take(struct c2s *c, enum login_limit_step step)
 {
     struct c2s_service *s = c->service;
     const uint64_t now_ms = loop_now_ms(s->config.loop);
     s->turns.busy_ms = now_ms;
+    turn_set_coming(c, true);
     if (!wheel_is_set(&s->turns.timer))
         turn_set_timer(s);
     if (login_limit_join(&s->turns.pacing, &c->place, step, turn_address(c), now_ms))
@@ -88,8 +110,25 @@ void c2s_login_queue_take(struct c2s *c, enum login_limit_step step)
         c2s_hold(c, C2S_HOLD_TURN);
 }
 
+void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action)
+{
+    struct c2s_service *s = c->service;
+    struct c2s_turns *t = &s->turns;
+    c2s_hold(c, C2S_HOLD_ANSWER);
+    c->batched = action;
+    turn_set_coming(c, false);
+    const uint64_t wait_ms = login_batch_add(&t->batch, c, wallclock_us() / 1000);
+    if (wait_ms == 0)
+        turn_batch_ended(&t->batch_end, s);
+    else if (!wheel_is_set(&t->batch_end))
+        wheel_set(loop_wheel(s->config.loop), &t->batch_end,
+                  loop_now_ms(s->config.loop) + wait_ms);
+}
+
 void c2s_login_queue_forget(struct c2s *c)
 {
+    turn_set_coming(c, false);
+    login_batch_remove(&c->service->turns.batch, c);
     login_limit_leave(&c->service->turns.pacing, &c->place);
 }
 

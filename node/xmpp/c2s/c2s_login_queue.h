@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Login queue: connections wait here for their TLS handshake and their password check
- * (node/auth/login_limit.h). A waiting connection does not read.
+ * (node/auth/login_limit.h), and to bind or resume together (node/auth/login_batch.h). A waiting
+ * connection does not read.
  *
  * Threads: the connections' loop. */
 #pragma once
@@ -8,7 +9,9 @@
 #include <stdbool.h>
 
 #include "base/event/loop.h"
+#include "node/auth/login_batch.h"
 #include "node/auth/login_limit.h"
+#include "proto/xmpp/stream/xmpp_stream.h"
 
 struct c2s;
 struct c2s_service;
@@ -18,6 +21,8 @@ struct c2s_turns {
     struct wheel_timer timer;
     uint64_t worked_us; /* thread CPU time when the timer was set */
     uint64_t busy_ms;   /* when a connection last took a step */
+    struct login_batch batch;
+    struct wheel_timer batch_end;
 };
 
 void c2s_login_queue_open(struct c2s_service *s);
@@ -25,6 +30,9 @@ void c2s_login_queue_close(struct c2s_service *s);
 
 /* Runs the step now, or queues the connection for it. */
 void c2s_login_queue_take(struct c2s *c, enum login_limit_step step);
+
+/* Binds or resumes, now or with the current batch. */
+void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action);
 
 /* Removes a closed connection from the queue. */
 void c2s_login_queue_forget(struct c2s *c);

@@ -64,6 +64,8 @@ struct c2s {
     struct stream_channel *line; /* from authentication until released */
     struct sockaddr_storage peer;
     struct login_limit_place place;
+    enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
+    bool is_coming;                  /* counted in the login batch's coming_count */
 
     struct wheel_timer patience; /* login deadline; later the idle timer for parking */
     struct wheel_timer later;    /* mailbox retry, or end of a rate limit pause */

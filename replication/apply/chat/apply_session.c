@@ -335,10 +335,9 @@ static bool sessionrow_goes_first(const Store__SessionClaim *c, const Store__Ses
 
 /* Room for one more: the one with the same resource goes, then over the limit the oldest,
  * those without a client before all others. */
-static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c)
+static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c,
+                                 Store__SessionRow **rows, size_t count)
 {
-    Store__SessionRow **rows = NULL;
-    size_t count = sessionrow_list(a, span_text(c->user), &rows);
     size_t left = 0;
 
     for (size_t i = 0; i < count; i++) {
@@ -358,11 +357,10 @@ static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c)
 }
 
 /* A claim that was under way for long must not end what its client has now. */
-static bool sessionrow_is_late(struct apply *a, const Store__SessionClaim *c)
+static bool sessionrow_is_late(const Store__SessionClaim *c, Store__SessionRow *const *rows,
+                               size_t count)
 {
-    Store__SessionRow **rows = NULL;
-    const size_t count = c->seen_index ? sessionrow_list(a, span_text(c->user), &rows) : 0;
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; c->seen_index && i < count; i++)
         if (rows[i]->bind_index > c->seen_index && strcmp(rows[i]->resource, c->resource) == 0)
             return true;
     return false;
@@ -374,11 +372,13 @@ static void sessionrow_bind(struct apply *a, const Store__SessionClaim *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
         return;
     }
-    if (sessionrow_is_late(a, c)) {
+    Store__SessionRow **rows = NULL;
+    const size_t count = sessionrow_list(a, span_text(c->user), &rows);
+    if (sessionrow_is_late(c, rows, count)) {
         apply_refuse(a, "newer-session");
         return;
     }
-    sessionrow_make_room(a, c);
+    sessionrow_make_room(a, c, rows, count);
 
     Store__SessionRow *row = arena_zeroed(a->arena, sizeof(*row));
     store__session_row__init(row);
