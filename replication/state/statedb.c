@@ -8,6 +8,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/state/readcache.h"
 #include "replication/state/statedb_core.h"
 #include "replication/state/statedb_scan.h"
 
@@ -182,15 +183,22 @@ int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct spa
     const struct rowtable_row *row = rowtable_find(&db->rows, cf, key, hash);
     if (!row)
         row = rowtable_find(&db->sealed, cf, key, hash);
-    const bool is_known = row || statedb_core_is_beyond(db, cf, key);
-    int rc = row ? get_from_row(row, ret_value) : 0;
     struct statedb_disk *base = db->base;
+    struct readcache_lookup lookup = {.family = cf, .key = key, .hash = hash};
+    int rc = 0;
+    if (row)
+        rc = get_from_row(row, ret_value);
+    else if (!statedb_core_is_beyond(db, cf, key))
+        rc = readcache_get(base->cache, &lookup, ret_value);
+    const bool is_known = rc != ERR_NOT_FOUND;
     if (!is_known)
         reader_count_enter(&base->readers);
     rwlock_leave(&db->lock);
     if (is_known)
         return rc;
     rc = get_from_base(view, base, cf, key, ret_value);
+    if (rc >= 0)
+        readcache_put(base->cache, &lookup, rc ? strbuf_span(ret_value) : SPAN_NONE);
     reader_count_leave(&base->readers);
     return rc;
 }
@@ -291,6 +299,7 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
     if (rc == 0) {
         rowcache_forget_rows(&db->cache, &b->rows);
         rwlock_write(&db->lock);
+        readcache_forget_rows(db->base->cache, &b->rows);
         rowtable_take(&db->rows, &b->rows);
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/readcache.h"
+
+#include <string.h>
+
+#include "base/event/rwlock.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+
+struct readcache_slot {
+    uint16_t key_size, value_size;
+    uint8_t family;
+    bool is_absent;
+    char bytes[READCACHE_ROW_MAX]; /* key, then value */
+};
+
+struct readcache {
+    struct rwlock lock;
+    uint64_t version;
+    uint64_t tags[READCACHE_SLOTS]; /* 0: empty. Apart, so that a commit reads little memory */
+    struct readcache_slot slots[READCACHE_SLOTS];
+};
+
+static uint64_t readcache_tag(uint64_t hash)
+{
+    return hash | 1;
+}
+
+struct readcache *readcache_new(void)
+{
+    struct readcache *c = mem_zeroed(1, sizeof(*c));
+    rwlock_init(&c->lock);
+    return c;
+}
+
+void readcache_free(struct readcache *c)
+{
+    if (c)
+        rwlock_done(&c->lock);
+    free(c);
+}
+
+int readcache_get(struct readcache *c, struct readcache_lookup *lookup,
+                  struct strbuf *ret_value)
+{
+    const size_t at = lookup->hash % READCACHE_SLOTS;
+    const struct readcache_slot *slot = &c->slots[at];
+    int rc = ERR_NOT_FOUND;
+    rwlock_read(&c->lock);
+    lookup->version = c->version;
+    if (c->tags[at] == readcache_tag(lookup->hash) && slot->family == lookup->family &&
+        span_equal(span_of(slot->bytes, slot->key_size), lookup->key))
+        rc = !slot->is_absent;
+    if (rc == 1)
+        strbuf_add(ret_value, span_of(slot->bytes + slot->key_size, slot->value_size));
+    rwlock_leave(&c->lock);
+    return rc;
+}
+
+void readcache_put(struct readcache *c, const struct readcache_lookup *lookup,
+                   struct span value)
+{
+    const size_t at = lookup->hash % READCACHE_SLOTS;
+    const struct span key = lookup->key;
+    struct readcache_slot *slot = &c->slots[at];
+    if (key.size == 0 || key.size + value.size > READCACHE_ROW_MAX)
+        return;
+    rwlock_write(&c->lock);
+    if (c->version == lookup->version) {
+        c->tags[at] = readcache_tag(lookup->hash);
+        slot->key_size = (uint16_t)key.size;
+        slot->value_size = (uint16_t)value.size;
+        slot->family = (uint8_t)lookup->family;
+        slot->is_absent = span_is_none(value);
+        memcpy(slot->bytes, key.ptr, key.size);
+        if (value.size)
+            memcpy(slot->bytes + key.size, value.ptr, value.size);
+    }
+    rwlock_leave(&c->lock);
+}
+
+void readcache_forget_rows(struct readcache *c, const struct rowtable *t)
+{
+    rwlock_write(&c->lock);
+    c->version++;
+    for (size_t family = 0; family < KEYSPACE_CF_COUNT; family++) {
+        const struct rowtable_order *o = &t->order[family];
+        for (size_t i = 0; i < o->count; i++) {
+            uint64_t *tag = &c->tags[o->rows[i]->hash % READCACHE_SLOTS];
+            if (*tag == readcache_tag(o->rows[i]->hash))
+                *tag = 0;
+        }
+    }
+    rwlock_leave(&c->lock);
+}
