@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Login queue: connections wait here for their TLS handshake and their password check
- * (node/auth/login_limit.h), and to bind or resume together (node/auth/login_batch.h). A waiting
- * connection does not read.
+ * (node/auth/login_limit.h), and to bind or resume together (node/auth/login_batch.h). A
+ * waiting connection does not read.
  *
  * Threads: the connections' loop. */
 #pragma once
