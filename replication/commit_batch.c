@@ -30,6 +30,7 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
         (void)command_parse_header(e->payload, &header);
     if (header.stamp_us > a->stamp_us)
         a->stamp_us = header.stamp_us;
+    commit_watch_note(&a->news, command);
     if (a->is_witness && (!command || !applier_concerns_cluster(command)))
         return 0;
     const int rc = applier_apply(batch, index, &header, command, &a->arena, &result);
@@ -63,6 +64,8 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
     uint64_t term = 0;
     bool has_change = false;
     int rc = 0;
+    a->news.is_chat_only = true;
+    a->news.user_count = 0;
     while (rc == 0 && !has_change && index < apply_to &&
            index < a->applied + COMMIT_BATCH_ENTRIES_MAX &&
            statedb_batch_size(batch) < COMMIT_BATCH_SIZE_MAX) {

@@ -9,6 +9,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
+#include "replication/commit_watch.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposer.h"
 #include "replication/state/statecheck.h"
@@ -30,6 +31,7 @@ struct commit_batch {
     bool is_witness; /* applies only cluster commands */
 
     uint64_t applied;
+    struct commit_news news; /* of the last batch */
     struct statecheck check;
     uint64_t condemned_index;    /* index at which the state diverged; 0: none */
     uint64_t stamp_us;           /* highest of the log so far */

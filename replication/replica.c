@@ -217,6 +217,7 @@ struct replica_request {
     struct message message;
     enum replica_ask ask;
     struct wakeup *wakeup; /* with a reference */
+    struct commit_watch_filter filter;
 };
 
 static void ask_discarded(struct message *self)
@@ -243,7 +244,7 @@ static void request_came(struct message *self, void *owner)
         replicator_forsake(r->replicator);
         break;
     case REPLICA_LISTEN:
-        commit_watch_add(&r->listeners, wakeup_ref(request->wakeup));
+        commit_watch_add(&r->listeners, wakeup_ref(request->wakeup), request->filter);
         if (applied > 0)
             wakeup_send(request->wakeup, applied);
         break;
@@ -254,14 +255,21 @@ static void request_came(struct message *self, void *owner)
     ask_discarded(self);
 }
 
-static void request(struct replica *r, enum replica_ask ask, struct wakeup *w)
+static void request_filtered(struct replica *r, enum replica_ask ask, struct wakeup *w,
+                             struct commit_watch_filter filter)
 {
     struct replica_request *m = mem_zeroed(1, sizeof(*m));
     m->message.deliver = request_came;
     m->message.discard = ask_discarded;
     m->ask = ask;
     m->wakeup = w ? wakeup_ref(w) : NULL;
+    m->filter = filter;
     loop_reply(r->loop, &m->message);
+}
+
+static void request(struct replica *r, enum replica_ask ask, struct wakeup *w)
+{
+    request_filtered(r, ask, w, (struct commit_watch_filter){0});
 }
 
 void replica_found(struct replica *r)
@@ -277,6 +285,18 @@ void replica_forsake(struct replica *r)
 void replica_listen(struct replica *r, struct wakeup *w)
 {
     request(r, REPLICA_LISTEN, w);
+}
+
+void replica_listen_to(struct replica *r, struct wakeup *w, unsigned shard,
+                       unsigned shard_count)
+{
+    request_filtered(r, REPLICA_LISTEN, w,
+                     (struct commit_watch_filter){true, shard, shard_count});
+}
+
+struct commit_interest *replica_interest(struct replica *r)
+{
+    return &r->listeners.interest;
 }
 
 void replica_unlisten(struct replica *r, struct wakeup *w)

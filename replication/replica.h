@@ -26,6 +26,7 @@ struct readindex_read;
 struct replica;
 struct statedb_view;
 struct checkpoint_install_piece;
+struct commit_interest;
 struct wakeup;
 
 enum {
@@ -138,6 +139,10 @@ int replica_read(struct replica *r, struct readindex_read *read);
  * replica holds a reference until replica_unlisten() or its end, so that w may be closed at
  * any time. */
 void replica_listen(struct replica *r, struct wakeup *w);
+/* The same, but chat wakes it only for the users of its shard (commit_watch.h). */
+void replica_listen_to(struct replica *r, struct wakeup *w, unsigned shard,
+                       unsigned shard_count);
+struct commit_interest *replica_interest(struct replica *r); /* lives as long as the replica */
 void replica_unlisten(struct replica *r, struct wakeup *w);
 
 /* Index of the last entry whose effects replica_view() shows. */

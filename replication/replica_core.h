@@ -30,6 +30,7 @@ struct replica {
     struct statewriter *flusher;
     struct checkpoint_source *depot;
     struct commit_watch listeners;
+    struct wheel_timer tell_all; /* for the listeners that were skipped */
     struct storemetrics metrics;
     struct message turn, tick_due;
     struct wheel_timer tick;

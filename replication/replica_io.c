@@ -11,6 +11,7 @@
 #include "replication/raft/readindex.h"
 #include "replication/replica_core.h"
 #include "replication/snapshot/checkpoint_install.h"
+#include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statewriter.h"
 
@@ -139,9 +140,22 @@ void replica_io_answer_read(struct readindex_read *read, void *arg)
     loop_reply(read->home, &read->message);
 }
 
+static void tell_all_due(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    const struct replica *r = arg;
+    (void)commit_watch_tell(&r->listeners, statedb_index(r->statedb), NULL);
+}
+
 static void world_applied(uint64_t index, void *arg)
 {
-    commit_watch_tell(&((struct replica *)arg)->listeners, index);
+    struct replica *r = arg;
+    const struct commit_news *news = r->replicator ? replicator_news(r->replicator) : NULL;
+    if (commit_watch_tell(&r->listeners, index, news))
+        wheel_cancel(loop_wheel(r->loop), &r->tell_all);
+    else if (!wheel_is_set(&r->tell_all))
+        wheel_set(loop_wheel(r->loop), &r->tell_all,
+                  loop_now_ms(r->loop) + COMMIT_WATCH_DELAY_MS);
 }
 
 static void world_changed(void *arg)
@@ -161,6 +175,7 @@ static void world_closed(void *arg)
 {
     struct replica *r = arg;
     wheel_cancel(loop_wheel(r->loop), &r->tick);
+    wheel_cancel(loop_wheel(r->loop), &r->tell_all);
     checkpoint_source_close(r->depot);
     statewriter_close(STEAL(r->flusher)); /* and what it has under way */
     if (!atomic_cell_get(&r->shared.is_failed))
@@ -175,6 +190,7 @@ struct replicator_world replica_io_world(struct replica *r)
     r->turn = (struct message){.deliver = turn_due, .discard = message_kept};
     r->tick_due = (struct message){.deliver = tick_due, .discard = message_kept};
     r->tick = (struct wheel_timer){.expired = tick_expired, .arg = r};
+    r->tell_all = (struct wheel_timer){.expired = tell_all_due, .arg = r};
     return (struct replicator_world){.now_ms = world_now_ms,
                                      .now_us = world_now_us,
                                      .turn = world_turn,

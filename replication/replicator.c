@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/replicator.h"
 
-#include <assert.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -86,21 +84,6 @@ static void share(struct replicator *r)
 
 /* ---- Carrying out an update ------------------------------------------------------------- */
 
-static void append_entries(struct replicator *r, const struct consensus_update *u)
-{
-    struct logwriter_request *request =
-        logwriter_request_new(u->generation, u->truncate_from, u->append_from);
-    for (uint64_t i = 0; i < u->append_count; i++) {
-        struct consensus_entry e;
-        const bool is_there = consensus_entry(r->consensus, u->append_from + i, &e);
-        assert(is_there); /* it came with this step */
-        logwriter_request_add(
-            request,
-            &(struct logrecord){.term = e.term, .type = (uint8_t)e.type, .payload = e.payload});
-    }
-    r->world.append(request, r->world.arg);
-}
-
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u)
 {
     if (u->has_vote) {
@@ -111,8 +94,7 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
             return;
         }
     }
-    if (u->append_count > 0)
-        append_entries(r, u);
+    replicator_log_append(r, u);
     if (u->must_install)
         replicator_install_log(r, u);
     if (u->has_wanted && r->install.stage == INSTALL_NONE && !r->is_closing)
@@ -146,6 +128,8 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
         replicator_submit_moved(r);
     replicator_answer_all(r, done, 0);
     r->world.applied(r->run.applied, r->world.arg);
+    replicator_group_observe(r, &r->run.news);
+    r->run.news.is_chat_only = false;
     replicator_submit_look_up(r);
     if (consensus_membership(r->consensus)->count <= 1 ||
         consensus_held_size(r->consensus) > HELD_SIZE_MAX)
@@ -154,8 +138,8 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
 
 static bool can_apply(const struct replicator *r)
 {
-    return !r->is_failed && r->run.applied < r->apply_to && !replicator_compact_is_behind(r) &&
-           !replicator_install_is_under_way(r);
+    return !r->is_failed && r->run.applied < replicator_log_apply_to(r) &&
+           !replicator_compact_is_behind(r) && !replicator_install_is_under_way(r);
 }
 
 static const char *apply_fault(int rc)
@@ -183,7 +167,7 @@ static void apply_ready(struct replicator *r)
 {
     for (int runs = 0; runs < RUNS_MAX && can_apply(r); runs++) {
         struct proposalqueue done = {0};
-        const int rc = commit_batch_step(&r->run, r->apply_to, &done);
+        const int rc = commit_batch_step(&r->run, replicator_log_apply_to(r), &done);
         if (rc < 0) {
             replicator_answer_all(r, &done, ERR_UNKNOWN);
             apply_failed(r, rc);
@@ -205,7 +189,10 @@ static void apply_ready(struct replicator *r)
 static void wake_in_time(struct replicator *r)
 {
     const uint64_t times_ms[] = {consensus_wake_at_ms(r->consensus),
-                                 replicator_submit_wake_ms(r), replicator_peer_wake_ms(r),
+                                 replicator_submit_wake_ms(r),
+                                 replicator_peer_wake_ms(r),
+                                 replicator_log_wake_ms(r),
+                                 replicator_group_wake_ms(r),
                                  r->is_closing ? r->close_by_ms : UINT64_MAX,
                                  can_apply(r) ? r->world.now_ms(r->world.arg) : UINT64_MAX};
     uint64_t due_ms = UINT64_MAX;
@@ -223,6 +210,8 @@ static void close_if_drained(struct replicator *r)
         return;
     if (r->world.now_ms(r->world.arg) >= r->close_by_ms)
         give_up_own(r);
+    else if (!r->is_failed && replicator_log_is_behind(r))
+        return;
     if (r->own.in_flight.head || r->own.waiting.head)
         return;
     r->is_closed = r->is_failed = true;
@@ -234,9 +223,11 @@ static void settle(struct replicator *r)
     if (!r->is_failed) {
         replicator_install_turn(r);
         apply_ready(r);
-        replicator_submit_turn(r);
-        replicator_peer_turn(r);
         replicator_compact_turn(r);
+        replicator_log_turn(r);
+        replicator_submit_turn(r);
+        replicator_group_turn(r);
+        replicator_peer_turn(r);
         wake_in_time(r);
         share(r);
     }
@@ -352,6 +343,10 @@ void replicator_propose(struct replicator *r, struct proposal *p)
         answer_one(r, p, ERR_FULL);
         return;
     }
+    if (!p->may_wait)
+        r->submit_by_ms = 0;
+    else if (!own->waiting.head)
+        r->submit_by_ms = r->world.now_ms(r->world.arg) + PROPOSAL_WAIT_MS;
     proposalqueue_push(&r->own.waiting, p);
     replicator_ask_turn(r);
 }
@@ -376,6 +371,8 @@ void replicator_change(struct replicator *r, enum consensus_event_type type, uin
         .type = type, .now_ms = r->world.now_ms(r->world.arg), .member = member, .role = role};
     if (r->is_failed)
         return;
+    r->group.due_ms = 0; /* a transfer would refuse them */
+    replicator_group_turn(r);
     (void)replicator_step(r, &event);
     replicator_ask_turn(r);
 }
@@ -410,6 +407,11 @@ bool replicator_is_caught_up(const struct replicator *r, uint64_t member)
     return consensus_is_caught_up(r->consensus, member);
 }
 
+const struct commit_news *replicator_news(const struct replicator *r)
+{
+    return &r->run.news;
+}
+
 uint64_t replicator_durable(const struct replicator *r)
 {
     return consensus_durable(r->consensus);
@@ -420,6 +422,7 @@ void replicator_close(struct replicator *r)
     if (!r->is_closing)
         r->close_by_ms = r->world.now_ms(r->world.arg) + CLOSING_MS;
     r->is_closing = true;
+    r->submit_by_ms = 0;
     atomic_cell_set(&r->shared->is_ready, false);
     if (!r->is_failed && consensus_leader(r->consensus) == 0)
         give_up_own(r);
@@ -507,6 +510,9 @@ void replicator_free(struct replicator *r)
 {
     if (!r)
         return;
+    if (r->unwritten.request)
+        logwriter_request_free(r->unwritten.request);
+    replicator_group_done(r);
     consensus_free(r->consensus);
     statedb_disk_close(r->install.base);
     checkpoint_free(r->install.about);

@@ -21,6 +21,7 @@
 #include "replication/raft/consensus.h"
 #include "replication/replica.h"
 
+struct commit_news;
 struct logwriter_request;
 struct statedb_disk;
 struct raftdb;
@@ -95,6 +96,8 @@ void replicator_look(const struct replicator *r, struct replica_group *group);
 const struct membership *replicator_membership(const struct replicator *r);
 /* See consensus_is_caught_up(). */
 bool replicator_is_caught_up(const struct replicator *r, uint64_t member);
+/* During world.applied(): what the new entries concern. */
+const struct commit_news *replicator_news(const struct replicator *r);
 /* Up to where the log is on this node's disk. */
 uint64_t replicator_durable(const struct replicator *r);
 
@@ -122,6 +125,9 @@ void replicator_received(struct replicator *r, uint64_t from, struct span messag
 /* Describes the state as it is, for the manifest of a checkpoint (checkpoint.h): no files. Its
  * strings are borrowed until the next call. */
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about);
+/* Applies only entries that are on disk for a quarter of a second, so that a flush that was
+ * refused succeeds when the caller tries again. */
+void replicator_expect_flush(struct replicator *r);
 /* Retains the log after this index, within REPLICATOR_PINNED_MAX, until the next call.
  * UINT64_MAX releases it. */
 void replicator_pin(struct replicator *r, uint64_t index);

@@ -17,9 +17,10 @@ bool replicator_compact_is_behind(const struct replicator *r)
 void replicator_compact_turn(struct replicator *r)
 {
     const uint64_t late_count = r->run.applied - statedb_get_flushed(r->statedb)->index;
-    if (!r->is_failed && (statedb_flush_size(r->statedb) > r->config->flush_size ||
-                          late_count > r->config->compact_after))
-        r->world.flush(r->world.arg);
+    if (!statedb_flush_is_busy(r->statedb) &&
+        (statedb_flush_size(r->statedb) > r->config->flush_size ||
+         late_count > r->config->compact_after))
+        r->unwritten.is_flush_wanted = true;
 }
 
 /* How many entries up to index stay in the log. */

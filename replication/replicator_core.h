@@ -18,6 +18,26 @@ struct replicator_install {
     uint64_t generation; /* of the log that begins behind it */
 };
 
+/* replicator_log.c */
+struct replicator_unwritten {
+    struct logwriter_request *request; /* deferred entries; NULL: none */
+    size_t count, size;
+    uint64_t due_ms, eager_until_ms;
+    bool is_flush_wanted;
+};
+
+/* replicator_group.c */
+enum { REPLICATOR_GROUP_SENDERS = 4 };
+
+struct replicator_group {
+    struct strbuf bytes;  /* accepted proposals that are not in the log yet */
+    struct span *entries; /* their sizes */
+    size_t count, capacity;
+    uint64_t term, due_ms;
+    uint64_t senders[REPLICATOR_GROUP_SENDERS]; /* hashes of the latest */
+    uint64_t window_ms, message_count, busy_until_ms;
+};
+
 struct replicator {
     const struct replica_config *config;
     struct replicator_world world;
@@ -30,9 +50,11 @@ struct replicator {
     uint64_t apply_to, first_index;
     uint64_t pinned_index; /* UINT64_MAX: none */
     struct replicator_install install;
+    struct replicator_unwritten unwritten;
 
     struct proposer own;
     struct proposal_dedupe filter;
+    struct replicator_group group;
     struct readindex reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
@@ -42,6 +64,7 @@ struct replicator {
     bool is_sent_taken;              /* it had committed an entry of its term by then */
     uint64_t moved_ms;               /* when a proposal was last sent anew or answered */
     uint64_t patience_ms;            /* resend timeout */
+    uint64_t submit_by_ms;           /* all waiting proposals may wait until then */
     uint64_t leader_seen_ms;         /* when there was a leader */
     uint64_t asked_leader, asked_ms; /* node and time of the last ReadIndex request */
 
@@ -74,19 +97,44 @@ int replicator_boot_found(struct replicator *r, struct strbuf *why);
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
                            struct statedb_disk *base, struct strbuf *why);
 
+/* ---- replicator_log.c: entries on their way to the disk --------------------------------- */
+
+/* Writes the update's entries, now or later. */
+void replicator_log_append(struct replicator *r, const struct consensus_update *u);
+/* Writes the deferred entries now. */
+void replicator_log_write(struct replicator *r);
+/* How far entries may be applied now. */
+uint64_t replicator_log_apply_to(const struct replicator *r);
+/* Whether applied entries are not on disk yet. */
+bool replicator_log_is_behind(const struct replicator *r);
+/* Call after applying: writes what is due, and allows or forbids flushes of the state. */
+void replicator_log_turn(struct replicator *r);
+uint64_t replicator_log_wake_ms(const struct replicator *r);
+
 /* ---- replicator_submit.c: proposals on their way to the log ----------------------------- */
 
 /* Sends proposals to the local core or the leader; refuses those that waited too long. */
 void replicator_submit_turn(struct replicator *r);
 /* Next deadline of replicator_submit_turn(); UINT64_MAX: none. */
 uint64_t replicator_submit_wake_ms(const struct replicator *r);
-/* Appends another node's proposals to the log, if this node is the leader. */
+/* Accepts another node's proposals for the log, if this node is the leader. */
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
                             size_t count);
 /* Records that some of our proposals were answered, so those in flight are not lost. */
 void replicator_submit_moved(struct replicator *r);
 /* After applying entries: checks whether this node is now up. */
 void replicator_submit_look_up(struct replicator *r);
+
+/* ---- replicator_group.c: group commit on the leader ------------------------------------- */
+
+/* Copies an entry for the log. */
+void replicator_group_add(struct replicator *r, struct span entry);
+/* Appends the added entries when they are due. */
+void replicator_group_turn(struct replicator *r);
+/* Call after applying a batch. */
+void replicator_group_observe(struct replicator *r, const struct commit_news *news);
+uint64_t replicator_group_wake_ms(const struct replicator *r);
+void replicator_group_done(struct replicator *r);
 
 /* ---- replicator_peer.c: messages, reads ------------------------------------------------- */
 

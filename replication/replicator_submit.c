@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/util/err.h"
-#include "base/util/mem.h"
 #include "replication/raft/command.h"
 #include "replication/raft/peermessage.h"
 #include "replication/read/read.h"
@@ -26,24 +25,15 @@ static bool submit_can_take(const struct replicator *r)
     return own > 0 && r->run.applied >= own && !r->config->is_witness;
 }
 
-/* Which of the entries go into the log now; returns their bytes. A node speaks for itself:
- * NodeUp is nobody's, all else has its name. */
-static size_t submit_filter(struct replicator *r, uint64_t from, const struct span *entries,
-                            size_t count, struct span *ret_taken, size_t *ret_count)
+/* Whether the entry goes into the log now. A node speaks for itself: NodeUp is nobody's, all
+ * else has its name. */
+static bool submit_accepts(struct replicator *r, uint64_t from, struct span entry)
 {
-    size_t size = 0;
-    *ret_count = 0;
-    for (size_t i = 0; i < count; i++) {
-        struct command_header header;
-        if (entries[i].size > COMMAND_HEADER_SIZE + COMMAND_SIZE_MAX ||
-            command_parse_header(entries[i], &header) < 0 ||
-            (header.proposer_node != 0 && header.proposer_node != from) ||
-            !proposal_dedupe_take(&r->filter, consensus_term(r->consensus), &header))
-            continue;
-        ret_taken[(*ret_count)++] = entries[i];
-        size += entries[i].size;
-    }
-    return size;
+    struct command_header header;
+    return entry.size <= COMMAND_HEADER_SIZE + COMMAND_SIZE_MAX &&
+           command_parse_header(entry, &header) >= 0 &&
+           (header.proposer_node == 0 || header.proposer_node == from) &&
+           proposal_dedupe_take(&r->filter, consensus_term(r->consensus), &header);
 }
 
 /* A leader whose disk is full would refuse for all: it hands over to one that has room. */
@@ -63,31 +53,9 @@ void replicator_submit_take(struct replicator *r, uint64_t from, const struct sp
     if (!submit_can_take(r) || count == 0 ||
         (from != r->config->node_id && submit_hand_over(r)))
         return; /* they come again */
-    struct span *taken = mem_zeroed(count, sizeof(*taken));
-    size_t taken_count = 0;
-    const size_t size = submit_filter(r, from, entries, count, taken, &taken_count);
-    if (taken_count == 0) {
-        free(taken);
-        return;
-    }
-    const uint64_t now_us = r->world.now_us(r->world.arg);
-    if (now_us > r->run.stamp_us)
-        r->run.stamp_us = now_us; /* stamps never go back, whatever the clock does */
-    char *block = consensus_block_new(size), *at = block;
-    for (size_t i = 0; i < taken_count; i++) {
-        memcpy(at, taken[i].ptr, taken[i].size);
-        command_stamp(at, r->run.stamp_us);
-        taken[i].ptr = at;
-        at += taken[i].size;
-    }
-    const struct consensus_event event = {.type = CONSENSUS_PROPOSED,
-                                          .now_ms = r->world.now_ms(r->world.arg),
-                                          .block = block,
-                                          .payloads = taken,
-                                          .payload_count = taken_count};
-    if (replicator_step(r, &event) < 0)
-        proposal_dedupe_reset(&r->filter); /* leadership is being handed over */
-    free(taken);
+    for (size_t i = 0; i < count; i++)
+        if (submit_accepts(r, from, entries[i]))
+            replicator_group_add(r, entries[i]);
 }
 
 /* ---- The node's own --------------------------------------------------------------------- */
@@ -211,7 +179,7 @@ void replicator_submit_turn(struct replicator *r)
         return;
     }
     submit_again(r, leader, now_ms);
-    if (r->own.waiting.head) {
+    if (r->own.waiting.head && now_ms >= r->submit_by_ms) {
         const int rc = r->world.check_space(r->world.arg);
         if (rc < 0)
             replicator_answer_all(r, &r->own.waiting, rc);
@@ -236,5 +204,8 @@ uint64_t replicator_submit_wake_ms(const struct replicator *r)
         return UINT64_MAX; /* until the next apply */
     if (!r->is_up)
         return submit_can_go_up(r) ? r->up_asked_ms + SUBMIT_UP_MS : UINT64_MAX;
-    return r->own.in_flight.head ? r->moved_ms + r->patience_ms : UINT64_MAX;
+    const uint64_t resend_ms =
+        r->own.in_flight.head ? r->moved_ms + r->patience_ms : UINT64_MAX;
+    const bool is_waiting = r->own.waiting.head && r->submit_by_ms;
+    return is_waiting && r->submit_by_ms < resend_ms ? r->submit_by_ms : resend_ms;
 }

@@ -63,3 +63,6 @@ int command_parse_header(struct span entry, struct command_header *ret_header);
  * for anything but an entry. */
 int command_parse(struct span entry, struct arena *arena, struct command_header *ret_header,
                   Store__Command **ret_command);
+
+/* The kind of command, from its first bytes alone and unchecked; NOT_SET if there are none. */
+Store__Command__BodyCase command_body_case(struct span entry);

@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "replication/raft/consensus_boot.h"
 #include "replication/raft/consensus_core.h"
+#include "replication/raft/consensus_defer.h"
 #include "replication/raft/consensus_member.h"
 #include "replication/raft/consensus_peer.h"
 
@@ -272,9 +273,11 @@ static int conclude(struct consensus *c, const struct position *before)
     if (rc == 0 && is_new_leader)
         rc = ensure_own_entry(c);
     now = position_of(c);
-    if (now.role != CONSENSUS_LEADER)
-        memset(c->told, 0, sizeof(c->told));
-    else if (rc == 0)
+    if (now.role != CONSENSUS_LEADER || is_new_leader)
+        memset(&c->deferral, 0, sizeof(c->deferral));
+    if (rc == 0 && now.role == CONSENSUS_LEADER)
+        rc = consensus_defer_conclude(c, now.commit > before->commit);
+    if (rc == 0 && now.role == CONSENSUS_LEADER)
         rc = consensus_core_spread(c);
     c->update->has_role_change =
         now.role != before->role || now.term != before->term || now.leader != before->leader;
@@ -486,7 +489,8 @@ uint64_t consensus_last(const struct consensus *c)
 
 uint64_t consensus_wake_at_ms(const struct consensus *c)
 {
-    return raft_timeout(&c->raft);
+    const uint64_t core_ms = raft_timeout(&c->raft), held_ms = consensus_defer_wake_ms(c);
+    return held_ms < core_ms ? held_ms : core_ms;
 }
 
 uint64_t consensus_own_index(const struct consensus *c)

@@ -84,6 +84,7 @@ struct consensus_message {
     uint64_t prev_log_index, prev_log_term, leader_commit;
     const struct consensus_entry *entries;
     size_t entry_count;
+    bool is_deferrable; /* all of it is committed, so the leader waits for no answer */
     /* APPEND_RESULT: rejected 0 or the refused index, last_log_index. VOTE, TIMEOUT_NOW:
      * last_log_index and _term. */
     uint64_t rejected, last_log_index, last_log_term;
@@ -136,6 +137,7 @@ struct consensus_update {
      * append_from to append_from + append_count - 1; they are had by consensus_entry().
      * Report the write as CONSENSUS_DURABLE with this generation. */
     uint64_t truncate_from, append_from, append_count, generation;
+    bool may_defer_write; /* they are committed, so the write is not urgent */
     /* 3. Make the pulled snapshot the state and the log empty; then CONSENSUS_INSTALLED. */
     bool must_install;
     struct consensus_snapshot install;
@@ -147,7 +149,8 @@ struct consensus_update {
     /* 4. Send. */
     struct consensus_message *messages;
     size_t message_count;
-    /* 5. Apply up to here: committed, and on this node's disk. Never goes back. */
+    /* 5. Apply up to here: committed, and on this node's disk unless the write could be
+     * deferred. Flush no state beyond consensus_durable(). Never goes back. */
     uint64_t apply_to;
     /* 6. The role, term or leader changed in this step. */
     bool has_role_change;

@@ -3,6 +3,7 @@
 
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/raft/consensus_defer.h"
 
 /* The library's asserts are compiled out, so every precondition of its step is checked
  * here. Its entry types and member roles are the stored ones of ours. */
@@ -52,25 +53,22 @@ static struct consensus_message *add_message(struct consensus *c)
     return m;
 }
 
-uint64_t *consensus_core_told(struct consensus *c, uint64_t member)
+struct consensus_core_follower *consensus_core_follower(struct consensus *c, uint64_t member)
 {
-    struct consensus_core_told *free_slot = NULL;
     for (size_t i = 0; i < MEMBERSHIP_MAX; i++) {
-        if (c->told[i].id == member)
-            return &c->told[i].commit;
-        if (c->told[i].id == 0 && !free_slot)
-            free_slot = &c->told[i];
+        struct consensus_core_follower *f = &c->deferral.followers[i];
+        if (f->id == 0)
+            f->id = member;
+        if (f->id == member)
+            return f;
     }
-    if (!free_slot)
-        return NULL;
-    free_slot->id = member;
-    return &free_slot->commit;
+    return NULL;
 }
 
 /* Fence i, and a on the sending side: pieces of bounded size, each with a CHANGE only at
  * its head, that together carry all the core asked for. */
 int consensus_core_append(struct consensus *c, uint64_t to,
-                          const struct raft_append_entries *in)
+                          const struct raft_append_entries *in, bool is_deferrable)
 {
     uint64_t prev_index = in->prev_log_index;
     uint64_t prev_term = in->prev_log_term;
@@ -100,13 +98,14 @@ int consensus_core_append(struct consensus *c, uint64_t to,
         m->prev_log_term = prev_term;
         m->entries = entries;
         m->entry_count = count;
+        m->is_deferrable = is_deferrable;
         prev_index += count;
         if (count > 0)
             prev_term = entries[count - 1].term;
         m->leader_commit = in->leader_commit < prev_index ? in->leader_commit : prev_index;
-        uint64_t *told = consensus_core_told(c, to);
-        if (told && m->leader_commit > *told)
-            *told = m->leader_commit;
+        struct consensus_core_follower *f = consensus_core_follower(c, to);
+        if (f && m->leader_commit > f->commit)
+            f->commit = m->leader_commit;
     } while (prev_index < end);
     return 0;
 }
@@ -114,7 +113,7 @@ int consensus_core_append(struct consensus *c, uint64_t to,
 static int take_message(struct consensus *c, const struct raft_message *in)
 {
     if (in->type == RAFT_APPEND_ENTRIES)
-        return consensus_core_append(c, in->server_id, &in->append_entries);
+        return consensus_defer_append(c, in->server_id, &in->append_entries);
 
     struct consensus_message *m = add_message(c);
     m->to = in->server_id;
@@ -329,17 +328,17 @@ int consensus_core_spread(struct consensus *c)
         const uint64_t to = conf->servers[i].id;
         if (to == c->config.id)
             continue;
-        uint64_t *told = consensus_core_told(c, to);
+        const struct consensus_core_follower *f = consensus_core_follower(c, to);
         const uint64_t match = consensus_match(c, to);
         const uint64_t news = match < c->commit ? match : c->commit;
         struct consensus_entry entry;
-        if (!told || news <= *told || !consensus_entry(c, news, &entry))
+        if (!f || news <= f->commit || !consensus_entry(c, news, &entry))
             continue;
         const struct raft_append_entries in = {.term = raft_current_term(&c->raft),
                                                .prev_log_index = news,
                                                .prev_log_term = entry.term,
                                                .leader_commit = news};
-        const int rc = consensus_core_append(c, to, &in);
+        const int rc = consensus_core_append(c, to, &in, true);
         if (rc < 0)
             return rc;
     }

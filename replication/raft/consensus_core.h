@@ -18,10 +18,20 @@ struct consensus_core_cut {
     uint64_t index;
 };
 
-/* Leader only: the commit index sent to a member, capped at the entries it has. */
-struct consensus_core_told {
-    uint64_t id; /* 0: free */
-    uint64_t commit;
+struct consensus_core_follower {
+    uint64_t id;     /* 0: free */
+    uint64_t commit; /* the commit index sent to it, capped at the entries it has */
+    uint64_t held_after, held_to; /* entries that the core takes for sent */
+    uint8_t version;              /* of the core's messages */
+    bool is_deferred;
+};
+
+/* Leader only: see consensus_defer.h. */
+struct consensus_core_deferral {
+    struct consensus_core_follower followers[MEMBERSHIP_MAX];
+    uint64_t chosen_ms;
+    uint64_t moved_ms; /* the last commit, or when holding began */
+    bool is_chosen;
 };
 
 struct consensus {
@@ -43,7 +53,7 @@ struct consensus {
     uint64_t commit;
     uint64_t apply_to;
     uint64_t own_index; /* as a leader: first entry of the own term */
-    struct consensus_core_told told[MEMBERSHIP_MAX];
+    struct consensus_core_deferral deferral;
     struct consensus_snapshot snapshot;
     struct strbuf snapshot_configuration;
     uint64_t heard_ms; /* time of the last message from the leader */
@@ -63,14 +73,14 @@ int consensus_core_fetch(struct consensus *c, uint64_t index,
  * workarounds: fence i, and fence a on the sending side). The parts carry all its entries; a
  * CHANGE appears only first in a part. */
 int consensus_core_append(struct consensus *c, uint64_t to,
-                          const struct raft_append_entries *in);
+                          const struct raft_append_entries *in, bool is_deferrable);
 
 /* Fence n (a libraft workaround): a standby never forgets its leader. Here a leader expires
  * after an election timeout without a message (Raft dissertation, 4.2.3). */
 bool consensus_core_is_led(const struct consensus *c);
 
-/* The commit index sent to a member; NULL if there are too many members. */
-uint64_t *consensus_core_told(struct consensus *c, uint64_t member);
+/* NULL if there are too many members. */
+struct consensus_core_follower *consensus_core_follower(struct consensus *c, uint64_t member);
 
 struct raft_event consensus_core_event(const struct consensus *c, enum raft_event_type type);
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/util/err.h"
+#include "replication/raft/consensus_defer.h"
 
 /* A node that was away misses a term an election. Beyond this many nobody was away: a peer that
  * counts wrongly would use up the numbers for all. */
@@ -97,6 +98,8 @@ static int receive_append(struct consensus *c, struct raft_message *message,
         }
         from = end;
     } while (rc == 0 && from < in->entry_count);
+    if (rc == 0 && in->is_deferrable)
+        consensus_defer_received(c, in);
     return rc;
 }
 

@@ -25,6 +25,7 @@ static void format_append(const struct consensus_message *m, Peer__Message wire,
     append.prev_log_index = m->prev_log_index;
     append.prev_log_term = m->prev_log_term;
     append.leader_commit = m->leader_commit;
+    append.is_deferrable = m->is_deferrable;
     append.n_entries = m->entry_count;
     append.entries = arena_zeroed(&arena, m->entry_count * sizeof(Peer__Entry *));
     Peer__Entry *entries = arena_zeroed(&arena, m->entry_count * sizeof(*entries));
@@ -164,6 +165,7 @@ static void parse_append(const Peer__Append *append, struct arena *arena,
     ret->prev_log_index = append->prev_log_index;
     ret->prev_log_term = append->prev_log_term;
     ret->leader_commit = append->leader_commit;
+    ret->is_deferrable = append->is_deferrable;
     ret->entries = entries;
     ret->entry_count = append->n_entries;
 }

@@ -8,6 +8,7 @@
  * the loop's owner must free the embedding object. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/event/mailbox.h"
@@ -15,6 +16,8 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 struct loop;
+
+enum { PROPOSAL_WAIT_MS = 100 };
 
 struct proposal {
     struct message message; /* must stay first; the replica's while proposed */
@@ -28,6 +31,7 @@ struct proposal {
     int rc;
     Store__Result *result; /* until proposal_release() */
     struct strbuf command; /* header and packed command: proposal_fill() */
+    bool may_wait; /* up to PROPOSAL_WAIT_MS, to share the commit of this node's next one */
 
     /* The replica's. */
     Store__Result numbers; /* what result points to when it holds nothing else */

@@ -49,6 +49,7 @@ struct statedb {
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */
     struct statedb_flush *flush;    /* under way */
+    bool is_flush_forbidden, was_flush_refused;
     bool is_failed;
 };
 

@@ -37,10 +37,19 @@ bool statedb_flush_is_busy(const struct statedb *db)
     return db->flush != NULL;
 }
 
+bool statedb_flush_set_allowed(struct statedb *db, bool is_allowed)
+{
+    const bool was_refused = db->was_flush_refused;
+    db->is_flush_forbidden = !is_allowed;
+    db->was_flush_refused = false;
+    return was_refused;
+}
+
 struct statedb_flush *statedb_flush_hold(struct statedb *db)
 {
     assert(!db->batch.is_open);
-    if (db->flush || db->is_failed)
+    db->was_flush_refused = db->is_flush_forbidden;
+    if (db->flush || db->is_failed || db->is_flush_forbidden)
         return NULL;
     struct statedb_flush *f = mem_zeroed(1, sizeof(*f));
     f->db = db;
@@ -152,6 +161,7 @@ void statedb_flush_write(struct statedb_flush *f)
     rocksdb_write(f->db->base->rocks.db, f->db->base->writing, batch, &error);
     rocksdb_writebatch_destroy(batch);
     f->rc = rocks_error(error, NULL);
+    rocks_fit_cache(&f->db->base->rocks);
 }
 
 static void note_last_key(struct strbuf *last, const struct rowtable_row *row)

@@ -17,8 +17,12 @@ size_t statedb_flush_size(const struct statedb *db);
 /* Owning thread: whether one is under way. */
 bool statedb_flush_is_busy(const struct statedb *db);
 
-/* Owning thread, no batch open: seals the committed rows for writing. NULL if there are none or
- * another flush is running. */
+/* Owning thread: allows flushes, as at first, or forbids them while the state has entries that
+ * the log on disk lacks. Returns whether one was refused since the last call. */
+bool statedb_flush_set_allowed(struct statedb *db, bool is_allowed);
+
+/* Owning thread, no batch open: seals the committed rows for writing. NULL if there are none,
+ * another flush is running, or flushes are forbidden. */
 struct statedb_flush *statedb_flush_begin(struct statedb *db);
 
 /* The same even if there is nothing to write: an active flush prevents statedb_exchange(). */
@@ -40,7 +44,7 @@ int statedb_flush_end(struct statedb_flush *flush);
 void statedb_flush_free(struct statedb_flush *flush);
 
 /* Owning thread: returns when everything committed so far would survive a power cut. None is
- * under way. */
+ * under way. While flushes are forbidden, it only syncs. */
 int statedb_flush_all(struct statedb *db);
 
 /* The same for what was flushed before; other threads may be writing. */

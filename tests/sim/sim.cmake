@@ -25,7 +25,7 @@ add_executable(sim_lives ${life_sources})
 target_compile_options(sim_lives PRIVATE ${our_warnings})
 target_link_libraries(sim_lives PRIVATE sim judges cluster)
 target_link_options(sim_lives PRIVATE LINKER:--as-needed)
-foreach(call applier_apply consensus_core_step consensus_is_caught_up
+foreach(call applier_apply consensus_core_step consensus_durable consensus_is_caught_up
         consensus_is_settled consensus_member_set consensus_peer_received consensus_step
         membership_is_one_step membership_set proposer_resend raftdb_batch_commit
         raftdb_batch_put raftdb_batch_truncate raftdb_close raftdb_write_vote readindex_agreed

@@ -65,7 +65,12 @@ static void life_applied(struct sim_node *node, void *arg)
     life_check_commit(l, node);
     if (!l->machines[sim_node_number(node)].is_witness)
         sim_history_applied(&l->history, applied->index, applied->hash);
-    /* Not what the node believes: what is there. */
+    /* Not what the node believes: what is there. Deferred entries are applied, but not flushed.
+     */
+    if (applied->index > replicator_durable(sim_node_replicator(node)))
+        applied = statedb_get_flushed(sim_node_state(node));
+    if (applied->index == 0)
+        return;
     struct logrecord record = {.term = 0};
     uint64_t taken_over = 0; /* the log begins behind it */
     if (raftdb_get_aside(sim_node_log(node), &taken_over) == 0 && taken_over == applied->index)

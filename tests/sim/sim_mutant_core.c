@@ -115,9 +115,16 @@ int __wrap_consensus_step(struct consensus *c, const struct consensus_event *eve
     const int rc = __real_consensus_step(c, &changed, ret_update);
     if (sim_mutant_is(SIM_MUTANT_OLD_TERM))
         mutant_split(ret_update);
-    if (sim_mutant_is(SIM_MUTANT_EAGER_APPLY) && consensus_commit(c) > ret_update->apply_to)
-        ret_update->apply_to = consensus_commit(c);
     return rc;
+}
+
+/* The replicator takes all of the log for written when it flushes the state. */
+uint64_t __real_consensus_durable(const struct consensus *c);
+uint64_t __wrap_consensus_durable(const struct consensus *c);
+uint64_t __wrap_consensus_durable(const struct consensus *c)
+{
+    return sim_mutant_is(SIM_MUTANT_EAGER_FLUSH) ? consensus_last(c)
+                                                 : __real_consensus_durable(c);
 }
 
 int __real_consensus_member_set(struct consensus *c, const struct consensus_event *in);

@@ -57,6 +57,7 @@ struct session {
     /* Progress not yet written to the store. */
     struct session *progress_next;
     uint64_t safe_stored, acked_stored;
+    uint64_t acked_marked; /* the last h that confirmed a stanza which may have a send mark */
     uint64_t safe_applied; /* stored safe count, visible to any node that resumes it */
     uint64_t *confirmed;   /* inbox rows that the client has confirmed */
     size_t confirmed_count, confirmed_capacity;

@@ -7,12 +7,15 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/session/claim.h"
+#include "replication/commit_interest.h"
 #include "replication/read/read.h"
+#include "replication/replica.h"
 
 struct user *user_find(struct im_worker *w, struct span name)
 {
@@ -68,6 +71,7 @@ static bool user_load_block(struct span address, const Store__BlockRow *row, voi
 int user_refresh_contact(struct user *u, struct span contact)
 {
     Store__RosterRow *row = NULL;
+    free(STEAL(u->subscribers));
     if (!u->is_loaded)
         return 0;
     const int rc = read_roster_item(im_view(u->worker->im), user_name(u), contact, &row);
@@ -81,6 +85,7 @@ int user_refresh_contact(struct user *u, struct span contact)
 
 int user_refresh_blocks(struct user *u)
 {
+    free(STEAL(u->subscribers));
     if (!u->is_loaded)
         return 0;
     user_clear_map(&u->blocks);
@@ -89,6 +94,7 @@ int user_refresh_blocks(struct user *u)
 
 int user_refresh(struct user *u)
 {
+    free(STEAL(u->subscribers));
     if (!u->is_loaded)
         return 0;
     user_clear_map(&u->roster);
@@ -100,8 +106,11 @@ static int user_load(struct user *u)
 {
     if (u->is_loaded)
         return 0;
+    struct subscribers *kept = STEAL(u->subscribers); /* a caller may be walking it */
     u->is_loaded = true;
-    return user_refresh(u);
+    const int rc = user_refresh(u);
+    u->subscribers = kept;
+    return rc;
 }
 
 /* For a question about a user without a client here. */
@@ -162,8 +171,54 @@ size_t user_contact_count(struct user *u)
     return hashmap_count(&u->roster);
 }
 
+/* NULL: use the roster instead. */
+static const struct subscribers *user_subscribers(struct user *u)
+{
+    if (u->is_loaded)
+        return NULL;
+    if (!u->subscribers) /* an error is logged when the roster fails too */
+        (void)subscribers_load(im_view(u->worker->im), user_name(u), &u->subscribers);
+    return u->subscribers;
+}
+
+void user_each_subscriber(struct user *u, subscribers_fn each, void *arg)
+{
+    const struct subscribers *packed = user_subscribers(u);
+    if (packed) {
+        subscribers_each(packed, user_name(u), each, arg);
+        return;
+    }
+    struct span contact;
+    void *value = NULL;
+    user_load_for_turn(u);
+    for (size_t position = 0; hashmap_next(&u->roster, &position, &contact, &value);)
+        if (((const struct user_contact *)value)->is_from)
+            each(contact, arg);
+}
+
+bool user_has_subscriber(struct user *u, struct span contact)
+{
+    const struct subscribers *packed = user_subscribers(u);
+    return packed ? subscribers_has(packed, user_name(u), contact)
+                  : user_contact(u, contact).is_from;
+}
+
+bool user_may_be_here(const struct im *im, struct span name)
+{
+    return commit_interest_has(replica_interest(im_replica(im)), hashmap_hash(name));
+}
+
+static void user_set_here(const struct user *u, bool is_here)
+{
+    im_worker_count(u->worker, IM_WORKER_USERS, is_here ? 1 : -1);
+    commit_interest_set(replica_interest(im_replica(u->worker->im)), hashmap_hash(user_name(u)),
+                        is_here);
+}
+
 bool user_blocks(struct user *u, struct span address)
 {
+    if (!u->is_loaded && u->subscribers && !subscribers_has_blocks(u->subscribers))
+        return false;
     user_load_for_turn(u);
     if (hashmap_count(&u->blocks) == 0)
         return false;
@@ -278,6 +333,7 @@ void user_free(struct user *u)
     if (u->published)
         live_session_done(u->published);
     free(u->published);
+    free(u->subscribers);
     free(u->name);
     free(u);
 }
@@ -312,7 +368,7 @@ void user_add_session(struct user *u, struct session *s)
     s->next = u->sessions;
     u->sessions = s;
     if (u->session_count++ == 0)
-        im_worker_count(u->worker, IM_WORKER_USERS, 1);
+        user_set_here(u, true);
     user_add_live(u, &s->live);
 }
 
@@ -324,7 +380,7 @@ void user_remove_session(struct user *u, struct session *s)
     *link = s->next;
     s->next = NULL;
     if (--u->session_count == 0) {
-        im_worker_count(u->worker, IM_WORKER_USERS, -1);
+        user_set_here(u, false);
         user_forget_remote(u);
     }
     user_remove_live(u, &s->live);

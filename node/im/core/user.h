@@ -5,7 +5,7 @@
  * It exists from the first bind, local or reported by another node, until the last session in
  * the cluster has ended and all its proposals are answered. While it has local sessions, the
  * caches follow the worker's change feed. Otherwise they are loaded on demand and evicted at
- * the end of the loop iteration.
+ * the end of the loop iteration; only the packed list of subscribers stays, until it changes.
  *
  * Threads: the user's worker. */
 #pragma once
@@ -17,6 +17,7 @@
 #include "base/event/mailbox.h"
 #include "base/util/hashmap.h"
 #include "base/util/span.h"
+#include "node/im/core/subscribers.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im;
@@ -42,11 +43,12 @@ struct user {
     char *name;               /* bare JID */
     struct session *sessions; /* served here */
     size_t session_count;
-    struct live_session *lives;     /* records of all its sessions in the cluster */
-    struct live_session *published; /* the resource that shows its publications, or NULL */
-    struct hashmap roster;          /* contact to struct user_contact */
-    struct hashmap blocks;          /* set of blocked JIDs */
-    struct hashmap rows;            /* index, 8 bytes, to struct user_row */
+    struct live_session *lives;      /* records of all its sessions in the cluster */
+    struct live_session *published;  /* the resource that shows its publications, or NULL */
+    struct hashmap roster;           /* contact to struct user_contact */
+    struct hashmap blocks;           /* set of blocked JIDs */
+    struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */
+    struct hashmap rows;             /* index, 8 bytes, to struct user_row */
     struct hashmap seen_abroad; /* remote full JIDs that local clients see: remote_presence.h */
     struct session_request *requests; /* binds and resumes in progress */
     size_t pending;                   /* outstanding answers that need this struct */
@@ -89,6 +91,11 @@ struct user_contact user_contact(struct user *u, struct span contact);
 typedef void (*user_contact_fn)(struct span contact, struct user_contact c, void *arg);
 void user_each_contact(struct user *u, user_contact_fn each, void *arg);
 size_t user_contact_count(struct user *u);
+/* The contacts with is_from. Unlike the functions above, these two do not load the roster. */
+void user_each_subscriber(struct user *u, subscribers_fn each, void *arg);
+bool user_has_subscriber(struct user *u, struct span contact);
+/* False if the user certainly has no session on this node. Any thread. */
+bool user_may_be_here(const struct im *im, struct span name);
 /* Reloads the item after a change. */
 int user_refresh_contact(struct user *u, struct span contact);
 int user_refresh_blocks(struct user *u);

@@ -64,16 +64,19 @@ struct availability_fan {
     struct actor_msg_fan fan;
 };
 
-static void availability_fan_out(struct span contact, struct user_contact c, void *arg)
+static void availability_fan_out(struct span contact, void *arg)
 {
     struct availability_fan *a = arg;
     struct user *u = a->user;
     struct session *s = a->live->session;
-    if (!c.is_from || !im_worker_reaches(u->worker, contact) || user_blocks(u, contact) ||
-        span_equal(contact, a->live->bare))
-        return;
     if (s)
         hold_queue_outdate(s, contact);
+    /* A contact who logs in here after this check probes the user. */
+    if (!user_may_be_here(u->worker->im, contact) && im_is_local(u->worker->im, contact))
+        return;
+    if (!im_worker_reaches(u->worker, contact) || user_blocks(u, contact) ||
+        span_equal(contact, a->live->bare))
+        return;
     if (s && hold_queue_is_behind(s, contact)) {
         struct actor_msg *note = actor_msg_new(ACTOR_MSG_PRESENCE);
         actor_msg_add_user(note, contact);
@@ -97,8 +100,9 @@ static void availability_broadcast(struct user *u, struct live_session *l, uint6
                                          .presence = p,
                                          .after_index = l->last_put}};
     actor_msg_fan_open(&a.fan);
-    user_each_contact(u, availability_fan_out, &a);
-    actor_msg_fan_add(&a.fan, l->bare);
+    user_each_subscriber(u, availability_fan_out, &a);
+    if (u->sessions)
+        actor_msg_fan_add(&a.fan, l->bare);
     actor_msg_fan_close(&a.fan);
     if (l->session)
         fanout_limit_add(l->session, user_contact_count(u));
@@ -113,7 +117,7 @@ static void availability_undirect(struct user *u, struct live_session *l,
     for (size_t position = 0; hashmap_next(&directed, &position, NULL, &value);) {
         const struct span to = span_text(value);
         /* A subscriber has been told by the broadcast, unless it was to one resource. */
-        if (!user_contact(u, im_bare(to)).is_from)
+        if (!user_has_subscriber(u, im_bare(to)))
             availability_send(u, l, to, p, 0, true);
     }
     for (size_t position = 0; hashmap_next(&directed, &position, NULL, &value);)
@@ -433,16 +437,35 @@ static void availability_turn_away(struct im_worker *w, struct span user, struct
     actor_msg_send(w, n);
 }
 
+static void availability_note_left(struct span address, void *arg)
+{
+    (void)address;
+    *(bool *)arg = true;
+}
+
+/* Whether a probe could be answered at all. This is checked first, because it reads no row. */
+static bool availability_has_news(struct im_worker *w, struct span user, uint64_t since_ms)
+{
+    const struct user *u = user_find(w, user);
+    bool has_left = false;
+    for (const struct live_session *l = u ? availability_resources(u) : NULL; l; l = l->next)
+        if (l->shown && l->changed_ms >= since_ms)
+            return true;
+    if (since_ms)
+        recent_changes_each_left(&w->recent, user, since_ms, availability_note_left, &has_left);
+    return has_left;
+}
+
 void availability_probed(struct im_worker *w, struct span user, struct span from,
                          uint64_t since_ms)
 {
     const bool is_abroad = !im_is_local(w->im, from);
-    struct user *u = since_ms || is_abroad ? user_made(w, user) : user_find(w, user);
-    const struct availability_question q = {w, u, from};
-    if (!u)
+    if (!is_abroad && !availability_has_news(w, user, since_ms))
         return;
+    struct user *u = user_made(w, user);
+    const struct availability_question q = {w, u, from};
     const bool is_self = span_equal(im_bare(from), user);
-    const bool may_see = is_self || user_contact(u, im_bare(from)).is_from;
+    const bool may_see = is_self || user_has_subscriber(u, im_bare(from));
     if (may_see && !user_blocks(u, from)) {
         for (const struct live_session *l = availability_resources(u); l; l = l->next)
             if (l->shown && l->changed_ms >= since_ms &&

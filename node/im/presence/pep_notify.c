@@ -404,13 +404,12 @@ struct pep_notify_audience {
     struct actor_msg_fan fan;
 };
 
-static void pep_notify_tell_contact(struct span contact, struct user_contact c, void *arg)
+static void pep_notify_tell_contact(struct span contact, void *arg)
 {
     struct pep_notify_audience *a = arg;
     const struct im *im = a->owner->worker->im;
 
-    if (c.is_from && !user_blocks(a->owner, contact) &&
-        !span_equal(contact, user_name(a->owner)) &&
+    if (!user_blocks(a->owner, contact) && !span_equal(contact, user_name(a->owner)) &&
         (a->options->access != STORE__ITEM_ACCESS__ACCESS_ROSTER ||
          pep_notify_may_see(im_view(im), user_name(a->owner), a->options, contact)))
         actor_msg_fan_add(&a->fan, contact);
@@ -424,7 +423,7 @@ static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
     for (size_t i = 0; i < options->n_subscribers; i++) {
         const struct span reader = span_text(options->subscribers[i]);
         if (options->access == STORE__ITEM_ACCESS__ACCESS_OPEN &&
-            !user_contact(a->owner, reader).is_from && !user_blocks(a->owner, reader))
+            !user_has_subscriber(a->owner, reader) && !user_blocks(a->owner, reader))
             actor_msg_fan_add(&a->fan, reader);
     }
 }
@@ -441,7 +440,7 @@ static void pep_notify_tell(struct im_worker *w, struct span owner,
     actor_msg_fan_open(&a.fan);
     actor_msg_fan_add(&a.fan, owner);
     if (options->access != STORE__ITEM_ACCESS__ACCESS_WHITELIST)
-        user_each_contact(u, pep_notify_tell_contact, &a);
+        user_each_subscriber(u, pep_notify_tell_contact, &a);
     pep_notify_tell_subscribers(&a);
     actor_msg_fan_close(&a.fan);
     user_release(u);

@@ -100,7 +100,11 @@ static bool progress_take(struct session *s, struct progress_part *part)
     const bool has_client_h = s->outbound.has_acks && s->outbound.acked_seq > s->acked_stored;
     const bool is_resumable = s->is_resumable && !s->is_resumable_stored;
     const size_t held_count = progress_hold_rows(s);
-    if (!has_client_h && !is_resumable && s->inbound.safe <= s->safe_stored &&
+    /* The store needs h to settle send marks, and roughly to extend it beyond 32 bits. */
+    const bool needs_client_h =
+        has_client_h && (s->acked_marked > s->acked_stored ||
+                         s->outbound.acked_seq - s->acked_stored >= PROGRESS_UNMARKED_MAX);
+    if (!needs_client_h && !is_resumable && s->inbound.safe <= s->safe_stored &&
         s->confirmed_count == held_count)
         return false;
     memcpy(part->session_id, s->live.id, SESSION_ID_SIZE);
@@ -285,7 +289,16 @@ void progress_flush_session(struct session *s)
     }
 }
 
-static void progress_flush_some(struct progress *p)
+/* False if it only repeats what send marks and the clients' own counts would tell. */
+static bool progress_is_awaited(const struct progress_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++)
+        if (b->parts[i].safe || b->parts[i].is_resumable || b->parts[i].unmarked_count)
+            return true;
+    return false;
+}
+
+static void progress_flush_some(struct progress *p, bool is_urgent)
 {
     struct progress_batch *b = progress_batch_new(p->worker, PROGRESS_SESSIONS_MAX);
     struct session *busy = NULL;
@@ -304,13 +317,14 @@ static void progress_flush_some(struct progress *p)
         busy = s->progress_next;
         progress_touch(s);
     }
+    b->proposal.may_wait = !is_urgent && !p->first && !progress_is_awaited(b);
     if (b->count)
         progress_propose(b);
     else
         free(b);
 }
 
-void progress_flush(struct progress *p)
+static void progress_flush_all(struct progress *p, bool is_urgent)
 {
     p->confirmed_count = 0;
     struct progress_batch *refused = p->refused;
@@ -326,7 +340,12 @@ void progress_flush(struct progress *p)
         }
         progress_propose(b);
     }
-    progress_flush_some(p);
+    progress_flush_some(p, is_urgent);
+}
+
+void progress_flush(struct progress *p)
+{
+    progress_flush_all(p, true);
 }
 
 static void progress_due(struct wheel_timer *t, void *arg)
@@ -334,7 +353,7 @@ static void progress_due(struct wheel_timer *t, void *arg)
     (void)t;
     struct progress *p = arg;
     if (!p->worker->outage.is_on || p->worker->is_closing) /* or refused batches pile up */
-        progress_flush(p);
+        progress_flush_all(p, false);
     if ((p->first || p->refused) && !wheel_is_set(&p->timer))
         wheel_set(loop_wheel(p->worker->loop), &p->timer,
                   im_worker_now_ms(p->worker) + PROGRESS_DELAY_MS);

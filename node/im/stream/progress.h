@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Batched session progress updates. Writes to the store the state that has no log entry of its
  * own: safe counts, client acknowledgements and TCP-level delivery. One command covers many
- * sessions and is delayed by at most PROGRESS_DELAY_MS. */
+ * sessions and is delayed by at most PROGRESS_DELAY_MS. One with only acknowledgements of
+ * marked messages may then wait for this node's next proposal (PROPOSAL_WAIT_MS). */
 #pragma once
 
 #include <stdbool.h>
@@ -20,8 +21,9 @@ enum {
     /* Flush at once at this many confirmed rows: rows deleted soon enough are never written to
      * the state database. */
     PROGRESS_ROWS_MAX = 2048,
-    PROGRESS_INBOX_SHARE = 4,    /* or at inbox_max divided by this, if that is less */
-    PROGRESS_SESSIONS_MAX = 256, /* per command */
+    PROGRESS_INBOX_SHARE = 4,     /* or at inbox_max divided by this, if that is less */
+    PROGRESS_UNMARKED_MAX = 1024, /* acknowledged stanzas without a mark that need no update */
+    PROGRESS_SESSIONS_MAX = 256,  /* per command */
 };
 
 struct progress {

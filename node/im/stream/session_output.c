@@ -256,6 +256,8 @@ void session_output_confirmed(struct session *s, struct outbound_queue_item *ite
     while (items) {
         struct outbound_queue_item *item = items;
         items = item->next;
+        if (item->message || item->early)
+            s->acked_marked = s->outbound.acked_seq;
         if (item->message) {
             user_row_confirm(s->user, item->message);
             progress_confirm(s, item->message, item->is_marked);

@@ -21,6 +21,7 @@
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/commit_interest.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 #include "replication/replica.h"
@@ -109,8 +110,10 @@ static void feed_user_over(struct user *u, const Store__FeedRow *row)
         s->is_fenced = s->is_fenced || is_removed;
         session_teardown_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);
     }
-    if (is_removed)
+    if (is_removed) {
+        (void)user_refresh_contact(u, user_name(u)); /* drops the list of subscribers */
         session_mirror_end_user(u);
+    }
 }
 
 static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *row,
@@ -338,6 +341,17 @@ static void feed_ask(struct feed *f)
     loop_at_turn_end(f->worker->loop, &f->turn);
 }
 
+void feed_want_all(struct feed *f, bool wants_all)
+{
+    struct replica *replica = im_replica(f->worker->im);
+    if (wants_all == f->wants_all)
+        return;
+    f->wants_all = wants_all;
+    commit_interest_set_all(replica_interest(replica), wants_all);
+    if (wants_all && f->wakeup && f->position < replica_applied(replica))
+        feed_ask(f);
+}
+
 static void feed_turn(struct message *m, void *owner)
 {
     (void)owner;
@@ -376,7 +390,7 @@ int feed_open(struct feed *f, struct im_worker *w)
     const int rc = wakeup_open(w->loop, feed_woken, f, &f->wakeup);
     if (rc < 0)
         return rc;
-    replica_listen(im_replica(w->im), f->wakeup);
+    replica_listen_to(im_replica(w->im), f->wakeup, w->index, w->im->config.worker_count);
     feed_ask(f); /* what was applied meanwhile */
     return 0;
 }
@@ -385,6 +399,7 @@ void feed_close(struct feed *f)
 {
     if (!f->wakeup)
         return;
+    feed_want_all(f, false);
     replica_unlisten(im_replica(f->worker->im), f->wakeup);
     wakeup_close(f->wakeup);
     f->wakeup = NULL;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Change feed reader. Each worker follows the store's change feed at its own position. Wakeups
  * are only hints: rows are read by index, so a lost wakeup or a full mailbox skips nothing.
- * Rows that concern no user online here are ignored.
+ * Rows that concern no user online here are ignored, and chat between such users does not wake
+ * the worker at once (commit_watch.h).
  *
  * Before advancing to an index, the worker delivers the messages already posted to its loop. A
  * transient stanza sent before a message was proposed therefore arrives first. */
@@ -21,12 +22,15 @@ struct feed {
     struct im_worker *worker;
     struct wakeup *wakeup;
     struct message turn;
-    bool is_turn_asked, is_following;
+    bool is_turn_asked, is_following, wants_all;
     uint64_t position; /* rows up to this index are processed */
 };
 
 int feed_open(struct feed *f, struct im_worker *w);
 void feed_close(struct feed *f);
+
+/* Whether every applied entry wakes the worker, because it waits for one. */
+void feed_want_all(struct feed *f, bool wants_all);
 
 /* Synchronously processes all applied rows up to index. */
 void feed_follow(struct im_worker *w, uint64_t index);

@@ -129,10 +129,13 @@ static void live_receive_hear_first(struct live_receive_line *line)
 
 static void live_receive_advance_line(struct live_receive_line *line)
 {
+    struct live_receive *in = line->owner;
     if (line->is_hearing)
         return;
     while (line->first && live_receive_may_go(line, line->first))
         live_receive_hear_first(line);
+    feed_want_all(&in->worker->feed,
+                  !in->worker->is_closing && (in->sessions.first || in->others.first));
     if (line->first && !wheel_is_set(&line->timer))
         wheel_set(loop_wheel(line->first->worker->loop), &line->timer, line->patience_end_ms);
 }
@@ -368,16 +371,17 @@ void live_receive_peer_lost(struct im *im, uint64_t node)
 
 /* ---- Life ------------------------------------------------------------------------------- */
 
-static void live_receive_open_line(struct live_receive_line *line)
+static void live_receive_open_line(struct live_receive *in, struct live_receive_line *line)
 {
+    line->owner = in;
     line->timer = (struct wheel_timer){.expired = live_receive_due, .arg = line};
 }
 
 void live_receive_open(struct live_receive *in, struct im_worker *w)
 {
     in->worker = w;
-    live_receive_open_line(&in->sessions);
-    live_receive_open_line(&in->others);
+    live_receive_open_line(in, &in->sessions);
+    live_receive_open_line(in, &in->others);
 }
 
 static void live_receive_done_line(struct live_receive *in, struct live_receive_line *line)

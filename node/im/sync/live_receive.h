@@ -35,6 +35,7 @@ struct live_receive_peer {
 };
 
 struct live_receive_line {
+    struct live_receive *owner;
     struct live_receive_note *first, *last; /* not yet processed */
     size_t waiting_count;
     struct wheel_timer timer;

@@ -150,7 +150,7 @@ struct line_watch *line_watch_new(struct sip_context *context,
     wheel_set(loop_wheel(context->loop), &watch->timer, loop_now_ms(context->loop));
     /* Without the wakeup, the timer still finds every change. */
     if (wakeup_open(context->loop, watch_applied, watch, &watch->applied) == 0)
-        replica_listen(context->replica, watch->applied);
+        replica_listen_to(context->replica, watch->applied, 0, 0);
     return watch;
 }
 

@@ -51,7 +51,7 @@ struct replica {
     struct loop_call *first, **last;
     size_t count;
     struct inquiry *inquiries;
-    struct sim_clock_event hop;
+    struct sim_clock_event hop, tell_all;
     struct sim_clock_event refusal; /* of a mutant */
     uint64_t hung_until_us;         /* at most */
     bool may_hang, is_closed;
@@ -148,6 +148,7 @@ int replica_propose(struct replica *r, struct proposal *p)
     e->asker = p;
     e->asked_us = r->clock->now_us;
     e->proposal.home = p->home;
+    e->proposal.may_wait = p->may_wait;
     strbuf_add(&e->proposal.command, strbuf_span(&p->command));
     e->where = r->last;
     *r->last = e;
@@ -252,9 +253,23 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
 
 void replica_listen(struct replica *r, struct wakeup *w)
 {
-    commit_watch_add(&r->listeners, wakeup_ref(w));
+    commit_watch_add(&r->listeners, wakeup_ref(w), (struct commit_watch_filter){0});
     if (replica_applied(r) > 0)
         wakeup_send(w, replica_applied(r));
+}
+
+void replica_listen_to(struct replica *r, struct wakeup *w, unsigned shard,
+                       unsigned shard_count)
+{
+    commit_watch_add(&r->listeners, wakeup_ref(w),
+                     (struct commit_watch_filter){true, shard, shard_count});
+    if (replica_applied(r) > 0)
+        wakeup_send(w, replica_applied(r));
+}
+
+struct commit_interest *replica_interest(struct replica *r)
+{
+    return &r->listeners.interest;
 }
 
 void replica_unlisten(struct replica *r, struct wakeup *w)
@@ -262,10 +277,22 @@ void replica_unlisten(struct replica *r, struct wakeup *w)
     commit_watch_remove(&r->listeners, w);
 }
 
+static void tell_all_happens(struct sim_clock_event *event, void *arg)
+{
+    (void)event;
+    const struct replica *r = arg;
+    (void)commit_watch_tell(&r->listeners, replica_applied(r), NULL);
+}
+
 void service_replica_applied(struct replica *r, uint64_t index)
 {
-    if (!r->is_closed)
-        commit_watch_tell(&r->listeners, index);
+    const struct replicator *replicator = sim_node_replicator(r->node);
+    if (!r->is_closed &&
+        !commit_watch_tell(&r->listeners, index,
+                           replicator ? replicator_news(replicator) : NULL) &&
+        !r->tell_all.place)
+        sim_clock_set(r->clock, &r->tell_all,
+                      r->clock->now_us + (uint64_t)COMMIT_WATCH_DELAY_MS * SIM_CLOCK_MS);
 }
 
 /* ---- Life ------------------------------------------------------------------------------- */
@@ -280,6 +307,7 @@ struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clo
     r->may_hang = may_hang;
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};
     r->refusal = (struct sim_clock_event){.happens = refusal_happens, .arg = r};
+    r->tell_all = (struct sim_clock_event){.happens = tell_all_happens, .arg = r};
     prng_seed(&r->prng, seed);
     return r;
 }
@@ -289,6 +317,7 @@ void service_replica_close(struct replica *r)
     r->is_closed = true;
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->refusal);
+    sim_clock_cancel(r->clock, &r->tell_all);
     for (struct loop_call *e = r->first; e; e = e->next)
         errand_answer(e, ERR_CLOSED);
     for (struct inquiry *q = r->inquiries, *next = NULL; q; q = next) {
@@ -306,6 +335,7 @@ void service_replica_free(struct replica *r)
         errand_free(e);
     }
     sim_clock_cancel(r->clock, &r->hop);
+    sim_clock_cancel(r->clock, &r->tell_all);
     commit_watch_done(&r->listeners);
     free(r);
 }

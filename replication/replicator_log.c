@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Hands new entries to the log writer. Entries that are committed already may wait, so that one
+ * sync covers many (consensus_defer.h). They are applied meanwhile, but the state is never
+ * flushed ahead of the log: when a flush is wanted, applying pauses until the log is there. */
+#include <assert.h>
+
+#include "base/util/cleanup.h"
+#include "replication/log/logwriter.h"
+#include "replication/replicator_core.h"
+#include "replication/state/statedb_flush.h"
+
+enum {
+    LOG_DEFERRED_MS = 50, /* well below a heartbeat, because acknowledgements wait as long */
+    LOG_DEFERRED_ENTRIES_MAX = 1024,
+    LOG_DEFERRED_SIZE_MAX = 1 << 20,
+    LOG_EAGER_MS = 250, /* without deferring, see replicator_expect_flush() */
+};
+
+void replicator_log_write(struct replicator *r)
+{
+    if (r->unwritten.request)
+        r->world.append(STEAL(r->unwritten.request), r->world.arg);
+}
+
+static void log_add_entries(struct replicator *r, const struct consensus_update *u)
+{
+    struct replicator_unwritten *w = &r->unwritten;
+    if (u->truncate_from)
+        replicator_log_write(r);
+    if (!w->request) {
+        w->request = logwriter_request_new(u->generation, u->truncate_from, u->append_from);
+        w->due_ms = r->world.now_ms(r->world.arg) + LOG_DEFERRED_MS;
+        w->count = w->size = 0;
+    }
+    for (uint64_t i = 0; i < u->append_count; i++) {
+        struct consensus_entry e;
+        const bool is_there = consensus_entry(r->consensus, u->append_from + i, &e);
+        assert(is_there); /* it came with this step */
+        logwriter_request_add(
+            w->request,
+            &(struct logrecord){.term = e.term, .type = (uint8_t)e.type, .payload = e.payload});
+        w->count++;
+        w->size += e.payload.size;
+    }
+}
+
+static bool log_is_eager(const struct replicator *r)
+{
+    return r->is_closing || r->unwritten.is_flush_wanted ||
+           r->world.now_ms(r->world.arg) < r->unwritten.eager_until_ms;
+}
+
+void replicator_log_append(struct replicator *r, const struct consensus_update *u)
+{
+    const struct replicator_unwritten *w = &r->unwritten;
+    if (u->append_count > 0)
+        log_add_entries(r, u);
+    if ((u->append_count > 0 && !u->may_defer_write) || u->must_install || u->has_role_change ||
+        w->count >= LOG_DEFERRED_ENTRIES_MAX || w->size >= LOG_DEFERRED_SIZE_MAX)
+        replicator_log_write(r);
+}
+
+uint64_t replicator_log_apply_to(const struct replicator *r)
+{
+    const uint64_t durable = consensus_durable(r->consensus);
+    return durable < r->apply_to && log_is_eager(r) ? durable : r->apply_to;
+}
+
+bool replicator_log_is_behind(const struct replicator *r)
+{
+    return r->run.applied > consensus_durable(r->consensus);
+}
+
+void replicator_log_turn(struct replicator *r)
+{
+    struct replicator_unwritten *w = &r->unwritten;
+    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    if (statedb_flush_set_allowed(r->statedb, !replicator_log_is_behind(r)))
+        w->is_flush_wanted = true;
+    if (now_ms >= w->due_ms || log_is_eager(r))
+        replicator_log_write(r);
+    if (w->is_flush_wanted && !r->is_failed && !replicator_log_is_behind(r)) {
+        w->is_flush_wanted = false;
+        r->world.flush(r->world.arg);
+    }
+}
+
+void replicator_expect_flush(struct replicator *r)
+{
+    r->unwritten.eager_until_ms = r->world.now_ms(r->world.arg) + LOG_EAGER_MS;
+    replicator_ask_turn(r);
+}
+
+uint64_t replicator_log_wake_ms(const struct replicator *r)
+{
+    return r->unwritten.request ? r->unwritten.due_ms : UINT64_MAX;
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Deferred replication and group commit, on three nodes. */
+#include "tests/support/replicatorworld.h"
+
+enum { CALLS = 20 };
+
+static uint64_t applied_by(const struct node *n)
+{
+    return statedb_index(n->statedb);
+}
+
+static uint64_t last_of(const struct node *n)
+{
+    return atomic_cell_get(&n->shared.last_index);
+}
+
+static void commit_one(struct world *w, struct node *at, uint64_t within_ms)
+{
+    struct call call = {.order = 0};
+    propose(at, &call);
+    world_pass(w, within_ms);
+    assert_int_equal(call.proposal.rc, 0);
+    release(&call, 1);
+}
+
+/* Commits until a follower is left out of the quorum, and returns it. */
+static struct node *deferred_follower(struct world *w)
+{
+    for (int i = 0; i < 4; i++)
+        commit_one(w, leader_of(w), 1);
+    for (size_t i = 0; i < NODES_MAX; i++)
+        if (replicator_durable(w->nodes[i].replicator) < applied_by(&w->nodes[i]))
+            return &w->nodes[i];
+    fail();
+    return NULL;
+}
+
+static struct node *third_node(struct world *w, const struct node *other)
+{
+    return &w->nodes[6 - leader_of(w)->id - other->id - 1];
+}
+
+static void a_deferred_follower_applies_at_once_and_syncs_later(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    const uint64_t durable = replicator_durable(n->replicator);
+    for (int i = 0; i < CALLS; i++) {
+        commit_one(w, n, 1);
+        assert_int_equal(applied_by(n), last_of(leader_of(w)));
+        assert_int_equal(replicator_durable(leader_of(w)->replicator), applied_by(n));
+        assert_int_equal(replicator_durable(third_node(w, n)->replicator), applied_by(n));
+    }
+    assert_int_equal(replicator_durable(n->replicator), durable);
+    world_pass(w, 50);
+    assert_int_equal(replicator_durable(n->replicator), applied_by(n));
+    world_free(w);
+}
+
+static void a_stalled_quorum_is_replaced(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    third_node(w, n)->is_stuck = true;
+    commit_one(w, leader_of(w), 22);
+    for (int i = 0; i < CALLS; i++)
+        commit_one(w, leader_of(w), 1);
+    assert_int_equal(replicator_durable(n->replicator), last_of(leader_of(w)));
+    world_free(w);
+}
+
+static void the_state_is_not_flushed_ahead_of_the_log(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    n->is_stuck = true;
+    assert_null(statedb_flush_begin(n->statedb));
+    for (int i = 0; i < CALLS; i++)
+        commit_one(w, leader_of(w), 1);
+    assert_int_equal(statedb_get_flushed(n->statedb)->index, 0);
+    n->is_stuck = false;
+    world_pass(w, 2); /* the refused flush is made up for */
+    assert_true(statedb_get_flushed(n->statedb)->index > 0);
+    assert_true(statedb_get_flushed(n->statedb)->index <= replicator_durable(n->replicator));
+    world_free(w);
+}
+
+static void a_crash_loses_deferred_entries_only_locally(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    const uint64_t id = n->id, committed = applied_by(n);
+    node_kill(n);
+    node_kill(leader_of(w));
+    node_start(w, id, false, 99);
+    assert_true(replicator_durable(n->replicator) < committed);
+    world_pass(w, 3000);
+    assert_ptr_not_equal(leader_of(w), n);
+    assert_true(applied_by(n) > committed);
+    assert_int_equal(statedb_get_applied(n->statedb)->hash,
+                     statedb_get_applied(leader_of(w)->statedb)->hash);
+    world_free(w);
+}
+
+static void closing_writes_the_deferred_entries(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    replicator_close(n->replicator);
+    assert_false(n->is_closed);
+    world_pass(w, 1);
+    assert_true(n->is_closed);
+    assert_true(replicator_durable(n->replicator) >= applied_by(n));
+    world_free(w);
+}
+
+/* ---- Group commit ----------------------------------------------------------------------- */
+
+static void propose_marks(struct node *n, struct call *call)
+{
+    Store__SendMarks marks = STORE__SEND_MARKS__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
+    command.send_marks = &marks;
+    propose_command(n, call, &command);
+}
+
+/* Messages every 2 ms from that many senders in turn. They are refused, as nobody exists. */
+static void chat(struct world *w, int sender_count)
+{
+    for (int i = 0; i < CALLS; i++) {
+        char from[32];
+        struct call call = {.order = 0};
+        Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+        Store__Command command = STORE__COMMAND__INIT;
+        (void)snprintf(from, sizeof(from), "u%d@example.com/r", i % sender_count);
+        put.from = put.to = from;
+        command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
+        command.message_put = &put;
+        propose_command(&w->nodes[1], &call, &command);
+        world_pass(w, 2);
+        release(&call, 1);
+    }
+}
+
+static void a_mark_waits_only_while_many_users_chat(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct call mark = {.order = 0};
+
+    chat(w, 2);
+    propose_marks(&w->nodes[1], &mark);
+    world_pass(w, 1);
+    assert_int_equal(mark.proposal.rc, 0);
+
+    chat(w, CALLS);
+    propose_marks(&w->nodes[1], &mark);
+    world_pass(w, 3);
+    assert_int_equal(mark.proposal.rc, OPEN);
+    commit_one(w, &w->nodes[2], 1);
+    assert_int_equal(mark.proposal.rc, 0);
+
+    propose_marks(&w->nodes[1], &mark);
+    world_pass(w, 12); /* nothing else comes */
+    assert_int_equal(mark.proposal.rc, 0);
+
+    world_pass(w, 300);
+    propose_marks(&w->nodes[1], &mark);
+    world_pass(w, 1);
+    assert_int_equal(mark.proposal.rc, 0);
+    release(&mark, 1);
+    world_free(w);
+}
+
+static void a_patient_proposal_goes_with_the_next(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *n = &w->nodes[1];
+    const Store__Command empty = {.base = PROTOBUF_C_MESSAGE_INIT(&store__command__descriptor),
+                                  .body_case = STORE__COMMAND__BODY_PROGRESS,
+                                  .progress = &(Store__Progress)STORE__PROGRESS__INIT};
+    for (int is_alone = 0; is_alone < 2; is_alone++) {
+        struct call call = {.order = 0};
+        proposal_fill(&call.proposal, &empty);
+        call.proposal.rc = OPEN;
+        call.proposal.may_wait = true;
+        replicator_propose(n->replicator, &call.proposal);
+        world_pass(w, PROPOSAL_WAIT_MS - 10);
+        assert_int_equal(call.proposal.rc, OPEN);
+        if (is_alone)
+            world_pass(w, 12);
+        else
+            commit_one(w, n, 1);
+        assert_int_equal(call.proposal.rc, 0);
+        release(&call, 1);
+    }
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_deferred_follower_applies_at_once_and_syncs_later),
+        cmocka_unit_test(a_stalled_quorum_is_replaced),
+        cmocka_unit_test(the_state_is_not_flushed_ahead_of_the_log),
+        cmocka_unit_test(a_crash_loses_deferred_entries_only_locally),
+        cmocka_unit_test(closing_writes_the_deferred_entries),
+        cmocka_unit_test(a_mark_waits_only_while_many_users_chat),
+        cmocka_unit_test(a_patient_proposal_goes_with_the_next),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
