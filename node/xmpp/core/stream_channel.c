@@ -15,7 +15,12 @@ struct stream_channel {
     struct loop *upper_loop;
     const struct stream_channel_upper *upper; /* of the upper thread, like the next one */
     void *upper_arg;
+    struct stream_channel_item *batch; /* coalesced writes; NULL: none */
+    struct wheel_timer batch_end;
+    uint64_t coalesce_until_ms;
 };
+
+enum { STREAM_CHANNEL_BATCH_MAX = 16384 }; /* bytes: one TLS record */
 
 enum stream_channel_word {
     STREAM_CHANNEL_BIND,
@@ -180,9 +185,18 @@ void stream_channel_gone(struct stream_channel *line, bool is_orderly)
     stream_channel_tell_upper(line, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
 }
 
+static void stream_channel_send_batch(struct stream_channel *line)
+{
+    if (!line->batch)
+        return;
+    wheel_cancel(loop_wheel(line->upper_loop), &line->batch_end);
+    loop_reply(line->lower_loop, &STEAL(line->batch)->message);
+}
+
 void stream_channel_answer(struct stream_channel *line,
                            const struct stream_channel_answer *answer)
 {
+    stream_channel_send_batch(line);
     CLEANUP(strbuf_done) struct strbuf texts = {0};
     strbuf_add(&texts, answer->address);
     strbuf_add(&texts, answer->enabled);
@@ -200,7 +214,50 @@ static void stream_channel_tell_lower(struct stream_channel *line,
     struct stream_channel_item *item = stream_channel_item_new(line, word, bytes);
     item->flag = flag;
     item->seq = seq;
+    stream_channel_send_batch(line);
     loop_reply(line->lower_loop, &item->message);
+}
+
+static void stream_channel_batch_due(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    struct stream_channel *line = arg;
+    line->coalesce_until_ms += STREAM_CHANNEL_COALESCE_MS;
+    stream_channel_send_batch(line);
+}
+
+void stream_channel_write_coalesced(struct stream_channel *line, uint64_t seq,
+                                    struct span bytes)
+{
+    const uint64_t now_ms = loop_now_ms(line->upper_loop);
+    struct stream_channel_item *batch = line->batch;
+    if (!batch && now_ms >= line->coalesce_until_ms) {
+        /* All channels share their deadlines, so that one wake-up serves them. */
+        line->coalesce_until_ms =
+            now_ms - now_ms % STREAM_CHANNEL_COALESCE_MS + STREAM_CHANNEL_COALESCE_MS;
+        stream_channel_write(line, seq, bytes);
+        return;
+    }
+    if (batch) {
+        batch = mem_resized(batch, sizeof(*batch) + batch->size + bytes.size, 1);
+        memcpy(batch->bytes + batch->size, bytes.ptr, bytes.size);
+        batch->size += bytes.size;
+    } else {
+        batch = stream_channel_item_new(line, STREAM_CHANNEL_WRITE, bytes);
+        line->batch_end =
+            (struct wheel_timer){.expired = stream_channel_batch_due, .arg = line};
+        wheel_set(loop_wheel(line->upper_loop), &line->batch_end, line->coalesce_until_ms);
+    }
+    if (seq)
+        batch->seq = seq;
+    line->batch = batch;
+    if (batch->size >= STREAM_CHANNEL_BATCH_MAX)
+        stream_channel_send_batch(line);
+}
+
+bool stream_channel_is_coalescing(const struct stream_channel *line)
+{
+    return line->batch != NULL;
 }
 
 void stream_channel_write(struct stream_channel *line, uint64_t seq, struct span bytes)

@@ -24,6 +24,8 @@ struct stream_channel; /* opaque */
 struct loop;
 struct xml_node;
 
+enum { STREAM_CHANNEL_COALESCE_MS = 50 };
+
 enum stream_channel_answer_kind {
     STREAM_CHANNEL_BOUND,
     STREAM_CHANNEL_BIND_REFUSED,
@@ -103,6 +105,12 @@ void stream_channel_join(struct stream_channel *line, const struct stream_channe
 void stream_channel_answer(struct stream_channel *line,
                            const struct stream_channel_answer *answer);
 void stream_channel_write(struct stream_channel *line, uint64_t seq, struct span bytes);
+/* The same for bytes that may wait. The first such write leaves at once. Those that follow it
+ * closely leave together within STREAM_CHANNEL_COALESCE_MS, or before any other call's effect.
+ */
+void stream_channel_write_coalesced(struct stream_channel *line, uint64_t seq,
+                                    struct span bytes);
+bool stream_channel_is_coalescing(const struct stream_channel *line); /* bytes are waiting */
 void stream_channel_pause(struct stream_channel *line, bool is_paused);
 void stream_channel_shut(struct stream_channel *line, struct span last);
 void stream_channel_release(struct stream_channel *line);

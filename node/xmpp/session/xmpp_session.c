@@ -166,7 +166,12 @@ static void front_write(void *arg, uint64_t seq, struct span wire)
 {
     struct xmpp_front *f = arg;
     /* With acknowledgements TCP's word is not asked for. */
-    stream_channel_write(f->line, f->flow.is_on ? 0 : seq, wire);
+    const uint64_t tcp_seq = f->flow.is_on ? 0 : seq;
+    /* In a cluster, presence arrives in many small batches, and each would cost a packet. */
+    if (im_worker_is_clustered(f->worker) && span_has_prefix(wire, SPAN("<presence")))
+        stream_channel_write_coalesced(f->line, tcp_seq, wire);
+    else
+        stream_channel_write(f->line, tcp_seq, wire);
     xmpp_sm_wrote(f);
 }
 

@@ -85,7 +85,10 @@ static void flow_ask(struct xmpp_front *f)
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
     sm_stanza_request(&out);
-    stream_channel_write(f->line, 0, strbuf_span(&out));
+    if (stream_channel_is_coalescing(f->line))
+        stream_channel_write_coalesced(f->line, 0, strbuf_span(&out));
+    else
+        stream_channel_write(f->line, 0, strbuf_span(&out));
     f->flow.is_asked = true;
     flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
 }
