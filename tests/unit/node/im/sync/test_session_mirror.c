@@ -24,6 +24,28 @@ static void friends_on_two_nodes_see_each_other(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
 }
 
+/* Carol's node has packed Alice's subscribers at her first presence, and must notice changes.
+ */
+static void a_mirror_follows_changes_of_subscribers(void **state)
+{
+    struct test *t = *state;
+    struct imworld *w = &t->c.nodes[N1];
+    imcluster_sign_in(&t->c, &t->carol, N2, "carol", "y");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imclient_await(&t->b, "P " ALICE "/x available 0");
+    imworld_befriend(w, ALICE, CAROL);
+    imclient_await(&t->carol, "P " ALICE "/x available 0");
+    imclient_show(&t->a, PRESENCE_AVAILABLE, 1, NULL);
+    imclient_await(&t->carol, "P " ALICE "/x available 1");
+
+    imworld_subscribe(w, ALICE, CAROL, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
+    imclient_await(&t->carol, "P " ALICE "/x unavailable");
+    imclient_show(&t->a, PRESENCE_UNAVAILABLE, 0, NULL);
+    imclient_await(&t->b, "P " ALICE "/x unavailable");
+    assert_int_equal(imclient_times(&t->carol, "P " ALICE "/x unavailable"), 1);
+}
+
 static void stored_and_live_stanzas_arrive(void **state)
 {
     struct test *t = *state;
@@ -144,6 +166,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(friends_on_two_nodes_see_each_other, imcluster_setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_mirror_follows_changes_of_subscribers,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(stored_and_live_stanzas_arrive, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(directed_presence_is_undone_everywhere, imcluster_setup,
