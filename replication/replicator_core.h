@@ -33,7 +33,7 @@ struct replicator_group {
     struct strbuf bytes;  /* accepted proposals that are not in the log yet */
     struct span *entries; /* their sizes */
     size_t count, capacity;
-    uint64_t term, due_ms;
+    uint64_t term, due_ms, appended_ms;
     uint64_t senders[REPLICATOR_GROUP_SENDERS]; /* hashes of the latest */
     uint64_t window_ms, message_count, busy_until_ms;
 };

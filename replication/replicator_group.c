@@ -2,16 +2,18 @@
 /* Group commit on the leader. The proposals that arrive in one loop iteration become one
  * append.
  *
- * A message needs two entries, itself and later its send mark. While many users chat, a mark
- * waits a few milliseconds for the next message and shares its commit, which halves the syncs
- * and packets. Nothing waits in a quiet cluster or for a single conversation, where no other
- * message would come. */
+ * A commit costs syncs, packets and wake-ups on every node, however few entries it has. While
+ * many users chat, their entries therefore wait a few milliseconds for each other: commits keep
+ * a distance that grows with the cluster, and a send mark goes with the next message. Nothing
+ * waits in a quiet cluster or for a single conversation, and any other command ends the wait.
+ */
 #include "base/util/mem.h"
 #include "replication/raft/command.h"
 #include "replication/replicator_core.h"
 
 enum {
     GROUP_WAIT_MS = 10,
+    GROUP_FOLLOWER_MS = 2, /* between two commits, for each follower */
     GROUP_WINDOW_MS = 100,
     GROUP_BUSY_MESSAGES = 10, /* in a window: the next is likely to come within the wait */
 };
@@ -23,24 +25,31 @@ static void group_clear(struct replicator_group *g)
     g->count = 0;
 }
 
-static bool group_is_busy(const struct replicator_group *g, uint64_t now_ms)
+/* When the entry must be appended at the latest. */
+static uint64_t group_due_ms(const struct replicator *r, struct span entry)
 {
-    return now_ms < g->busy_until_ms;
+    const struct replicator_group *g = &r->group;
+    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const Store__Command__BodyCase body = command_body_case(entry);
+    if (now_ms >= g->busy_until_ms)
+        return 0;
+    if (body == STORE__COMMAND__BODY_SEND_MARKS || body == STORE__COMMAND__BODY_PROGRESS)
+        return now_ms + GROUP_WAIT_MS;
+    if (body != STORE__COMMAND__BODY_MESSAGE_PUT)
+        return 0;
+    const uint64_t gap_ms = GROUP_FOLLOWER_MS * (consensus_membership(r->consensus)->count - 1);
+    return g->appended_ms + (gap_ms < GROUP_WAIT_MS ? gap_ms : GROUP_WAIT_MS);
 }
 
 void replicator_group_add(struct replicator *r, struct span entry)
 {
     struct replicator_group *g = &r->group;
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
-    const Store__Command__BodyCase body = command_body_case(entry);
+    const uint64_t due_ms = group_due_ms(r, entry);
     if (g->term != consensus_term(r->consensus))
         group_clear(g);
     g->term = consensus_term(r->consensus);
-    if (g->count == 0)
-        g->due_ms = now_ms + GROUP_WAIT_MS;
-    if (!group_is_busy(g, now_ms) ||
-        (body != STORE__COMMAND__BODY_SEND_MARKS && body != STORE__COMMAND__BODY_PROGRESS))
-        g->due_ms = 0;
+    if (g->count == 0 || due_ms < g->due_ms)
+        g->due_ms = due_ms;
     if (g->count == g->capacity) {
         g->capacity = g->capacity ? g->capacity * 2 : 16;
         g->entries = mem_resized(g->entries, g->capacity, sizeof(*g->entries));
@@ -93,6 +102,7 @@ void replicator_group_turn(struct replicator *r)
                                           .payloads = g->entries,
                                           .payload_count = g->count};
     group_clear(g);
+    g->appended_ms = now_ms;
     if (replicator_step(r, &event) < 0)
         proposal_dedupe_reset(&r->filter); /* leadership is being handed over */
 }

@@ -512,8 +512,9 @@ const struct membership *consensus_membership(const struct consensus *c)
         struct membership_member *member = &m->members[m->count++];
         member->id = conf->servers[i].id;
         member->role = (enum membership_role)conf->servers[i].role;
-        (void)snprintf(member->address, sizeof(member->address), "%s",
-                       conf->servers[i].address);
+        const size_t size = strnlen(conf->servers[i].address, sizeof(member->address) - 1);
+        memcpy(member->address, conf->servers[i].address, size);
+        member->address[size] = '\0';
     }
     return m;
 }

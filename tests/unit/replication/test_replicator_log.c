@@ -130,36 +130,42 @@ static void propose_marks(struct node *n, struct call *call)
     propose_command(n, call, &command);
 }
 
-/* Messages every 2 ms from that many senders in turn. They are refused, as nobody exists. */
-static void chat(struct world *w, int sender_count)
+/* A message every millisecond, from that many senders in turn. They are refused, as nobody
+ * exists. Returns how many were not answered within their millisecond. */
+static int chat(struct world *w, int sender_count)
 {
-    for (int i = 0; i < CALLS; i++) {
+    struct call calls[2 * CALLS] = {{.order = 0}};
+    int late_count = 0;
+    for (int i = 0; i < 2 * CALLS; i++) {
         char from[32];
-        struct call call = {.order = 0};
         Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
         Store__Command command = STORE__COMMAND__INIT;
         (void)snprintf(from, sizeof(from), "u%d@example.com/r", i % sender_count);
         put.from = put.to = from;
         command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
         command.message_put = &put;
-        propose_command(&w->nodes[1], &call, &command);
-        world_pass(w, 2);
-        release(&call, 1);
+        propose_command(&w->nodes[1], &calls[i], &command);
+        world_pass(w, 1);
+        late_count += calls[i].proposal.rc == OPEN;
+        assert_true(i < 4 || calls[i - 4].proposal.rc == 0);
     }
+    world_pass(w, 4);
+    release(calls, COUNT_OF(calls));
+    return late_count;
 }
 
-static void a_mark_waits_only_while_many_users_chat(void **state)
+static void entries_wait_only_while_many_users_chat(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
     struct call mark = {.order = 0};
 
-    chat(w, 2);
+    assert_int_equal(chat(w, 2), 0);
     propose_marks(&w->nodes[1], &mark);
     world_pass(w, 1);
     assert_int_equal(mark.proposal.rc, 0);
 
-    chat(w, CALLS);
+    assert_true(chat(w, CALLS) >= CALLS / 2);
     propose_marks(&w->nodes[1], &mark);
     world_pass(w, 3);
     assert_int_equal(mark.proposal.rc, OPEN);
@@ -212,7 +218,7 @@ int main(void)
         cmocka_unit_test(the_state_is_not_flushed_ahead_of_the_log),
         cmocka_unit_test(a_crash_loses_deferred_entries_only_locally),
         cmocka_unit_test(closing_writes_the_deferred_entries),
-        cmocka_unit_test(a_mark_waits_only_while_many_users_chat),
+        cmocka_unit_test(entries_wait_only_while_many_users_chat),
         cmocka_unit_test(a_patient_proposal_goes_with_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
