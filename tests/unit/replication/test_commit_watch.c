@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which listeners an applied batch wakes. */
-#include "replication/commit_watch.h"
+#include "tests/support/unit.h"
 
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
-#include "tests/support/unit.h"
+#include "replication/commit_watch.h"
 
 static void ignore_value(uint64_t value, void *arg)
 {
