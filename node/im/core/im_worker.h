@@ -80,6 +80,7 @@ struct im_worker {
     struct presentity_queue presentities;
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_slim_asked;
+    bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool; /* all nodes can apply spooled messages */
     bool is_alone;  /* no other node of the cluster serves users */
     void (*closed)(void *arg);

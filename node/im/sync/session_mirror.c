@@ -36,6 +36,19 @@ static void session_mirror_free(struct live_session *l)
     free(l);
 }
 
+/* Shown for one that had its address before. */
+static bool session_mirror_is_heir(const struct live_session *l)
+{
+    return l->shown && !l->is_available && !l->is_replaced;
+}
+
+/* Call after a change. Most mirrors end by a log entry, and need no sweep. */
+static void session_mirror_watch(struct im_worker *w, const struct live_session *l)
+{
+    if (l->is_replaced || l->epoch == 0 || session_mirror_is_heir(l))
+        w->has_expiring_mirrors = true;
+}
+
 static void session_mirror_add(struct im_worker *w, struct user *u, struct live_session *l)
 {
     l->changed_ms = im_worker_now_ms(w);
@@ -107,6 +120,7 @@ void session_mirror_over(struct im_worker *w, struct span session_id, bool is_re
         l->is_replaced = true;
         l->is_available = false;
         l->changed_ms = im_worker_now_ms(w);
+        session_mirror_watch(w, l);
         availability_reveal(user_find(w, l->bare));
     } else {
         session_mirror_end(w, l);
@@ -141,6 +155,7 @@ void session_mirror_keep(struct session *s, bool is_replaced)
     s->live.events = NULL;
     s->live.event_count = 0;
     session_mirror_add(w, s->user, l);
+    session_mirror_watch(w, l);
 }
 
 /* ---- What the owners say ---------------------------------------------------------------- */
@@ -213,12 +228,6 @@ static void session_mirror_learn(struct session *s, const Live__Session *m)
         inbox_flush(s);
 }
 
-/* Shown for one that had its address before. */
-static bool session_mirror_is_heir(const struct live_session *l)
-{
-    return l->shown && !l->is_available && !l->is_replaced;
-}
-
 /* The owner shows nothing, for it had not heard of who was there before: contacts see no gap
  * here all the same (M14). */
 static bool session_mirror_outdoes(const struct im_worker *w, const struct live_session *l,
@@ -242,6 +251,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
     struct live_session *l = hashmap_find(&w->copies, id);
     if (l && m->epoch < l->epoch && session_mirror_is_news(l, m)) {
         session_mirror_show(user_find(w, l->bare), l, m);
+        session_mirror_watch(w, l);
         live_send_correct(w, l);
     }
     if (l ? !live_session_is_older(l, m->epoch, m->version) : !session_mirror_is_good(w, note))
@@ -258,6 +268,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         live_send_correct(w, l);
     else if (!session_mirror_outdoes(w, l, m))
         session_mirror_show(user_find(w, l->bare), l, m);
+    session_mirror_watch(w, l);
     availability_reveal(user_find(w, l->bare));
     if (!took_messages && live_session_takes_messages(l))
         spool_backlog_flush(w, l->bare);
@@ -413,10 +424,14 @@ static void session_mirror_sweep_heir(struct im_worker *w, struct live_session *
     if (session_mirror_is_heir(l) &&
         im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_HEIR_MS)
         availability_gone(user_find(w, l->bare), l);
+    session_mirror_watch(w, l);
 }
 
 void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
 {
+    if (!w->has_expiring_mirrors && !is_log_skipped && !w->outage.is_total)
+        return;
+    w->has_expiring_mirrors = false;
     const size_t count = hashmap_count(&w->copies);
     struct live_session **over = (struct live_session **)mem_zeroed(count + 1, sizeof(void *));
     size_t over_count = 0;

@@ -72,6 +72,7 @@ struct service_message {
     uint64_t sent_moves;                   /* of its sender, at that time */
     uint64_t early_moves[SERVICE_DEVICES]; /* of who got an early copy; 0: nobody did */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
+    bool had_carbon[SERVICE_DEVICES];
     bool may_return[SERVICE_DEVICES]; /* nobody knows whether the log heard that it has it */
 };
 
@@ -275,6 +276,8 @@ void service_judge_acknowledged(struct service_device *d, const struct service_s
 void service_judge_lost_count(struct service_device *d);
 /* It ends its session of itself, and does not wait for the log to hear of it. */
 void service_judge_signed_out(struct service_device *d);
+/* Its next initial presence fetches the inbox, which may hold what it has seen as a carbon. */
+void service_judge_unavailable(struct service_device *d);
 /* A stanza has come to the device. */
 void service_judge_got(struct service_device *d, struct span text);
 /* The session of the device goes on over another stream, with the presence of that stanza. */

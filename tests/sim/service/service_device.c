@@ -69,6 +69,7 @@ static void device_show(struct service_device *d, bool is_available)
         d->there_since = UINT64_MAX;
         d->there_n = 0;
         d->gone_session = d->session;
+        service_judge_unavailable(d);
     }
     d->is_doubted = false;
     SERVICE_TELL(d->service, "%s is %s: %" PRIu64 ".%" PRIu64, d->address,

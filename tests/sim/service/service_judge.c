@@ -54,6 +54,13 @@ void service_judge_signed_out(struct service_device *d)
     service_judge_lost_count(d);
 }
 
+void service_judge_unavailable(struct service_device *d)
+{
+    struct service *s = d->service;
+    for (size_t i = 1; i <= s->message_count; i++)
+        s->messages[i].may_return[d->number] |= s->messages[i].had_carbon[d->number];
+}
+
 /* Whether a device was to be sent a message when that was sent. */
 static bool judge_was_there(const struct service_device *d, const struct service_message *m)
 {
@@ -175,6 +182,8 @@ void service_judge_got(struct service_device *d, struct span text)
     const size_t number = *line == 'M' || *line == 'S' || *line == 'R' || *line == 'E'
                               ? strtoull(line + 2, NULL, 10)
                               : 0;
+    if (*line == 'R')
+        d->service->messages[number].had_carbon[d->number] = true;
     if (*line == 'M' || *line == 'R') /* itself, or a copy of what another device is sent */
         judge_message(d, number, strstr(line, "@0") != NULL);
     else if (*line == 'S')
