@@ -8,6 +8,9 @@ add_library(load STATIC ${load_sources})
 target_compile_options(load PRIVATE ${our_warnings})
 target_link_libraries(load PUBLIC proto m)
 add_program(xmpp_load load tests/bench/load/load_main.c)
+if(PRESENCED_JEMALLOC) # it shares the cores with the server, and glibc's malloc is slower
+    target_link_libraries(xmpp_load PRIVATE PkgConfig::JEMALLOC)
+endif()
 
 # Nodes of other days, which speak other versions of the link protocol: what tomorrow's says to
 # today's (tests/scenario/cluster_care.py). Their own objects come before those of the library.

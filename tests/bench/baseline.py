@@ -25,7 +25,9 @@ ROWS = (
     ("closed", "CPU per message, closed loop", "us", "chat", "cpu_us", 1, 2),
     ("login", "CPU per login with roster and presence", "ms", "crowd", "signin_cpu_us", 0.001, 2),
     ("back", "The clients of a killed node are back after", "s", "crowd", "max_ms", 0.001, 3),
-    ("others", "Other users' p99 meanwhile", "ms", "crowd", "storm_p99_ms", 1, 10))
+    ("others", "Other users' p99 meanwhile", "ms", "crowd", "storm_p99_ms", 1, 10),
+    ("bystanders", "The same in a generator without reconnecting clients", "ms", "crowd",
+     "bystander_p99_ms", 1, 10))
 
 
 def path(clients, side):

@@ -20,6 +20,7 @@ PROCESS_MAX = 12000  # clients of one generator
 ACTIVE = 24 * GROUP  # who write and change their status
 KILL_AFTER_S, CALM_S, WRITE_S = 3, 2, 240  # before the kill; after the last is back; at most
 RATE = 200  # messages a second meanwhile
+BYSTANDER_RATE = 50
 STAY_S = 1500
 WORK = {"presence": ("presence", {"group": GROUP, "window": 1}),
         "chat_open": ("chat", {"rate": RATE}), "chat": ("chat", {"window": 1})}
@@ -125,6 +126,15 @@ class Crowd:
             say(f"{path}: {line(results[path])}")
         return results
 
+    def start_bystanders(self):
+        """Users on the surviving nodes, in a generator that has no clients to reconnect, whose
+        TLS handshakes would delay their messages. Returns the future of its result."""
+        survivors = [n.address for n in self.nodes.living() if n is not self.victim]
+        phase = self.hold(self.figures["clients"], ACTIVE, survivors, BYSTANDER_RATE)
+        self.wait_phase("ready", [phase])
+        wait_quiet(3, 0.15)
+        return self.holders.pop()
+
     def kill(self, phases):
         """SIGKILL to one node while people write; returns what each generator saw."""
         say(f"{self.victim.name} is to be killed")
@@ -147,7 +157,12 @@ class Crowd:
             if is_presence_only:
                 return self.figures, self.work(["presence"])
             worked = self.work()
+            bystanders = self.start_bystanders()
             self.figures.update(summary(self.kill(phases)[1:]))
+            seen = bystanders.result()
+            self.figures.update(bystander_p50_ms=seen["calm_p50_ms"],
+                                bystander_p99_ms=seen["calm_p99_ms"])
+            self.figures["faults"] += seen["lost"] + seen["doubled"]
             return self.figures, worked
         finally:
             self.close()

@@ -58,7 +58,7 @@ static void children_count(void **state)
 static void nobody_is_nothing(void **state)
 {
     (void)state;
-    struct load_gauge gauge = {1, 1, 1};
+    struct load_gauge gauge = {1, 1, 1, 1};
     load_gauge_read(NULL, 0, &gauge);
     assert_int_equal(gauge.user_us + gauge.sys_us + gauge.pss_kb, 0);
     const int pid = INT32_MAX;
