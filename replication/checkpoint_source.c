@@ -213,7 +213,7 @@ static void copy_state(struct checkpoint_source *d)
     strbuf_printf(&f->path, "%s/" STATEDB_DIR_CHECKPOINT "%" PRIu64 "-%u", d->config.data_dir,
                   about.index, ++d->copy_count);
     if (!statewriter_copy(d->config.writer, f->path.data, state_copied, d)) {
-        replicator_expect_flush(d->config.replicator);
+        replicator_log_expect_flush(d->config.replicator);
         look_later(d, WRITER_BUSY_MS);
         return;
     }

@@ -127,7 +127,7 @@ void replicator_received(struct replicator *r, uint64_t from, struct span messag
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about);
 /* Applies only entries that are on disk for a quarter of a second, so that a flush that was
  * refused succeeds when the caller tries again. */
-void replicator_expect_flush(struct replicator *r);
+void replicator_log_expect_flush(struct replicator *r);
 /* Retains the log after this index, within REPLICATOR_PINNED_MAX, until the next call.
  * UINT64_MAX releases it. */
 void replicator_pin(struct replicator *r, uint64_t index);

@@ -13,7 +13,7 @@ enum {
     LOG_DEFERRED_MS = 50, /* well below a heartbeat, because acknowledgements wait as long */
     LOG_DEFERRED_ENTRIES_MAX = 1024,
     LOG_DEFERRED_SIZE_MAX = 1 << 20,
-    LOG_EAGER_MS = 250, /* without deferring, see replicator_expect_flush() */
+    LOG_EAGER_MS = 250, /* without deferring, see replicator_log_expect_flush() */
 };
 
 void replicator_log_write(struct replicator *r)
@@ -85,7 +85,7 @@ void replicator_log_turn(struct replicator *r)
     }
 }
 
-void replicator_expect_flush(struct replicator *r)
+void replicator_log_expect_flush(struct replicator *r)
 {
     r->unwritten.eager_until_ms = r->world.now_ms(r->world.arg) + LOG_EAGER_MS;
     replicator_ask_turn(r);

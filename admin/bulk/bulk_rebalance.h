@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GroupService.Rebalance: a job that reassigns users to home nodes by their groups' modes.
+/* BulkService.RebalanceUsers: a job that reassigns users to home nodes by their groups' modes.
  *
  * Automatic assignment (placement.h) is always balanced, so the job only has to undo explicit
  * assignments. It leaves those to groups with the mode "none". Sessions are not moved. */

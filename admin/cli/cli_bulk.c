@@ -168,7 +168,8 @@ static int bulkcli_rebalance(struct cli_command *command)
         request.group = (char *)(uintptr_t)command->args[0];
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
     request.include_unassigned = cli_command_flag(command, "include-unassigned") != NULL;
-    return cli_job_submit(command, "/presenced.admin.v1.GroupService/Rebalance", &request.base);
+    return cli_job_submit(command, "/presenced.admin.v1.BulkService/RebalanceUsers",
+                          &request.base);
 }
 
 static const struct cli_verb bulkcli_verbs[] = {

@@ -136,7 +136,7 @@ static const struct rpc_method job_methods[] = {
                  bulk_contacts_submit),
     ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
                  export_contacts_response, ADMIN, bulk_export_contacts),
-    ADMIN_METHOD("GroupService", "Rebalance", rebalance_request, job, OPERATOR,
+    ADMIN_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
                  bulk_rebalance_submit),
 };
 

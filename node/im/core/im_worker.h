@@ -81,8 +81,8 @@ struct im_worker {
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_slim_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
-    bool has_spool; /* all nodes can apply spooled messages */
-    bool is_alone;  /* no other node of the cluster serves users */
+    bool has_spool;            /* all nodes can apply spooled messages */
+    bool is_alone;             /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;
     struct message closing;

@@ -50,7 +50,7 @@ function words(field: string): Column<Values> {
 }
 
 function Rebalance({ group }: { group?: string }) {
-  return <Action id="GroupService_Rebalance" name={t("Rebalance users")} subject={group} values={{ group }}
+  return <Action id="BulkService_RebalanceUsers" name={t("Rebalance users")} subject={group} values={{ group }}
                  ask={["dryRun", "includeUnassigned"]} text={t("Users get their home nodes by the group's mode. Nobody is logged out.")}
                  result={({ name }) => <p><a href="#/jobs">{t("Show the job")}</a> {String(name)}</p>} />;
 }
