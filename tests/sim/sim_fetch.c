@@ -83,6 +83,10 @@ static int fetch_make_checkpoint(struct sim_fetch *f)
     replicator_describe_state(f->replicator, &about);
     (void)snprintf(f->path, PATH_SIZE, "%s/checkpoint-%" PRIu64, f->config.dir, about.index);
     int rc = statedb_flush_all(f->statedb);
+    if (rc == 0 && statedb_get_flushed(f->statedb)->index != about.index) {
+        replicator_log_expect_flush(f->replicator); /* its log is behind */
+        return ERR_FULL;
+    }
     if (rc == 0)
         rc = statedb_checkpoint(f->statedb, f->path);
     if (rc == 0)

@@ -69,8 +69,8 @@ static void life_applied(struct sim_node *node, void *arg)
      */
     if (applied->index > replicator_durable(sim_node_replicator(node)))
         applied = statedb_get_flushed(sim_node_state(node));
-    if (applied->index == 0)
-        return;
+    if (applied->index < atomic_cell_get(&sim_node_shared(node)->first_index))
+        return; /* nothing yet, or an installed snapshot */
     struct logrecord record = {.term = 0};
     uint64_t taken_over = 0; /* the log begins behind it */
     if (raftdb_get_aside(sim_node_log(node), &taken_over) == 0 && taken_over == applied->index)

@@ -64,12 +64,13 @@ static void device_show(struct service_device *d, bool is_available)
         d->there_n = d->sent + 1;
         d->there_since = UINT64_MAX;
     }
+    if (is_available && !d->is_available)
+        service_judge_available(d);
     d->is_available = is_available;
     if (!is_available) {
         d->there_since = UINT64_MAX;
         d->there_n = 0;
         d->gone_session = d->session;
-        service_judge_unavailable(d);
     }
     d->is_doubted = false;
     SERVICE_TELL(d->service, "%s is %s: %" PRIu64 ".%" PRIu64, d->address,

@@ -54,7 +54,7 @@ void service_judge_signed_out(struct service_device *d)
     service_judge_lost_count(d);
 }
 
-void service_judge_unavailable(struct service_device *d)
+void service_judge_available(struct service_device *d)
 {
     struct service *s = d->service;
     for (size_t i = 1; i <= s->message_count; i++)
