@@ -73,6 +73,21 @@ static int feed_part(struct consensus *c, struct raft_message *message,
     return consensus_core_step(c, &event);
 }
 
+/* The core rejects an append whose predecessor it has compacted. The leader would then search
+ * ever further back, and offer a snapshot that is too old. Committed entries match its log, so
+ * they are acknowledged instead. */
+static void acknowledge_compacted(struct consensus *c, const struct consensus_message *in)
+{
+    const uint64_t committed = c->apply_to < c->durable ? c->apply_to : c->durable;
+    struct consensus_message *answer =
+        c->update->message_count ? &c->messages[c->update->message_count - 1] : NULL;
+    if (!answer || answer->type != CONSENSUS_APPEND_RESULT || answer->rejected == 0 ||
+        answer->term != in->term || in->prev_log_index > committed || c->is_installing)
+        return;
+    answer->rejected = 0;
+    answer->last_log_index = committed;
+}
+
 /* Fence a: the core records a CHANGE at the index of the first entry it is given, so each
  * part has one only at its head. After a refused part the rest would be a gap. */
 static int receive_append(struct consensus *c, struct raft_message *message,
@@ -98,6 +113,8 @@ static int receive_append(struct consensus *c, struct raft_message *message,
         }
         from = end;
     } while (rc == 0 && from < in->entry_count);
+    if (rc == 0)
+        acknowledge_compacted(c, in);
     if (rc == 0 && in->is_deferrable)
         consensus_defer_received(c, in);
     return rc;
