@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 
 #include "base/event/loop_notify.h"
 #include "base/sys/metric.h"
@@ -206,8 +207,17 @@ static void loop_open_handles(struct loop *loop)
     (void)uv_timer_start(&loop->beat, loop_beat_passed, LOOP_BEAT_MS, LOOP_BEAT_MS);
 }
 
+/* Joins libuv's thread pool before other libraries' destructors run. Sofia-SIP's deletes
+ * thread-specific key 0, which it does not own; ThreadSanitizer then cannot join a thread. */
+static void loop_register_exit(void)
+{
+    (void)atexit(uv_library_shutdown);
+}
+
 int loop_new(const char *name, size_t mailbox_capacity, struct loop **ret_loop)
 {
+    static pthread_once_t exit_once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&exit_once, loop_register_exit);
     CLEANUP(mem_release) struct loop *loop = mem_zeroed(1, sizeof(*loop));
     int rc = uv_loop_init(&loop->uv);
     if (rc < 0)
