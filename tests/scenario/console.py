@@ -385,8 +385,10 @@ def calendars_show_failed_polls():
         page.see("td", "ErrorInvalidUser")
         inspect(page, "calendars")
         graph.events[f"bob@{DOMAIN}"] = []
-        act(page, f"tr:has-text('bob@{DOMAIN}'):has(button)", "Read now")
+        page.press(f"tr:has-text('bob@{DOMAIN}'):has(button)", "Read now")
+        page.press("dialog", "Confirm")
         page.gone("td", "ErrorInvalidUser")
+        page.see("dialog [role=status]", "free")  # although the button's row is gone
         node().ctl("calendar", "remove", "m365", "--yes")
 
 

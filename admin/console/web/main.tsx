@@ -18,7 +18,7 @@ import { Applications } from "./pages/pws";
 import { SingleSignOn } from "./pages/sso";
 import { Audit, Checks, Settings } from "./pages/system";
 import { Sessions, Users } from "./pages/users";
-import { titleOf } from "./ui/action";
+import { ActionHost, titleOf } from "./ui/action";
 import { ProblemNotice } from "./ui/widgets";
 import "./style.css";
 
@@ -88,7 +88,7 @@ function Console() {
       <main key={`${current}/${argument}`} class={live?.staleSince ? "stale" : ""} data-page={current}>
         <h1>{title}</h1>
         {live ? <StaleNotice live={live} /> : <ProblemNotice problem={problem} />}
-        {live && (kind ? <Objects kind={kind} /> : <View live={live} argument={argument} />)}
+        <ActionHost>{live && (kind ? <Objects kind={kind} /> : <View live={live} argument={argument} />)}</ActionHost>
       </main>
     </div>
   );

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Buttons that change something: each opens a form, or a confirmation if it has no fields.
-import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { createContext, type ComponentChildren } from "preact";
+import { useContext, useState } from "preact/hooks";
 import { call, may, requestFields, type Kind, type Problem, type Schema, type Values } from "../core/api";
 import { capitalize, t, translate } from "../core/i18n";
 import { announce } from "../core/live";
@@ -28,9 +28,8 @@ interface ActionProps {
   result?: (response: Values) => ComponentChildren;
 }
 
-function ActionDialog({ close, ...current }: ActionProps & { close: () => void }) {
-  // Later props would carry the version of somebody else's change, and hide the conflict.
-  const [{ id, name, subject, text, look, values, ask = [], initial = {}, submit, result }] = useState(current);
+function ActionDialog({ action, close }: { action: ActionProps; close: () => void }) {
+  const { id, name, subject, text, look, values, ask = [], initial = {}, submit, result } = action;
   const [edited, setEdited] = useState<Values>({});
   const [state, setState] = useState<{ isBusy?: boolean; problem?: Problem; shown?: ComponentChildren }>({});
   const fields = Array.isArray(ask) ? Object.fromEntries(ask.map((key) => [key, requestFields(id)[key] ?? {}])) : ask;
@@ -77,15 +76,26 @@ function ActionDialog({ close, ...current }: ActionProps & { close: () => void }
   );
 }
 
-export function Action(props: ActionProps & { isHidden?: boolean }) {
-  const [isOpen, setOpen] = useState(false);
-  if (!may(props.id)) return null;
+const OpenAction = createContext<(action: ActionProps) => void>(() => undefined);
+
+/**
+ * Owns the dialog of the actions inside it, so that the dialog stays when its button's row disappears. It keeps the props
+ * of the click: later ones would carry the version of somebody else's change, and hide the conflict.
+ */
+export function ActionHost({ children }: { children: ComponentChildren }) {
+  const [action, setAction] = useState<ActionProps>();
   return (
-    <>
-      {!props.isHidden && <button class={props.look === "primary" ? "primary" : ""} onClick={() => setOpen(true)}>{props.name}</button>}
-      {isOpen && <ActionDialog {...props} close={() => setOpen(false)} />}
-    </>
+    <OpenAction.Provider value={setAction}>
+      {children}
+      {action && <ActionDialog action={action} close={() => setAction((open) => (open === action ? undefined : open))} />}
+    </OpenAction.Provider>
   );
+}
+
+export function Action(props: ActionProps & { isHidden?: boolean }) {
+  const open = useContext(OpenAction);
+  if (props.isHidden || !may(props.id)) return null;
+  return <button class={props.look === "primary" ? "primary" : ""} onClick={() => open(props)}>{props.name}</button>;
 }
 
 export function titleOf(kind: Kind): string {
