@@ -96,6 +96,8 @@ class Wire:
 
     def next(self, limit_s=LIMIT_S):
         kind, element = self.event(limit_s)
+        if kind == "close":
+            raise Ended("the server closed the stream")
         expect(kind == "element", "expected an element, got stream", kind)
         return element
 
