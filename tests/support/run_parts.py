@@ -34,6 +34,7 @@ GENERATED = ("protos",)  # of the dev build: the headers that the lint needs
 MODEL = ROOT / "tests" / "model" / "model.py"
 # By default, with --all, and when asked for by name.
 LIVES = (200, 2000, 50000)
+EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
 MUTANT_LIVES = 2000  # at most, for each
 SERVICES = (160, 1600, 10000)  # lives with clients
 CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
@@ -197,6 +198,14 @@ def sim_lives(name, arguments, program="sim_lives"):
     return Result(f"sim.{name}", "failed" if code else "passed", "", log, " ".join(command))
 
 
+def life_jobs(is_named):
+    """Lives of the store. Every second job compacts its logs often, so nodes fetch snapshots."""
+    runs = seed_ranges("lives", LIVES, is_named)
+    for _, arguments in runs[1::2]:
+        arguments += ["--faults", EVERY_FAULT]
+    return [*runs, ("seeds", ["--seeds", "tests/sim/seeds.txt"])]
+
+
 def service_jobs(is_named):
     """Lives of the whole service (tests/sim/service), and its mutants when it is asked for."""
     runs = seed_ranges("services", SERVICES, is_named)
@@ -241,8 +250,7 @@ def simulated(names):
         return
     jobs = []
     if "lives" in whole:
-        jobs += seed_ranges("lives", LIVES, bool(names))
-        jobs.append(("seeds", ["--seeds", "tests/sim/seeds.txt"]))
+        jobs += life_jobs(bool(names))
     if "mutants" in whole:
         jobs.append(("mutants", ["--mutants", "--count", MUTANT_LIVES]))
     if "services" in whole:
@@ -263,7 +271,7 @@ def lint(is_whole, prefix=()):
     command = [*prefix, "run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
                *([] if is_whole else ["-checks=-clang-analyzer-*"]),
                re.escape(str(ROOT)) + "/(base|proto|replication|cluster|admin|node|tests)/"]
-    code = run(command, log, SCRIPT_LONG_LIMIT_S)
+    code = run(command, log, SCRIPT_LONG_LIMIT_S * (3 if prefix else 1))
     return Result("tidy.lint", "failed" if code else "passed", "", log, "./tests/run tidy lint")
 
 
