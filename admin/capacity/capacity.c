@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/capacity/capacity.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,6 +30,7 @@ static void capacity_compare(struct capacity *c, enum capacity_scope scope,
         c->worst[scope] = usage;
     if (usage.used * 100 <= usage.total * c->alarm_percent)
         return;
+    assert(usage.total > 0);
     struct capacity_alarm *alarm = &c->alarms[c->alarm_count++];
     alarm->scope = scope;
     (void)snprintf(alarm->word.text, sizeof(alarm->word.text),

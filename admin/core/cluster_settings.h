@@ -53,7 +53,6 @@ enum cluster_settings_digest {
     CLUSTER_SETTINGS_DIGEST_BOTH,
 };
 
-/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
 struct cluster_settings_federation {
     bool is_enabled, accepts_dialback;
     char allow[2048], deny[2048]; /* domains, separated by blanks */
@@ -63,6 +62,7 @@ struct cluster_settings_federation {
     uint32_t queue_max;
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
 struct cluster_settings {
     uint64_t resume_window_ms;           /* xmpp.resume_window */
     uint64_t stanza_max;                 /* xmpp.stanza_max, bytes */

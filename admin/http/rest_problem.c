@@ -15,7 +15,7 @@ static json_t *rest_problem_text(const char *text)
 {
     CLEANUP(mem_release) char *copy = mem_text(text, strlen(text));
     utf8_repair(copy);
-    return json_string(copy);
+    return json_string(copy); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
 }
 
 json_t *rest_problem_document(const struct rest_problem *problem)

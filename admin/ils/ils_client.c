@@ -81,12 +81,13 @@ static void ils_client_answered(const struct nodecall_answer *answer, void *arg)
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct ils_client *c = arg;
     void *message = ils_message_unpack(c->answer, answer->body, &arena);
-    const bool is_open = c->done != NULL;
 
     c->is_calling = false;
-    if (!c->connection)
+    if (!c->connection) {
         ils_client_release(c);
-    if (!is_open)
+        return;
+    }
+    if (!c->done)
         return;
     if (answer->status == RPC_STATUS_UNIMPLEMENTED)
         strbuf_add_text(&c->why, "it is not a telephony cluster with ILS");

@@ -3,6 +3,7 @@
  * addresses. Pure. */
 #pragma once
 
+#include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -21,5 +22,8 @@ static inline uint64_t token_bucket_charge(struct token_bucket *a, uint32_t rate
         a->left = (int64_t)burst;
     a->at_ms = now_ms;
     a->left -= (int64_t)size;
-    return a->left >= 0 ? 0 : (uint64_t)-a->left * 1000 / rate + 1;
+    if (a->left >= 0)
+        return 0;
+    assert(rate > 0);
+    return (uint64_t)-a->left * 1000 / rate + 1;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/federation/federation_render.h"
 
+#include <assert.h>
+
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im.h"
@@ -117,6 +119,7 @@ static void export_events(struct export_room *r, Store__RoomOccupantRow *recipie
     const Peering__RoomUpdate *update = r->update;
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
+    assert(recipient);
     if (update->event)
         event = *update->event;
     if (update->kind == PEERING__ROOM_UPDATE__KIND__DESTROYED) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/federation/federation_route.h"
 
+#include <assert.h>
+
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -165,6 +167,7 @@ static bool egress_take_item(Peering__Item *item, size_t size, void *arg)
 
 static bool egress_may_write(const struct federation_route *r)
 {
+    assert(r->first || !r->unsent);
     return r->authentication && r->unsent &&
            (r->unsent == r->first || r->written - r->first->end < EGRESS_WINDOW);
 }

@@ -302,7 +302,7 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
     }
     const size_t n = l->endpoint % count;
     const Peering__Endpoint *to =
-        n < row->cluster->n_endpoints ? row->cluster->endpoints[n] : row->seed;
+        row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
     const char *host = to->host;
     l->tls = peering_context_tls(l->context, span_text(row->cluster->authority), true);
     const struct nodeclient_config config = {.loop = l->context->loop,

@@ -368,7 +368,7 @@ int peering_server_open(struct peering_context *context, struct peering_server *
         rc = listener_open(context->loop, where->bind, (uint16_t)where->port, &limits,
                            peering_accepted, s, &s->listener);
     if (rc < 0)
-        return rc;
+        return rc; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     s->context = context;
     s->host = (struct rpc_host){.table = &peering_table,
                                 .context = s,

@@ -171,7 +171,7 @@ static void trunk_stop(struct publish_trunk *trunk)
 static void trunk_tick(void *state)
 {
     struct publish_trunk *trunk = state;
-    struct phone_publisher_status status = {0};
+    struct phone_publisher_status status = {.text = ""};
     struct replica_status replica;
 
     replica_status(trunk->context->replica, &replica);

@@ -342,7 +342,7 @@ void sip_connection_admit(struct sip_connection *connection, bool is_trunk)
 void sip_connection_close_all(struct sip_transport *transport)
 {
     const size_t count = hashmap_count(&transport->connections);
-    CLEANUP(mem_release) void **all = mem_zeroed(count + 1, sizeof(void *));
+    void **all = mem_zeroed(count + 1, sizeof(void *));
     for (size_t at = 0, i = 0; i < count; i++)
         hashmap_next(&transport->connections, &at, NULL, &all[i]);
     for (size_t i = 0; i < count; i++) {
@@ -354,4 +354,5 @@ void sip_connection_close_all(struct sip_transport *transport)
         dial_cancel(c->dial);
         connection_end(c, "the node is stopping");
     }
+    free(all);
 }

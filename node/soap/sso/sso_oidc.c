@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/sso/sso_oidc.h"
 
+#include <assert.h>
+
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -63,6 +65,7 @@ static void oidc_fetch(struct sso_login *login, const char *what,
 {
     struct sso_service *service = login->call->web->sso;
     struct oidc_flow *flow = login->state;
+    assert(service);
     if (cache && cache->provider_version == login->provider->version &&
         loop_now_ms(login->call->web->loop) < cache->until_ms) {
         next(login, strbuf_span(&cache->body));
