@@ -86,7 +86,7 @@ static void resolver_work(struct pool_job *job)
 {
     enum { HOSTS_MAX = 8 };
     struct federation_lookup *lookup = (struct federation_lookup *)job;
-    CLEANUP(mem_release) struct resolver_records *records = mem_zeroed(1, sizeof(*records));
+    struct resolver_records *records = mem_zeroed(1, sizeof(*records));
 
     resolver_add_service(lookup, true, records);
     resolver_add_service(lookup, false, records);
@@ -97,6 +97,7 @@ static void resolver_work(struct pool_job *job)
         if (record.srv.target[0] && strcmp(record.srv.target, ".") != 0) /* "no such service" */
             resolver_add_host(lookup, record.srv.target, record.srv.port, record.is_direct_tls);
     }
+    free(records);
 }
 
 static void resolver_discarded(struct message *m)
