@@ -7,6 +7,7 @@ seem to go who comes back, and nobody seem to stay who does not (support/history
 Ten faults on three nodes in the default run; 300 with --long, half of them on five nodes.
 PRESENCED_SEED repeats a run's choices.
 """
+import contextlib
 import copy
 import os
 import pathlib
@@ -22,7 +23,7 @@ from nemesis import Nemesis
 from network import Network
 from roamer import Roamer
 from server import ROOT, Cluster
-from wire import signed_in
+from wire import CLIENT, signed_in
 
 FAULTS, FAULTS_LONG = 4, 150  # a case
 PAIRS = 3
@@ -214,6 +215,38 @@ def checker():
         plant(*bad)
         found = list(faults_of(*bad))
         expect(any(words in f for f in found), "not found:", words, found)
+
+
+@case
+def spooled_messages_stay_in_order_when_a_link_returns():
+    """Two of five nodes are left. Copies that were lost between them precede later messages."""
+    with contextlib.closing(Network()) as network, \
+            contextlib.closing(Cluster(5, network=network)) as cluster:
+        near, far, *others = cluster.nodes
+        near.add_users("anna", "otto")
+        cluster.wait_well()
+        anna, otto = signed_in(near, "anna"), signed_in(far, "otto")
+        for node in others:
+            node.kill()
+
+        def logged(text):
+            return near.log.read_text().count(text)
+        anna.message(otto.jid, "without a quorum")
+        otto.until(lambda e: e.findtext(CLIENT + "body") == "without a quorum", CALM_S)
+        wait_for("loss of three nodes", lambda: logged("is unreachable") == len(others), CALM_S)
+        network.cut(near.address, far.address)
+        anna.message(otto.jid, "into the broken link")
+        wait_for("loss of the link", lambda: logged("is unreachable") > len(others), CALM_S)
+        anna.message(otto.jid, "without a link")
+        network.heal()
+        came = []
+
+        def receive():
+            anna.message(otto.jid, "afterwards")
+            came.extend(text for e in otto.drain() if (text := e.findtext(CLIENT + "body")))
+            return "afterwards" in came
+        wait_for("a message over the new link", receive, CALM_S)
+        expect(came[:3] == ["into the broken link", "without a link", "afterwards"], came)
 
 
 @case

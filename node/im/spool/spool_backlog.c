@@ -7,7 +7,9 @@
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
 #include "node/im/core/packet.h"
+#include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
 #include "node/im/spool/spool.h"
 
@@ -91,6 +93,20 @@ void spool_backlog_flush(struct im_worker *w, struct span user)
     for (size_t i = 0; i < count; i++) {
         delivery_live(w, im_bare(packets[i]->to), packets[i], 0);
         packet_unref(packets[i]);
+    }
+}
+
+void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
+{
+    struct span name;
+
+    for (size_t position = 0; hashmap_next(&w->backlog.users, &position, &name, NULL);) {
+        const struct user *u = user_find(w, name);
+        const struct live_session *l = u ? u->lives : NULL;
+        while (l && (l->node_id != node || l->node_epoch != epoch))
+            l = l->next;
+        if (l)
+            spool_backlog_flush(w, name);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/hub/hub_link.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
@@ -318,6 +319,7 @@ static void live_receive_change_came(struct message *m, void *owner)
         peer->epoch = change->epoch;
         peer->lost_ms = 0;
         live_send_tell_all(w, change->node, 0);
+        spool_backlog_resend(w, change->node, change->epoch);
         remote_domain_tell(w, change->node);
         remote_domain_peers_changed(w);
     } else if (was_there) {
