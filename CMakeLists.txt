@@ -14,9 +14,9 @@ include(deploy/cmake/libraries.cmake)
 include(deploy/cmake/protos.cmake)
 include(deploy/cmake/console.cmake)
 
-# One static library a floor. Each links the floor right below and so, through it,
-# all those further down; nothing links upwards. Paths in #include start here.
-function(add_floor name below)
+# One static library for each layer. It links the layer below, and so all lower ones; nothing
+# links upwards. Paths in #include start here.
+function(add_layer name below)
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.c)
     list(FILTER sources EXCLUDE REGEX "(_main\\.c$|/admin/cli/)")
     if(NOT sources)
@@ -28,22 +28,22 @@ function(add_floor name below)
     target_compile_options(${name} PRIVATE ${our_warnings})
     target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR})
     target_link_libraries(${name} PUBLIC ${below} ${ARGN})
-    set_property(GLOBAL APPEND PROPERTY floor_objects $<TARGET_OBJECTS:${name}>)
+    set_property(GLOBAL APPEND PROPERTY layer_objects $<TARGET_OBJECTS:${name}>)
 endfunction()
 
-add_floor(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
-add_floor(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
+add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
+add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL)
-add_floor(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
-add_floor(cluster replication PkgConfig::CURL)
-add_floor(admin cluster console_files PkgConfig::LDAP)
-add_floor(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
+add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
+add_layer(cluster replication PkgConfig::CURL)
+add_layer(admin cluster console_files PkgConfig::LDAP)
+add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 
-function(add_program name floor)
+function(add_program name layer)
     add_executable(${name} ${ARGN})
     target_compile_options(${name} PRIVATE ${our_warnings})
-    target_link_libraries(${name} PRIVATE ${floor})
+    target_link_libraries(${name} PRIVATE ${layer})
     target_compile_definitions(${name} PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 endfunction()
 

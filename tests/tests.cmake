@@ -62,25 +62,25 @@ target_link_libraries(quickdisk PUBLIC replication)
 target_link_options(quickdisk INTERFACE LINKER:--wrap=rocks_open)
 add_dependencies(quickdisk blankstate)
 
-# tests/unit/FOLDER/test_X.c tests FOLDER/X.c or X.h and links that file's floor and what lies
-# below, so that an upward call cannot link. The floor is found by where X stands.
+# tests/unit/FOLDER/test_X.c tests FOLDER/X.c or X.h and links only that file's layer and
+# the lower ones, so that a call into a higher layer cannot link.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
 file(GLOB test_support CONFIGURE_DEPENDS tests/support/*.c)
-foreach(floor base proto replication cluster admin node)
-    file(GLOB_RECURSE files ${floor}/*.[ch])
+foreach(layer base proto replication cluster admin node)
+    file(GLOB_RECURSE files ${layer}/*.[ch])
     foreach(file ${files})
         cmake_path(GET file STEM name)
-        set(floor_of_${name} ${floor})
+        set(layer_of_${name} ${layer})
     endforeach()
 endforeach()
 foreach(test ${unit_tests})
     string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" name ${test})
-    set(found ${floor_of_${name}})
+    set(found ${layer_of_${name}})
     if(EXISTS ${PROJECT_SOURCE_DIR}/tests/bench/load/${name}.c)
         set(found load)
     endif()
     if(NOT found)
-        message(FATAL_ERROR "${test}: no floor has a file ${name}.c or ${name}.h")
+        message(FATAL_ERROR "${test}: no layer has a file ${name}.c or ${name}.h")
     endif()
     add_executable(test_${name} ${test})
     target_compile_options(test_${name} PRIVATE ${our_warnings})
@@ -113,11 +113,11 @@ target_link_libraries(interop_gsasl PRIVATE proto PkgConfig::CMOCKA PkgConfig::G
 add_test(NAME interop.gsasl COMMAND interop_gsasl)
 set_tests_properties(interop.gsasl PROPERTIES LABELS interop)
 
-get_property(floor_objects GLOBAL PROPERTY floor_objects)
+get_property(layer_objects GLOBAL PROPERTY layer_objects)
 add_test(NAME tidy.layers COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_layers.sh
          ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.names COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_names.sh
-         ${floor_objects} -- ${UV_LINK_LIBRARIES} ${OPENSSL_LINK_LIBRARIES}
+         ${layer_objects} -- ${UV_LINK_LIBRARIES} ${OPENSSL_LINK_LIBRARIES}
          ${EXPAT_LINK_LIBRARIES} ${NGHTTP2_LINK_LIBRARIES} ${PROTOBUF_C_LINK_LIBRARIES}
          ${JANSSON_LINK_LIBRARIES} ${IDN_LINK_LIBRARIES} ${RAFT_LINK_LIBRARIES}
          ${ROCKSDB_LINK_LIBRARIES} ${YAML_LINK_LIBRARIES} ${SYSTEMD_LINK_LIBRARIES}

@@ -62,7 +62,7 @@ struct cluster_settings_federation {
     uint32_t queue_max;
 };
 
-/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): grouped by topic; there are few */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few instances; ordered by topic */
 struct cluster_settings {
     uint64_t resume_window_ms;           /* xmpp.resume_window */
     uint64_t stanza_max;                 /* xmpp.stanza_max, bytes */

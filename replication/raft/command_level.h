@@ -13,7 +13,7 @@
 #include "presenced/store/v1/store.pb-c.h"
 
 /* A command of this body in which this field is set has at least this level. */
-/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of the table */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): only in a small constant table */
 struct command_level_rule {
     Store__Command__BodyCase body;
     const ProtobufCMessageDescriptor *message;

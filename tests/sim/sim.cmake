@@ -9,10 +9,10 @@ add_library(sim OBJECT ${sim_sources})
 target_compile_options(sim PRIVATE ${our_warnings})
 target_link_libraries(sim PUBLIC base)
 
-function(add_sim_test name floor)
+function(add_sim_test name layer)
     add_executable(${name} ${ARGN})
     target_compile_options(${name} PRIVATE ${our_warnings})
-    target_link_libraries(${name} PRIVATE sim ${floor} PkgConfig::CMOCKA)
+    target_link_libraries(${name} PRIVATE sim ${layer} PkgConfig::CMOCKA)
     target_link_options(${name} PRIVATE LINKER:--as-needed) # no librocksdb at all
     string(REPLACE "sim_" "sim." test ${name})
     add_test(NAME ${test} COMMAND ${name})

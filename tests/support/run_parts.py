@@ -34,10 +34,10 @@ GENERATED = ("protos",)  # of the dev build: the headers that the lint needs
 MODEL = ROOT / "tests" / "model" / "model.py"
 # By default, with --all, and when asked for by name.
 LIVES = (200, 2000, 50000)
-EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
 MUTANT_LIVES = 2000  # at most, for each
 SERVICES = (160, 1600, 10000)  # lives with clients
 CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
+EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
 LONG_ONLY = ROOT / "tests" / "long_only.txt"
 is_all = False  # --all
 background = ThreadPoolExecutor(1)
@@ -199,7 +199,7 @@ def sim_lives(name, arguments, program="sim_lives"):
 
 
 def life_jobs(is_named):
-    """Lives of the store. Every second job compacts its logs often, so nodes fetch snapshots."""
+    """Store simulations. Every second job compacts its logs often, so nodes fetch snapshots."""
     runs = seed_ranges("lives", LIVES, is_named)
     for _, arguments in runs[1::2]:
         arguments += ["--faults", EVERY_FAULT]

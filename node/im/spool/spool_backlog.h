@@ -33,9 +33,8 @@ void spool_backlog_post(struct packet *p, void *arg);
 /* Delivers the user's messages to the sessions that do not have them yet. */
 void spool_backlog_flush(struct im_worker *w, struct span user);
 
-/* Call when a live stream to that node incarnation begins. Copies for its sessions may have
- * been lost or skipped, and later messages must not overtake them; sessions ignore duplicates.
- */
+/* Call when that node is reachable again. Flushes each user with a session there, because
+ * copies may have been dropped and later messages must not overtake them. */
 void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch);
 
 /* The user has confirmed a message of that node's spool. */

@@ -60,7 +60,7 @@ enum sip_context_admit {
     SIP_ADMIT_ANYONE = 4,
 };
 
-/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order of the tables */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): only in small constant tables */
 struct sip_context_route {
     enum sipmsg_method method;
     const char *event;  /* the event package; NULL: any or none */
