@@ -188,6 +188,24 @@ def arrives_while_signing_in():
 
 
 @case
+def message_after_the_closing_tag_waits_in_the_inbox():
+    """RFC 6120, 4.4: the connection stays open for a while, but nothing more is written to it."""
+    a, b = people("alice", "bob")
+    alice = online(a)
+    for turn, ending in enumerate(("</stream:stream>", "<a></b>")):
+        bob = online(b)
+        bob.send(ending)
+        while bob.event()[0] != "close":
+            pass
+        chat(alice, bare(b), line(turn))
+        stored(alice, b, turn + 1)
+        bob.cut()
+        bob = arriving(b)
+        bob.wait_message(str(turn))
+        bob.leave()
+
+
+@case
 def sent_again_is_archived_once():
     """A16: what goes out again after a resume has one id, and one row in the archive."""
     a, b = people("alice", "bob")

@@ -85,8 +85,8 @@ void session_request_cancel(struct session_request *r);
  * callbacks. */
 void session_detach(struct session *s);
 
-/* Orderly close by the client: everything written counts as delivered. The session is invalid
- * afterwards, and the front end gets no further callbacks. */
+/* Orderly close by the client: what is not confirmed by now stays in the inbox. The session is
+ * invalid afterwards, and the front end gets no further callbacks. */
 void session_close(struct session *s);
 
 /* ---- Accessors ------------------------------------------------------------------------- */

@@ -18,7 +18,6 @@
 #include "node/im/session/resumption.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_input.h"
-#include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
 #include "replication/read/read.h"
@@ -264,8 +263,6 @@ void session_teardown_close(struct session *s)
 {
     if (s->is_ending)
         return;
-    if (!s->outbound.has_acks)
-        session_output_confirmed(s, outbound_queue_confirm(&s->outbound, UINT64_MAX));
     if (s->front)
         im_worker_count(s->worker, IM_WORKER_DETACHED,
                         1); /* session_teardown_leave() counts it out again */

@@ -113,6 +113,9 @@ static void c2s_closed(int rc, void *arg)
     c2s_login_queue_forget(c);
     c2s_sasl_free(c->sign_in);
     c->sign_in = NULL;
+    /* The client reads up to the server's closing tag (RFC 6120, 4.4), but no further. */
+    if (c->line && c->is_orderly && c->seq_written > c->seq_drained)
+        stream_channel_drained(c->line, c->seq_written);
     if (c->line)
         stream_channel_gone(c->line, c->is_orderly);
     else

@@ -83,7 +83,7 @@ static void c2s_mark_add(struct c2s *c, uint64_t seq)
  * is queued counts TLS as well, so this errs to the side of too little. */
 void c2s_channel_look_drained(struct c2s *c)
 {
-    if (!c->stream || c->seq_drained == c->seq_written)
+    if (!c->stream || bytestream_is_closing(c->stream) || c->seq_drained == c->seq_written)
         return;
     const uint64_t queued = bytestream_queued(c->stream);
     uint64_t drained = c->seq_drained;
@@ -113,7 +113,7 @@ void c2s_channel_drain_due(struct wheel_timer *timer, void *arg)
 static void c2s_channel_write(void *arg, uint64_t seq, struct span bytes)
 {
     struct c2s *c = arg;
-    if (!c->stream)
+    if (!c->stream || bytestream_is_closing(c->stream))
         return;
     c2s_write(c, bytes);
     c->line_bytes += bytes.size;
