@@ -189,7 +189,7 @@ def requests_and_chat_states_cross_in_order():
     expect(alice.until(lambda e: e.get("id") == "v").get("type") == "result")
     gone = alice.ask("<ping xmlns='urn:xmpp:ping'/>", to=f"{bare_of(grace)}/gone")
     expect(condition(gone) == "service-unavailable", show(gone))
-    sent = [chat(alice, grace.jid, f"<body>{n}</body>" if n % 2 else state()) for n in range(40)]
+    sent = [chat(alice, grace.jid, f"<body>{n}</body>" if n % 2 else state()) for n in range(400)]
     came = [e.get("id") for e in fence(alice, grace) if e.tag == CLIENT + "message"]
     expect(came == sent, came, sent)
 

@@ -42,6 +42,7 @@ struct order_barrier {
     struct message message; /* first: on its way */
     struct im_worker *home, *worker;
     char *own, *to;             /* own: until its other clients were looked after, at home */
+    bool is_local_only;         /* it does not wait for other nodes */
     uint64_t last_post;         /* of the worker's outlet, when the question came there */
     struct live_send_wait wait; /* for one of these */
     /* Home's. */
@@ -102,7 +103,7 @@ static bool order_barrier_is_under_way(struct order_barrier *p)
 {
     struct im_worker *w = p->worker;
     const struct span address = span_text(p->own ? p->own : p->to);
-    if (!w->is_open)
+    if (!w->is_open || p->is_local_only)
         return false;
     if (!im_is_local(w->im, address))
         return live_send_wait(&w->outlet, remote_domain_where(w, address), p->last_post,
@@ -161,12 +162,15 @@ bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_bar
 {
     if (wait->is_over || wait->out)
         return !wait->is_over;
-    if (w->peer_count == 0 || !order_barrier_is_fresh(log->said_ms[order_barrier_slot(to)], w))
+    const bool is_local_only =
+        w->peer_count == 0 || !order_barrier_is_fresh(log->said_ms[order_barrier_slot(to)], w);
+    if (is_local_only && !im_peer_of(w->im, to))
         return false;
     struct order_barrier *p = mem_zeroed(1, sizeof(*p));
     *p = (struct order_barrier){.home = w,
                                 .worker = w,
                                 .to = mem_text(to.ptr, to.size),
+                                .is_local_only = is_local_only,
                                 .last_post = w->outlet.post_count,
                                 .wait = {.taken = order_barrier_look},
                                 .timer = {.expired = order_barrier_overdue, .arg = p},
@@ -175,7 +179,7 @@ bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_bar
     wait->out = p;
     w->pending++;
     wheel_set(loop_wheel(w->loop), &p->timer, im_worker_now_ms(w) + ORDER_BARRIER_MS);
-    if (order_barrier_is_fresh(log->shown_ms, w)) {
+    if (!is_local_only && order_barrier_is_fresh(log->shown_ms, w)) {
         p->own = mem_text(own.ptr, own.size);
         order_barrier_look(&p->wait);
     } else {

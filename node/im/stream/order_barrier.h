@@ -9,6 +9,9 @@
  * is skipped if the sender has sent nothing transient for that long, and for slower nodes
  * (live_send_wait()).
  *
+ * A message to a peer cluster or a federated domain always waits for the worker of that link,
+ * which reads its queue from the store and not through the change feed.
+ *
  * Threads: the given worker. */
 #pragma once
 
