@@ -422,6 +422,7 @@ def unavailable_then_again():
     expect(gone.findtext(CLIENT + "status") == "lunch", show(gone))
     alice.send("<presence type='unavailable'/>")
     bob.send("<presence><show>away</show></presence>")
+    bob.until(lambda e: e.get("from") == bob.jid and e.findtext(CLIENT + "show") == "away")
     expect(not presences(sync(alice), bare(b), None), "presence for who is not there")
     alice.send("<presence/>")
     came = presence_of(alice, bob.jid)
