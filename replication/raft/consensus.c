@@ -530,7 +530,9 @@ bool consensus_is_caught_up(const struct consensus *c, uint64_t member)
 {
     int status = RAFT_CATCH_UP_NONE;
     return consensus_role(c) == CONSENSUS_LEADER &&
-           raft_catch_up(core_of(c), member, &status) == 0 && status == RAFT_CATCH_UP_FINISHED;
+           raft_catch_up(core_of(c), member, &status) == 0 &&
+           status == RAFT_CATCH_UP_FINISHED && /* which lasts for the term */
+           consensus_match(c, member) >= c->raft.trail.offset;
 }
 
 uint64_t consensus_match(const struct consensus *c, uint64_t member)

@@ -204,7 +204,8 @@ uint64_t consensus_own_index(const struct consensus *c);
  * acknowledge proposals and change members. */
 bool consensus_is_settled(const struct consensus *c);
 const struct membership *consensus_membership(const struct consensus *c);
-/* As a leader: CONSENSUS_CATCH_UP has finished, the member may become a voter. */
+/* As a leader: CONSENSUS_CATCH_UP has finished and the member has not fallen behind the
+ * compacted log since, so it may become a voter. */
 bool consensus_is_caught_up(const struct consensus *c, uint64_t member);
 /* As a leader: no change of members can begin now. */
 bool consensus_is_changing(const struct consensus *c);

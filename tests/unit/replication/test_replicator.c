@@ -380,6 +380,25 @@ static void leave_behind(struct world *w, struct node *late)
     assert_true(late->wanted_index > 0);
 }
 
+static void standby_that_needs_a_snapshot_is_not_caught_up(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct replicator *leader = leader_of(w)->replicator;
+    replicator_change(leader, CONSENSUS_MEMBER_SET, 3, MEMBERSHIP_STANDBY);
+    world_pass(w, 500);
+    replicator_change(leader, CONSENSUS_CATCH_UP, 3, MEMBERSHIP_STANDBY);
+    world_pass(w, 1000);
+    assert_true(replicator_is_caught_up(leader, 3));
+
+    leave_behind(w, &w->nodes[2]);
+    assert_false(replicator_is_caught_up(leader, 3));
+    node_fetch(&w->nodes[2], leader_of(w));
+    world_pass(w, 3000);
+    assert_true(replicator_is_caught_up(leader, 3));
+    world_free(w);
+}
+
 static void a_new_state_is_not_judged_by_the_former(void **state)
 {
     (void)state;
@@ -465,6 +484,7 @@ int main(void)
         cmocka_unit_test(a_leader_without_room_hands_over),
         cmocka_unit_test(a_change_of_leader_keeps_nobody_waiting),
         cmocka_unit_test(a_new_life_asks_in_other_rounds),
+        cmocka_unit_test(standby_that_needs_a_snapshot_is_not_caught_up),
         cmocka_unit_test(a_new_state_is_not_judged_by_the_former),
         cmocka_unit_test(closing_answers_what_is_in_flight),
         cmocka_unit_test(closing_ends_though_nobody_answers),
