@@ -267,6 +267,8 @@ def full_spool_and_resent_messages():
 
 @case
 def drained_and_replaced_nodes():
+    close()  # a node that returned in an earlier case may be failed over
+    clusters.clear()
     made = pair()
     first, second = made.nodes
     first.ctl("node", "drain", "n2")
