@@ -21,6 +21,7 @@ from cases import Skip, case, expect, wait_for
 from history import Diary, faults_of
 from nemesis import Nemesis
 from network import Network
+from people import bodies, fence
 from roamer import Roamer
 from server import ROOT, Cluster
 from wire import CLIENT, signed_in
@@ -156,10 +157,12 @@ def live_through(node_count, fault_count):
     finally:
         for one in people or ():
             one.is_leaving.set()
-        if cluster:
-            cluster.close()
-        if network:
-            network.close()
+        try:
+            if cluster:
+                cluster.close()
+        finally:
+            if network:
+                network.close()
 
 
 # ---- Cases
@@ -247,6 +250,27 @@ def spooled_messages_stay_in_order_when_a_link_returns():
             return "afterwards" in came
         wait_for("a message over the new link", receive, CALM_S)
         expect(came[:3] == ["into the broken link", "without a link", "afterwards"], came)
+
+
+@case
+def committed_message_is_not_repeated_from_the_spool():
+    """The sender's node hears no answer to its proposal, so it spools the message as well."""
+    with contextlib.closing(Network()) as network, \
+            contextlib.closing(Cluster(3, network=network)) as cluster:
+        cluster.nodes[0].add_users("anna", "otto")
+        cluster.wait_well()
+        leader, (near, far) = cluster.leader(), cluster.followers()
+        anna, otto = signed_in(near, "anna"), signed_in(far, "otto")
+        expect(not bodies(fence(anna, otto)))
+        for node in (leader, far):
+            network.cut_way(node.address, near.address)
+        anna.message(otto.jid, "once")
+        otto.until(lambda e: e.findtext(CLIENT + "body") == "once", CALM_S)
+        wait_for("loss of both links", lambda: near.log.read_text().count("is unreachable") == 2, CALM_S)
+        leader.kill()  # the link returns before the quorum
+        network.heal()
+        again = bodies(fence(anna, otto, CALM_S))
+        expect(not again, again)
 
 
 @case
