@@ -273,6 +273,7 @@ tls:
     def begin_stop(self):
         """Asks once: who asks twice is in a hurry, and gets no orderly end."""
         if not self.is_stopping:
+            self.notices.close()  # sd_notify() blocks once ten notices are unread
             self.process.send_signal(signal.SIGTERM)
         self.is_stopping = True
 
