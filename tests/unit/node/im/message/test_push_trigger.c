@@ -79,13 +79,23 @@ static void an_acknowledgement_withdraws_it(void **state)
 
 static void who_starts_takes_over(void **state)
 {
-    (void)state;
-    const unsigned before = unreached_count();
-    imclient_say(&alice, BOB, "last words");
-    IMWORLD_UNTIL(&world, session_info_safe(alice.session) >= 1 || alice.safe >= 1);
-    imworld_close(&world);
-    imworld_open(&world);
-    await_count(before + 1);
+    /* A successor counts only recent messages, so a restart that took too long is repeated. */
+    for (int attempt = 0; attempt < 10; attempt++) {
+        const unsigned before = unreached_count();
+        const uint64_t sent_ms = monoclock_ms();
+        imclient_say(&alice, BOB, "last words");
+        IMWORLD_UNTIL(&world, session_info_safe(alice.session) >= 1 || alice.safe >= 1);
+        imworld_close(&world);
+        const bool is_uncounted = unreached_count() == before;
+        imworld_open(&world);
+        if (is_uncounted && monoclock_ms() - sent_ms < PUSH_TRIGGER_GAP_MS) {
+            await_count(before + 1);
+            return;
+        }
+        teardown(state);
+        setup(state);
+    }
+    fail_msg("no restart was fast enough");
 }
 
 int main(void)
