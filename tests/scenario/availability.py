@@ -109,6 +109,7 @@ def chat_states_keep_their_place():
         if element.get("from") == alice.jid and element.tag == CLIENT + "message":
             came.append(element.get("id"))
     expect(came == sent, "arrived as", came)
+    bob.send(f"<a xmlns='{SM_NS}' h='{bob.received}'/>")  # or the next case gets the last ones
     for other in others:
         other.finish()
     leader.start()
