@@ -18,7 +18,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import Skip, case, expect, wait_for
-from history import Diary, faults_of, number_of
+from history import Diary, faults_of
 from nemesis import Nemesis
 from network import Network
 from people import bodies, fence
@@ -123,15 +123,6 @@ def keep_stories(cluster, diaries):
     print(f"# stories and logs: {folder}")
 
 
-def accept_overtaking_copies(diary):
-    """Sorts what arrived, unless a committed message overtook an older one. That a spooled copy
-    does so is a known fault (docs/limits.md), which only the long form reports."""
-    numbers = [number_of(text) for text in diary.got]
-    if all(text in diary.early or numbers[at] <= min(numbers[at:])
-           for at, text in enumerate(diary.got)):
-        diary.got.sort(key=number_of)
-
-
 def live_through(node_count, fault_count):
     chance = random.Random(f"{seed} {node_count}")
     try:
@@ -157,9 +148,6 @@ def live_through(node_count, fault_count):
             reader.leave()
         slow = report_returns(people, nemesis.done)
         broken = [f"stream lost: {r}" for p in people for r in p.refusals]
-        if not cases.is_long:
-            for diary in diaries.values():
-                accept_overtaking_copies(diary)
         broken += faults_of(diaries, archives)
         print(f"# {sum(len(d.got) for d in diaries.values())} messages, "
               f"{sum(len(d.refused) for d in diaries.values())} refused")
@@ -205,12 +193,6 @@ def checker():
     allowed = copy.deepcopy(good)
     repeat(allowed[0], has_moved=True)
     expect(not list(faults_of(*allowed)), "an allowed repetition:", *faults_of(*allowed))
-
-    for early, wanted in (({"anna 2": 0}, ["anna 1", "anna 2"]), ({}, ["anna 2", "anna 1"])):
-        overtaken = Diary("otto")
-        overtaken.got, overtaken.early = ["anna 2", "anna 1"], early
-        accept_overtaking_copies(overtaken)
-        expect(overtaken.got == wanted, early, overtaken.got)
 
     def left(diaries, _):
         diaries["anna"].has_left = True
