@@ -61,7 +61,7 @@ static bool early_delivery_has_stanza(const struct im_worker *w, const struct pa
 }
 
 /* A message whose proposal got no answer is spooled, although it may be committed. */
-static bool early_delivery_was_proposed(const struct im_worker *w, const struct packet *p)
+static bool early_delivery_is_committed(const struct im_worker *w, const struct packet *p)
 {
     Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
@@ -77,7 +77,7 @@ bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
     if (p->spool_sequence == 0)
         return early_delivery_has_stanza(w, p, p->n);
     (void)read_spool_committed(im_view(w->im), p->spool_node, &committed);
-    return p->spool_sequence <= committed || early_delivery_was_proposed(w, p);
+    return p->spool_sequence <= committed || early_delivery_is_committed(w, p);
 }
 
 /* The one before it was shown, as a copy or as the message itself: else it waits for that. */
