@@ -4,7 +4,7 @@
 any node that answers. Nothing acknowledged may be lost, nothing come twice or out of order, nobody
 seem to go who comes back, and nobody seem to stay who does not (support/history.py).
 
-Ten faults on three nodes in the default run; 300 with --long, half of them on five nodes.
+Four faults on three nodes; 300 with --long, half of them on five nodes.
 PRESENCED_SEED repeats a run's choices.
 """
 import contextlib
@@ -23,8 +23,9 @@ from nemesis import Nemesis
 from network import Network
 from people import bodies, fence
 from roamer import Roamer
-from server import ROOT, Cluster
-from wire import CLIENT, signed_in
+from server import DOMAIN, ROOT, Cluster
+from sip_site import metric
+from wire import CLIENT, SM, SM_NS, signed_in
 
 FAULTS, FAULTS_LONG = 4, 150  # a case
 PAIRS = 3
@@ -165,6 +166,10 @@ def live_through(node_count, fault_count):
                 network.close()
 
 
+def wait_degraded(node):
+    wait_for("degraded mode", lambda: "degraded mode begins" in node.log.read_text(), CALM_S)
+
+
 # ---- Cases
 
 @case
@@ -271,6 +276,52 @@ def committed_message_is_not_repeated_from_the_spool():
         network.heal()
         again = bodies(fence(anna, otto, CALM_S))
         expect(not again, again)
+
+
+@case
+def long_backlog_precedes_new_messages():
+    """Without a quorum, a login gets more spooled messages than fit in one batch."""
+    with contextlib.closing(Cluster(2)) as cluster:
+        survivor, lost = cluster.nodes
+        survivor.add_users("anna", "otto")
+        cluster.wait_well()
+        anna = signed_in(survivor, "anna")
+        lost.kill()
+        wait_degraded(survivor)
+        texts = [f"m{number}" for number in range(2500)]
+        for text in texts:
+            anna.message(f"otto@{DOMAIN}", text)
+        wait_for("full spool", lambda: metric(survivor, "spool_messages") == len(texts), CALM_S)
+        otto = signed_in(survivor, "otto")
+        came = bodies(fence(anna, otto, CALM_S))
+        expect(came == texts, len(came), "messages came before the new one")
+
+
+@case
+def spooled_messages_are_acknowledged_after_their_commit():
+    """Otherwise a sender who resumes on another node overtakes them."""
+    with contextlib.closing(Cluster(3)) as cluster:
+        survivor, *others = cluster.nodes
+        survivor.add_users("anna", "otto")
+        survivor.ctl("setting", "set", "inbox.max", "100000")
+        cluster.wait_well()
+        anna = signed_in(survivor, "anna")
+        anna.enable()
+        for node in others:
+            node.kill()
+        wait_degraded(survivor)
+        count = 20000
+        for number in range(count):
+            anna.message(f"otto@{DOMAIN}", f"m{number}")
+        wait_for("full spool", lambda: metric(survivor, "spool_messages") == count, CALM_S)
+        others[0].start()
+
+        def is_acknowledged():
+            anna.send(f"<r xmlns='{SM_NS}'/>")
+            return int(anna.until(lambda e: e.tag == SM + "a").get("h")) >= count
+        wait_for("acknowledgement", is_acknowledged, CALM_S)
+        left = metric(survivor, "spool_messages")
+        expect(left == 0, left, "acknowledged messages were not committed")
 
 
 @case

@@ -36,6 +36,7 @@ struct live_session {
     struct hashmap directed;      /* set of allocated JIDs that got directed presence */
     uint64_t changed_ms;          /* local loop time when `shown` changed */
     uint64_t lost_ms;             /* local loop time of the disconnect; 0: never */
+    uint64_t spool_previous;      /* of a mirror: the last spooled message sent to it */
     bool is_available;            /* set by its client; otherwise `shown` is inherited */
     bool has_client;              /* false: its stream is lost */
     bool is_replaced;             /* a newer session with the same JID will take over */

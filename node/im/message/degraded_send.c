@@ -11,6 +11,7 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
+#include "replication/replica.h"
 
 enum { DEGRADED_SEND_AGAIN_MS = 1000 };
 
@@ -120,13 +121,25 @@ static void degraded_send_spool(struct pending_op *work)
     spool_send_message(s->worker, work->packet, options, degraded_send_spooled, work);
 }
 
+bool degraded_send_awaits_commit(const struct session *s)
+{
+    const struct im_worker *w = s->worker;
+    struct replica_status status;
+
+    if (s->spool_sequence == 0 || !s->is_resumable || s->safe_local > s->safe_stored ||
+        s->spool_sequence <= spool_committed(w->im->config.spool))
+        return false;
+    replica_status(im_replica(w->im), &status);
+    return !status.is_needed;
+}
+
 bool degraded_send_holds(const struct pending_op *work)
 {
     const struct session *s = work->session;
     const struct spool *spool = s->worker->im->config.spool;
 
     if (!spool || !degraded_send_is_spoolable(work))
-        return false;
+        return degraded_send_awaits_commit(s);
     for (const struct pending_op *at = s->works; at != work; at = at->next)
         if (at->is_spooling)
             return true;

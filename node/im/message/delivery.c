@@ -156,6 +156,8 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
                  !delivery_pass(u->worker, lives[i], p, wraps[shares[i]], job->after_index) &&
                  packet_is_request(p))
             end = DELIVERY_BOUNCE;
+        if (p->spool_sequence && !s)
+            lives[i]->spool_previous = p->spool_sequence; /* also if it could not be sent */
     }
     if (end != DELIVERY_DONE && packet_is_message(p))
         trace_add(u->worker, end == DELIVERY_STORED ? TRACE_WAITS : TRACE_UNDELIVERED, p,
@@ -196,17 +198,23 @@ static bool delivery_is_known(struct im_worker *w, struct span user)
     return true;
 }
 
+bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index)
+{
+    struct user *u = user_find(w, im_bare(p->to));
+    const struct delivery_job job = {.after_index = after_index};
+    return u && !user_blocks(u, p->from) && delivery_hand_out(u, p, &job) == DELIVERY_DONE;
+}
+
 void delivery_live(struct im_worker *w, struct span user, struct packet *p,
                    uint64_t after_index)
 {
-    struct user *u = user_find(w, user);
-    const bool is_blocked = u && user_blocks(u, p->from);
-    if (early_delivery_is(p)) { /* what becomes of it the log will say */
-        if (u && !is_blocked)
-            delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});
+    if (early_delivery_is(p)) {
+        if (!early_delivery_is_stored(w, p))
+            (void)delivery_early(w, p, after_index);
         return;
     }
-    if (is_blocked) {
+    struct user *u = user_find(w, user);
+    if (u && user_blocks(u, p->from)) {
         delivery_bounce(w, p, "service-unavailable");
         return;
     }

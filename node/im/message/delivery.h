@@ -46,6 +46,10 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
 void delivery_live(struct im_worker *w, struct span user, struct packet *p,
                    uint64_t after_index);
 
+/* The same for an early copy that is not obsolete. Returns whether a session takes it. It is
+ * never bounced: the log decides what becomes of the message. */
+bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index);
+
 /* Delivers a stored message from the change feed. is_delayed: it waited in the inbox. */
 void delivery_stored(struct user *u, struct packet *p, bool is_delayed);
 

@@ -16,6 +16,15 @@
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 
+enum { EARLY_DELIVERY_REQUEST_MS = 1000 }; /* until an unanswered request is repeated */
+
+struct early_delivery_source {
+    struct early_delivery_source *next;
+    uint64_t node;
+    uint64_t sequence;       /* of the last copy that came in order */
+    uint64_t request_due_ms; /* a gap before this time was already reported */
+};
+
 struct early_delivery_identity {
     char sender_id[PACKET_SENDER_SIZE];
     uint64_t n;
@@ -47,37 +56,52 @@ static struct early_delivery_copy *early_delivery_find(const struct session *s,
     return hashmap_find(&s->early.copies, early_delivery_key(&identity));
 }
 
-/* Or never will: the session is over, and its client says again elsewhere what was not stored.
- */
+/* Whether the log has the sender's stanza n. With is_end_enough, also if it never will: the
+ * session has ended, and its client resends elsewhere what was not stored. */
 static bool early_delivery_has_stanza(const struct im_worker *w, const struct packet *p,
-                                      uint64_t n)
+                                      uint64_t n, bool is_end_enough)
 {
     Store__SessionRow *row = NULL;
     if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
-        return p->bound_index && p->bound_index <= replica_applied(im_replica(w->im));
-    const bool has_it = row->ended_us || row->durable_n >= n;
+        return is_end_enough && p->bound_index &&
+               p->bound_index <= replica_applied(im_replica(w->im));
+    const bool has_it = row->durable_n >= n || (is_end_enough && row->ended_us);
     store__session_row__free_unpacked(row, NULL);
     return has_it;
-}
-
-/* A message whose proposal got no answer is spooled, although it may be committed. */
-static bool early_delivery_is_committed(const struct im_worker *w, const struct packet *p)
-{
-    Store__SessionRow *row = NULL;
-    if (read_session(im_view(w->im), span_of(p->sender_id, PACKET_SENDER_SIZE), &row) < 1)
-        return false;
-    const bool is_committed = row->durable_n >= p->n;
-    store__session_row__free_unpacked(row, NULL);
-    return is_committed;
 }
 
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
 {
     uint64_t committed = 0;
     if (p->spool_sequence == 0)
-        return early_delivery_has_stanza(w, p, p->n);
+        return early_delivery_has_stanza(w, p, p->n, true);
     (void)read_spool_committed(im_view(w->im), p->spool_node, &committed);
-    return p->spool_sequence <= committed || early_delivery_is_committed(w, p);
+    /* A message whose proposal got no answer is spooled, although it may be committed. */
+    return p->spool_sequence <= committed || early_delivery_has_stanza(w, p, p->n, false);
+}
+
+bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous)
+{
+    struct early_delivery_source *source = s->early.sources;
+    while (source && source->node != p->spool_node)
+        source = source->next;
+    if (!source) {
+        source = mem_zeroed(1, sizeof(*source));
+        *source =
+            (struct early_delivery_source){.next = s->early.sources, .node = p->spool_node};
+        s->early.sources = source;
+    }
+    if (previous == 0 || previous == source->sequence) {
+        source->sequence = p->spool_sequence;
+        source->request_due_ms = 0;
+        return true;
+    }
+    const uint64_t now_ms = im_worker_now_ms(s->worker);
+    if (now_ms >= source->request_due_ms) {
+        source->request_due_ms = now_ms + EARLY_DELIVERY_REQUEST_MS;
+        spool_backlog_request(s->worker, s->live.bare, p->spool_node);
+    }
+    return false;
 }
 
 /* The one before it was shown, as a copy or as the message itself: else it waits for that. */
@@ -88,14 +112,17 @@ static bool early_delivery_is_next(const struct session *s, const struct packet 
     if (p->former_n == 0 || early_delivery_find(s, &former))
         return true;
     /* From the log it comes first; until then the copy is refused, and said again. */
-    return early_delivery_has_stanza(s->worker, p, p->former_n) &&
+    return early_delivery_has_stanza(s->worker, p, p->former_n, true) &&
            s->worker->feed.position >= replica_applied(im_replica(s->worker->im));
 }
 
 bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item)
 {
-    if (early_delivery_find(s, p) || !early_delivery_is_next(s, p))
+    const struct early_delivery_copy *known = early_delivery_find(s, p);
+    if (known && known->is_confirmed && p->spool_sequence) /* the confirmation was lost */
+        spool_backlog_confirm(s->worker, s->live.bare, p->spool_node, p->spool_sequence);
+    if (known || !early_delivery_is_next(s, p))
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
@@ -189,6 +216,11 @@ bool early_delivery_done(struct session *s)
         free(value);
     }
     hashmap_done(&s->early.copies);
-    s->early.copies = (struct hashmap){0};
+    while (s->early.sources) {
+        struct early_delivery_source *source = s->early.sources;
+        s->early.sources = source->next;
+        free(source);
+    }
+    s->early = (struct early_delivery){0};
     return is_any_free;
 }

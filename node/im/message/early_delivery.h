@@ -16,13 +16,15 @@
 #include "base/util/hashmap.h"
 #include "node/im/core/packet.h"
 
+struct early_delivery_source;
 struct im_worker;
 struct outbound_queue_item;
 struct session;
 
 /* The early copies that a session's client was sent. */
 struct early_delivery {
-    struct hashmap copies; /* identity to struct early_delivery_copy */
+    struct hashmap copies;                 /* identity to struct early_delivery_copy */
+    struct early_delivery_source *sources; /* list of the other nodes that sent spooled ones */
 };
 
 /* Whether the packet is an early copy. */
@@ -34,6 +36,10 @@ static inline bool early_delivery_is(const struct packet *p)
 /* Whether the copy is obsolete: the local log already has the message, or the end of the
  * sender's session. */
 bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p);
+
+/* Whether the session has seen the copy that another node's spool sent before this one. If not,
+ * that node is asked to resend. previous: its sequence number; 0: there is none. */
+bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous);
 
 /* Registers a copy that is about to be sent. Returns false for a duplicate, or if the preceding
  * copy was not sent; the sender retransmits all copies until they are accepted. */

@@ -15,6 +15,7 @@
 #include "node/im/session/claim.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/session/takeover.h"
+#include "node/im/spool/spool_backlog.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
@@ -55,6 +56,7 @@ void resumption_complete(struct session *s)
     if (s->front) {
         outbound_queue_thaw(&s->outbound);
         session_output_pump(s);
+        spool_backlog_flush(s->worker, s->live.bare);
     }
 }
 

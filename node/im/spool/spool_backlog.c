@@ -11,7 +11,9 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/message/early_delivery.h"
 #include "node/im/spool/spool.h"
+#include "node/im/sync/feed.h"
 
 struct spool_backlog_item {
     struct message message; /* must be first; on the way to the worker */
@@ -22,6 +24,17 @@ struct spool_backlog_item {
 
 struct spool_backlog_user {
     struct spool_backlog_item *head, **tail;
+    struct spool_backlog_item *unsent; /* the next one to send; NULL: all were sent */
+    uint64_t awaited;                  /* sequence whose confirmation starts the next batch */
+    bool is_scheduled;
+};
+
+/* Sends a user's next batch, outside the callbacks of sessions and the feed. */
+struct spool_backlog_turn {
+    struct message message; /* must be first */
+    struct im_worker *worker;
+    size_t size;
+    char name[];
 };
 
 static void spool_backlog_item_free(struct message *message)
@@ -29,6 +42,87 @@ static void spool_backlog_item_free(struct message *message)
     packet_unref(((struct spool_backlog_item *)message)->packet);
     free(message);
 }
+
+/* ---- Sending ---------------------------------------------------------------------------- */
+
+static void spool_backlog_schedule(struct im_worker *w, struct span name,
+                                   struct spool_backlog_user *user);
+
+/* Returns whether a session was sent the copy. Call feed_follow() first, so that committed
+ * messages precede it, on other nodes too. */
+static bool spool_backlog_send(struct im_worker *w, struct packet *p)
+{
+    return !early_delivery_is_stored(w, p) && delivery_early(w, p, w->feed.position);
+}
+
+static void spool_backlog_send_batch(struct im_worker *w, struct span name,
+                                     struct spool_backlog_user *user)
+{
+    const struct user *u = user_find(w, name);
+    size_t size = 0;
+
+    /* What a session was sent before is repeated, so its sequence starts anew. */
+    for (struct live_session *l = u && user->unsent == user->head ? u->lives : NULL; l;
+         l = l->next)
+        l->spool_previous = 0;
+    if (!u || !u->lives)
+        user->unsent = NULL;
+    user->awaited = 0;
+    for (size_t count = 0; count < SPOOL_BACKLOG_BATCH_COUNT && size < SPOOL_BACKLOG_BATCH_SIZE;
+         count++) {
+        feed_follow(w, UINT64_MAX);
+        if (!user->unsent || user->is_scheduled)
+            return;
+        struct packet *p = packet_ref(user->unsent->packet);
+        const uint64_t awaited = user->awaited;
+        user->unsent = user->unsent->next;
+        user->awaited = p->spool_sequence; /* sending can confirm it at once */
+        if (spool_backlog_send(w, p))
+            size += p->body.size;
+        else
+            user->awaited = awaited;
+        packet_unref(p);
+    }
+    if (user->unsent && user->awaited == 0)
+        spool_backlog_schedule(w, name, user);
+}
+
+static void spool_backlog_turn_free(struct message *message)
+{
+    free(message);
+}
+
+static void spool_backlog_turn_came(struct message *message, void *owner)
+{
+    struct spool_backlog_turn *turn = (struct spool_backlog_turn *)message;
+    struct im_worker *w = turn->worker;
+    const struct span name = span_of(turn->name, turn->size);
+    struct spool_backlog_user *user = w->is_open ? hashmap_find(&w->backlog.users, name) : NULL;
+
+    (void)owner;
+    if (user && user->is_scheduled) {
+        user->is_scheduled = false;
+        spool_backlog_send_batch(w, name, user);
+    }
+    free(turn);
+}
+
+static void spool_backlog_schedule(struct im_worker *w, struct span name,
+                                   struct spool_backlog_user *user)
+{
+    if (user->is_scheduled)
+        return;
+    struct spool_backlog_turn *turn = mem_zeroed(1, sizeof(*turn) + name.size);
+    turn->message = (struct message){.deliver = spool_backlog_turn_came,
+                                     .discard = spool_backlog_turn_free};
+    turn->worker = w;
+    turn->size = name.size;
+    memcpy(turn->name, name.ptr, name.size);
+    user->is_scheduled = true;
+    loop_later(w->loop, &turn->message);
+}
+
+/* ---- Adding ----------------------------------------------------------------------------- */
 
 static void spool_backlog_arrived(struct message *message, void *owner)
 {
@@ -49,11 +143,11 @@ static void spool_backlog_arrived(struct message *message, void *owner)
     }
     *user->tail = item;
     user->tail = &item->next;
-
-    /* Only a message that has waited is shown with its time. */
     struct packet *copy = packet_new(item->packet);
-    copy->stamp_us = 0;
-    delivery_live(w, im_bare(copy->to), copy, 0);
+    copy->stamp_us = 0; /* only a message that has waited is shown with its time */
+    feed_follow(w, UINT64_MAX);
+    if (!user->unsent)
+        (void)spool_backlog_send(w, copy);
     packet_unref(copy);
 }
 
@@ -79,21 +173,23 @@ void spool_backlog_post(struct packet *p, void *arg)
 
 void spool_backlog_flush(struct im_worker *w, struct span user)
 {
-    const struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
-    struct packet *packets[SPOOL_BACKLOG_FLUSH_COUNT];
-    size_t count = 0, size = 0;
+    struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
 
-    /* Delivery may confirm messages, which changes the list. */
-    for (const struct spool_backlog_item *item = waiting ? waiting->head : NULL;
-         item && count < SPOOL_BACKLOG_FLUSH_COUNT && size < SPOOL_BACKLOG_FLUSH_SIZE;
-         item = item->next) {
-        packets[count++] = packet_ref(item->packet);
-        size += item->packet->body.size;
-    }
-    for (size_t i = 0; i < count; i++) {
-        delivery_live(w, im_bare(packets[i]->to), packets[i], 0);
-        packet_unref(packets[i]);
-    }
+    if (!waiting || !waiting->head)
+        return;
+    waiting->unsent = waiting->head;
+    spool_backlog_schedule(w, user, waiting);
+}
+
+void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)
+{
+    Live__Taken taken = LIVE__TAKEN__INIT;
+    Live__Note note = LIVE__NOTE__INIT;
+
+    taken.has_gap = true;
+    note.body_case = LIVE__NOTE__BODY_TAKEN;
+    note.taken = &taken;
+    live_send_say(w, node, user, &note);
 }
 
 void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
@@ -110,6 +206,8 @@ void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
     }
 }
 
+/* ---- Removing --------------------------------------------------------------------------- */
+
 /* Removes the messages with first <= sequence <= last. The list is nearly in sequence order. */
 static void spool_backlog_remove(struct spool_backlog_user *user, uint64_t first, uint64_t last)
 {
@@ -123,6 +221,10 @@ static void spool_backlog_remove(struct spool_backlog_user *user, uint64_t first
             continue;
         }
         *link = item->next;
+        if (user->unsent == item)
+            user->unsent = item->next;
+        if (user->unsent && user->awaited == sequence)
+            spool_backlog_schedule(item->worker, im_bare(item->packet->to), user);
         spool_backlog_item_free(&item->message);
         if (first == last && *link)
             return;
@@ -172,5 +274,9 @@ void spool_backlog_trim(struct spool_backlog *backlog, uint64_t committed)
 
 void spool_backlog_done(struct spool_backlog *backlog)
 {
+    void *value = NULL;
+
+    for (size_t position = 0; hashmap_next(&backlog->users, &position, NULL, &value);)
+        ((struct spool_backlog_user *)value)->unsent = NULL; /* no batch follows */
     spool_backlog_trim(backlog, UINT64_MAX);
 }

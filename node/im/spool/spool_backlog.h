@@ -3,6 +3,9 @@
  * place of the inbox until they are committed: a user who logs in without a quorum gets them as
  * early copies.
  *
+ * A session gets them in order. A copy for another node names the one sent to that session
+ * before it. If that one is missing, the node drops the copy and requests all of them again.
+ *
  * Threads: the recipient's worker, unless noted. */
 #pragma once
 
@@ -15,10 +18,10 @@ struct im_worker;
 struct packet;
 
 enum {
-    /* Per login; the rest follows at the next one, or from the inbox. Both are well below the
-     * limits of a client's queue. */
-    SPOOL_BACKLOG_FLUSH_COUNT = 1000,
-    SPOOL_BACKLOG_FLUSH_SIZE = 1 << 20,
+    /* Of a flush; the next batch follows when this one is confirmed. Both are well below the
+     * default limits of a client's queue. */
+    SPOOL_BACKLOG_BATCH_COUNT = 1000,
+    SPOOL_BACKLOG_BATCH_SIZE = 1 << 20,
 };
 
 struct spool_backlog {
@@ -30,8 +33,12 @@ struct spool_backlog {
  * packet. arg is the struct im. Any thread. */
 void spool_backlog_post(struct packet *p, void *arg);
 
-/* Delivers the user's messages to the sessions that do not have them yet. */
+/* Delivers the user's messages to the sessions that do not have them yet, after the current
+ * callback and before any later spooled message. */
 void spool_backlog_flush(struct im_worker *w, struct span user);
+
+/* Asks another node to flush the user, because a copy from its spool is missing. */
+void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node);
 
 /* Call when that node is reachable again. Flushes each user with a session there, because
  * copies may have been dropped and later messages must not overtake them. */

@@ -12,6 +12,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/stream/session_input.h"
 #include "replication/replica.h"
 
@@ -104,14 +105,17 @@ static bool progress_take(struct session *s, struct progress_part *part)
     const bool needs_client_h =
         has_client_h && (s->acked_marked > s->acked_stored ||
                          s->outbound.acked_seq - s->acked_stored >= PROGRESS_UNMARKED_MAX);
-    if (!needs_client_h && !is_resumable && s->inbound.safe <= s->safe_stored &&
-        s->confirmed_count == held_count)
+    const bool is_safe_held = degraded_send_awaits_commit(s);
+    const bool has_safe = !is_safe_held && s->inbound.safe > s->safe_stored;
+    if (is_safe_held)
+        degraded_mode_stalled(&s->worker->outage);
+    if (!needs_client_h && !is_resumable && !has_safe && s->confirmed_count == held_count)
         return false;
     memcpy(part->session_id, s->live.id, SESSION_ID_SIZE);
     part->user = s->user;
     part->user->pending++;
     part->epoch = s->live.epoch;
-    part->safe = s->inbound.safe > s->safe_stored ? s->inbound.safe : 0;
+    part->safe = has_safe ? s->inbound.safe : 0;
     part->has_client_h = has_client_h;
     part->client_h = has_client_h ? s->outbound.acked_seq : 0;
     part->is_resumable = is_resumable;

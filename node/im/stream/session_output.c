@@ -38,8 +38,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     if (is_row && early_delivery_stored(s, p))
         return;
     struct outbound_queue_item *item = outbound_queue_item_new();
-    if (early_delivery_is(p) &&
-        (early_delivery_is_stored(s->worker, p) || !early_delivery_begin(s, p, item))) {
+    if (early_delivery_is(p) && !early_delivery_begin(s, p, item)) {
         outbound_queue_item_free(item);
         return;
     }

@@ -20,6 +20,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
+#include "node/im/sync/feed.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -258,7 +259,8 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         return;
     if (!l)
         l = session_mirror_new(w, m);
-    const bool took_messages = live_session_takes_messages(l);
+    const bool took_copies =
+        live_session_takes_messages(l) && l->has_client && l->epoch == m->epoch;
     if (l->has_client && !m->has_client)
         l->lost_ms = im_worker_now_ms(w);
     live_session_take(l, m);
@@ -270,7 +272,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         session_mirror_show(user_find(w, l->bare), l, m);
     session_mirror_watch(w, l);
     availability_reveal(user_find(w, l->bare));
-    if (!took_messages && live_session_takes_messages(l))
+    if (!took_copies && live_session_takes_messages(l) && l->has_client)
         spool_backlog_flush(w, l->bare);
 }
 
@@ -300,8 +302,10 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
     p->bound_index = m->bound_index;
     p->spool_node = m->spool_node;
     p->spool_sequence = m->spool_sequence;
-    if (early_delivery_is(p) && early_delivery_is_stored(w, p))
-        (void)0; /* it was on its way for long: everybody gets, or has, the message itself */
+    if (s && p->spool_sequence && !early_delivery_follows(s, p, m->spool_previous))
+        (void)0; /* it is sent again, after the missing ones */
+    else if (early_delivery_is(p) && early_delivery_is_stored(w, p))
+        feed_follow(w, UINT64_MAX); /* the message itself precedes the next copy */
     else if (s && !s->is_ending)
         session_output_packet(s, p, (enum packet_wrap)m->wrap, false, false);
     else if (m->wrap == PACKET_WRAP_NONE && packet_is_request(p))
@@ -334,6 +338,8 @@ void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t 
 static void session_mirror_hear_taken(struct im_worker *w, struct span user,
                                       const Live__Taken *m)
 {
+    if (m->has_gap)
+        spool_backlog_flush(w, user);
     if (m->spool_sequence)
         spool_backlog_confirm(w, user, w->im->config.node_id, m->spool_sequence);
     struct session *s =
