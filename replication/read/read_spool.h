@@ -12,7 +12,7 @@ struct statedb_view;
 
 enum {
     READ_SPOOL_NEAR = 256, /* rows searched on each side of Spooled.applied_index */
-    READ_SPOOL_FAR = 4096, /* rows searched after it, if the session continued elsewhere */
+    READ_SPOOL_FAR = 4096, /* the same, if the session has changed nodes */
 };
 
 /* The sequence number of the last committed message of a node's spool; 0 if there is none. */

@@ -37,15 +37,18 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     /* The session's row shows whether any node has stored this stanza number. */
     const bool is_number_new =
         session && spooled->n > session->durable_n && spooled->n > session->spooled_n;
+    /* The client resent it after resuming on the node that spooled it. */
+    const bool is_resent = spooled->session_epoch != 0 && !may_have_moved && !is_number_new;
     const bool may_be_stored = (may_have_moved && !is_number_new) || spooled->was_proposed;
+    const size_t near_count = may_be_stored ? READ_SPOOL_NEAR : 0;
     uint64_t index = 0;
 
-    if (!may_be_stored && !spooled->may_be_resent)
+    if (!may_be_stored && !is_resent && !spooled->may_be_resent)
         return 0;
     /* For may_be_resent, the node searched the rows before applied_index when it spooled. */
-    const int rc =
-        read_spool_original(a->view, c, may_be_stored ? READ_SPOOL_NEAR : 0,
-                            may_have_moved ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
+    const int rc = read_spool_original(
+        a->view, c, is_resent ? READ_SPOOL_FAR : near_count,
+        may_have_moved || is_resent ? READ_SPOOL_FAR : READ_SPOOL_NEAR, &index);
     if (rc < 0)
         a->rc = rc;
     return index;

@@ -172,6 +172,25 @@ static void a_client_resends_on_another_node_after_the_spool_is_committed(void *
     assert_int_equal(put_normally(s, 2).outcome, DUPLICATE);
 }
 
+static void a_resent_message_is_spooled_by_the_new_node(void **state)
+{
+    struct store *s = *state;
+    (void)store_bind(s, 'a', STORE_ALICE, "a", true);
+    assert_int_equal(put_normally(s, 1).outcome, DONE);
+    Store__Spooled spooled = {.sequence = 1, .n = 2, .session_epoch = 1};
+    const Store__Result stored = put_spooled(s, 'a', STORE_BOB, spooled);
+    assert_int_equal(stored.outcome, DONE);
+    assert_int_equal(store_resume(s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
+
+    spooled.session_epoch = 2;
+    spooled.applied_index = stored.index;
+    for (spooled.n = 1; spooled.n <= 3; spooled.n++) {
+        spooled.sequence++;
+        assert_int_equal(put_spooled(s, 'a', STORE_BOB, spooled).outcome,
+                         spooled.n < 3 ? DUPLICATE : DONE);
+    }
+}
+
 static void a_refusal_is_returned_to_the_sender(void **state)
 {
     struct store *s = *state;
@@ -222,6 +241,7 @@ int main(void)
         CASE(an_original_is_found_before_the_applied_index_by_id_and_recipient),
         CASE(a_client_resends_on_another_node_before_the_spool_is_committed),
         CASE(a_client_resends_on_another_node_after_the_spool_is_committed),
+        CASE(a_resent_message_is_spooled_by_the_new_node),
         CASE(a_refusal_is_returned_to_the_sender),
         CASE(a_refused_change_is_refused_again_when_it_is_resent),
     };
