@@ -161,6 +161,15 @@ static void degraded_send_refuse(struct pending_op *work)
     degraded_send_complete(work);
 }
 
+/* Whether this message, or an earlier one that it must not overtake, may still be committed. */
+static bool degraded_send_is_in_flight(const struct pending_op *work)
+{
+    for (; work; work = work->previous)
+        if (work->is_flying && !work->is_withdrawn && degraded_send_is_spoolable(work))
+            return true;
+    return false;
+}
+
 static bool degraded_send_must_divert(const struct pending_op *work, bool is_spool_required)
 {
     const struct im_worker *w = work->session->worker;
@@ -168,7 +177,7 @@ static bool degraded_send_must_divert(const struct pending_op *work, bool is_spo
     if (work->is_withdrawn || (!work->packet && !work->command))
         return false;
     if (degraded_send_is_spoolable(work))
-        return is_spool_required && (!work->is_flying || w->outage.is_on);
+        return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(work));
     if (work->is_flying)
         return w->has_spool && w->outage.is_lasting;
     return w->outage.is_on && (work->packet || !pending_op_waits(work));
