@@ -96,7 +96,9 @@ static int receive_append(struct consensus *c, struct raft_message *message,
     int rc = check_append(c, in);
     if (rc == 0 && in->term >= raft_current_term(&c->raft))
         c->heard_ms = c->raft.now;
-    size_t from = 0;
+    /* The core checks no predecessor before entry 1. If it has compacted that entry, it would
+     * take the message for new entries. So the committed entry 1 becomes the predecessor. */
+    size_t from = in->prev_log_index == 0 && in->entry_count > 0 && c->snapshot.index > 0;
     do {
         size_t end = from < in->entry_count ? from + 1 : from;
         while (end < in->entry_count && in->entries[end].type != CONSENSUS_CHANGE)

@@ -268,6 +268,41 @@ static void compaction_needs_what_is_applied(void **state)
     world_free(w);
 }
 
+static void an_append_from_the_first_entry_keeps_a_compacted_log(void **state)
+{
+    (void)state;
+    struct world *w = follower_with(8);
+    struct node *n = &w->nodes[0];
+    struct consensus_message m = {.type = CONSENSUS_APPEND,
+                                  .from = 2,
+                                  .to = 1,
+                                  .term = 5,
+                                  .prev_log_index = 8,
+                                  .prev_log_term = 5,
+                                  .leader_commit = 8};
+    receive(w, &m, 0);
+    world_step(w, n,
+               (struct consensus_event){.type = CONSENSUS_COMPACTED,
+                                        .snapshot = {.index = 6,
+                                                     .term = 5,
+                                                     .configuration_index = 1,
+                                                     .configuration = n->log[1].payload},
+                                        .trailing = 1},
+               0);
+
+    const uint64_t generation = n->generation;
+    m.prev_log_index = m.prev_log_term = 0;
+    m.entries = &n->log[1];
+    m.entry_count = 3;
+    receive(w, &m, 0);
+    assert_int_equal(n->generation, generation); /* no truncation */
+    assert_int_equal(n->last, 8);
+    const struct consensus_message *answer = &w->mail[w->mail_count - 1].message;
+    assert_int_equal(answer->rejected, 0);
+    assert_int_equal(answer->last_log_index, 8);
+    world_free(w);
+}
+
 int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(bad_messages) + 32] = {
@@ -280,6 +315,7 @@ int main(void)
         cmocka_unit_test(a_conflict_below_commit_stops_the_node),
         cmocka_unit_test(a_damaged_log_does_not_start),
         cmocka_unit_test(compaction_needs_what_is_applied),
+        cmocka_unit_test(an_append_from_the_first_entry_keeps_a_compacted_log),
     };
     size_t count = 0;
     while (tests[count].test_func)
