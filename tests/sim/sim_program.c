@@ -3,10 +3,12 @@
 
 #include <getopt.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
@@ -53,10 +55,22 @@ static void print_command(const struct lives *l)
     (void)printf(" --tell\n");
 }
 
+static char abort_text[64];
+static size_t abort_text_size;
+
+static void report_abort(int number)
+{
+    (void)number;
+    if (write(STDERR_FILENO, abort_text, abort_text_size) < 0)
+        return; /* abort() ends the process either way */
+}
+
 /* One life; false when it was broken. */
 static bool live(struct lives *l)
 {
     struct sim_trace one, again;
+    abort_text_size = (size_t)snprintf(abort_text, sizeof(abort_text),
+                                       "seed %" PRIu64 ": aborted\n", l->config.seed);
     strbuf_clear(&l->why);
     bool is_good = l->program->live(&l->config, &one, &l->why) == 0;
     l->lived++;
@@ -224,6 +238,7 @@ int sim_program_run(const struct sim_program *program, int argc, char **argv)
             (void)fprintf(stderr, usage, program->name);
             return 2;
         }
+    (void)signal(SIGABRT, report_abort);
     struct tempdir dir;
     tempdir_make(&dir);
     l.config.dir = dir.path;
