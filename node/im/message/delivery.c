@@ -84,13 +84,18 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
 
 /* Hands one copy of a live packet to a session, wherever it is served. False: it cannot be
  * reached. */
-static bool delivery_pass(struct im_worker *w, const struct live_session *to, struct packet *p,
+static bool delivery_pass(struct im_worker *w, struct live_session *to, struct packet *p,
                           enum packet_wrap wrap, uint64_t after_index)
 {
-    if (to->session)
+    if (to->session) {
         session_output_packet(to->session, p, wrap, false, false);
-    return to->session || (im_worker_has_peer(w, to->node_id, to->node_epoch) &&
-                           live_send_packet(w, to, p, wrap, after_index) == 0);
+        return true;
+    }
+    const bool is_sent = im_worker_has_peer(w, to->node_id, to->node_epoch) &&
+                         live_send_packet(w, to, p, wrap, after_index) == 0;
+    if (p->spool_sequence) /* also if it was not sent, so that the gap is noticed */
+        to->spool_previous = p->spool_sequence;
+    return is_sent;
 }
 
 /* What is handed out, beside the packet. */
@@ -156,8 +161,6 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
                  !delivery_pass(u->worker, lives[i], p, wraps[shares[i]], job->after_index) &&
                  packet_is_request(p))
             end = DELIVERY_BOUNCE;
-        if (p->spool_sequence && !s)
-            lives[i]->spool_previous = p->spool_sequence; /* also if it could not be sent */
     }
     if (end != DELIVERY_DONE && packet_is_message(p))
         trace_add(u->worker, end == DELIVERY_STORED ? TRACE_WAITS : TRACE_UNDELIVERED, p,
@@ -252,7 +255,7 @@ void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
 {
     if (!p->is_carbon_sent || p->is_private)
         return;
-    for (const struct live_session *l = u->lives; l; l = l->next) {
+    for (struct live_session *l = u->lives; l; l = l->next) {
         if (!l->has_carbons || span_equal(span_of(l->id, SESSION_ID_SIZE), sender_id))
             continue;
         if (p->index == 0)
