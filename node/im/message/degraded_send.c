@@ -161,7 +161,7 @@ static void degraded_send_refuse(struct pending_op *work)
     degraded_send_complete(work);
 }
 
-/* Whether this message, or an earlier one that it must not overtake, may still be committed. */
+/* Whether this message or an earlier one of its session has an unanswered proposal. */
 static bool degraded_send_is_in_flight(const struct pending_op *work)
 {
     for (; work; work = work->previous)

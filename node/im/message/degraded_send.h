@@ -16,9 +16,9 @@ enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* after a login, in which a client re
 
 /* Spools and refuses whatever cannot go to the log now. Does nothing in normal operation. */
 void degraded_send_divert(struct session *s);
-/* Whether the log must not learn the session's count yet. A client that resumed on another
- * node would not resend its spooled messages, and its next ones would be committed before them.
- * Not in a pair, where spooled messages are acknowledged. */
+/* Whether the session's XEP-0198 count must not be stored until its spooled messages are
+ * committed. Otherwise a client that resumed on another node would not resend them, and its
+ * next messages would overtake them. Always false in a pair, which acknowledges them early. */
 bool degraded_send_awaits_commit(const struct session *s);
 /* Whether a stanza must wait until the session's spooled messages are committed. */
 bool degraded_send_holds(const struct pending_op *work);

@@ -41,8 +41,8 @@ bool early_delivery_is_stored(const struct im_worker *w, const struct packet *p)
  * that node is asked to resend. previous: its sequence number; 0: there is none. */
 bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t previous);
 
-/* Registers a copy that is about to be sent. Returns false for a duplicate, or if the preceding
- * copy was not sent; the sender retransmits all copies until they are accepted. */
+/* Registers a copy that is about to be sent. Returns false for a duplicate. Without a spool,
+ * also if the preceding copy was not sent; the sender then retransmits both. */
 bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item);
 /* The copy was written with its sequence number. Notifies the sender. */

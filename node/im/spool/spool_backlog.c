@@ -61,7 +61,7 @@ static void spool_backlog_send_batch(struct im_worker *w, struct span name,
     const struct user *u = user_find(w, name);
     size_t size = 0;
 
-    /* What a session was sent before is repeated, so its sequence starts anew. */
+    /* A batch that starts at the oldest message names no predecessor. */
     for (struct live_session *l = u && user->unsent == user->head ? u->lives : NULL; l;
          l = l->next)
         l->spool_previous = 0;
@@ -181,15 +181,23 @@ void spool_backlog_flush(struct im_worker *w, struct span user)
     spool_backlog_schedule(w, user, waiting);
 }
 
-void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)
+/* Reports to another node's spool a confirmed message or, with sequence 0, a missing one. */
+static void spool_backlog_report(struct im_worker *w, struct span user, uint64_t node,
+                                 uint64_t sequence)
 {
     Live__Taken taken = LIVE__TAKEN__INIT;
     Live__Note note = LIVE__NOTE__INIT;
 
-    taken.has_gap = true;
+    taken.spool_sequence = sequence;
+    taken.has_gap = sequence == 0;
     note.body_case = LIVE__NOTE__BODY_TAKEN;
     note.taken = &taken;
     live_send_say(w, node, user, &note);
+}
+
+void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)
+{
+    spool_backlog_report(w, user, node, 0);
 }
 
 void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
@@ -236,12 +244,7 @@ void spool_backlog_confirm(struct im_worker *w, struct span user, uint64_t node,
                            uint64_t sequence)
 {
     if (node != w->im->config.node_id) {
-        Live__Taken taken = LIVE__TAKEN__INIT;
-        Live__Note note = LIVE__NOTE__INIT;
-        taken.spool_sequence = sequence;
-        note.body_case = LIVE__NOTE__BODY_TAKEN;
-        note.taken = &taken;
-        live_send_say(w, node, user, &note);
+        spool_backlog_report(w, user, node, sequence);
         return;
     }
     struct spool_backlog_user *waiting = hashmap_find(&w->backlog.users, user);
