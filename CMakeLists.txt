@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(presenced VERSION 0.1.0 LANGUAGES C)
+project(presenced VERSION 0.3.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -13,6 +13,7 @@ set(our_warnings
 include(deploy/cmake/libraries.cmake)
 include(deploy/cmake/protos.cmake)
 include(deploy/cmake/console.cmake)
+include(deploy/cmake/version.cmake)
 
 # One static library for each layer. It links the layer below, and so all lower ones; nothing
 # links upwards. Paths in #include start here.
@@ -38,17 +39,17 @@ add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
 add_layer(cluster replication PkgConfig::CURL)
 add_layer(admin cluster console_files PkgConfig::LDAP)
 add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
-target_compile_definitions(node PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(node PRIVATE PRESENCED_RELEASE="${PROJECT_VERSION}")
 
 function(add_program name layer)
     add_executable(${name} ${ARGN})
     target_compile_options(${name} PRIVATE ${our_warnings})
     target_link_libraries(${name} PRIVATE ${layer})
-    target_compile_definitions(${name} PRIVATE PRESENCED_VERSION="${PROJECT_VERSION}")
 endfunction()
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/node/presenced_main.c)
     add_program(presenced node node/presenced_main.c)
+    target_link_libraries(presenced PRIVATE build_version)
     if(PRESENCED_JEMALLOC) # docs/adr/0013
         target_link_libraries(presenced PRIVATE PkgConfig::JEMALLOC)
     endif()
@@ -61,7 +62,7 @@ add_dependencies(presenced presenced-saml)
 file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c)
 if(cli_sources)
     add_program(presencectl proto ${cli_sources})
-    target_link_libraries(presencectl PRIVATE PkgConfig::SMARTCOLS)
+    target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS)
 endif()
 
 include(deploy/cmake/install.cmake)

@@ -445,8 +445,7 @@ static int node_open_web(struct presence_node *node, struct strbuf *why)
                                         .cluster = node->cluster,
                                         .admin = node->admin,
                                         .pool = node->pool,
-                                        .credentials = node->credentials,
-                                        .version = node->version};
+                                        .credentials = node->credentials};
     const int rc = web_server_open(&context, &node->web, why);
     strbuf_add_text(&node->listener_warning, web_server_warning(node->web));
     return rc < 0 ? rc : pws_server_open(&context, &node->pws, &node->listener_warning, why);

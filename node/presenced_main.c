@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include "admin/core/node_config.h"
+#include "base/sys/build_version.h"
 #include "base/sys/faults.h"
 #include "base/sys/log.h"
 #include "base/sys/log_output.h"
@@ -104,7 +105,7 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
     (void)allocator_tune();
     (void)signal(SIGPIPE, SIG_IGN); /* a log reader that goes away is no reason to die */
     log_output_start();
-    const int status = presence_node_run(config, PRESENCED_VERSION);
+    const int status = presence_node_run(config, build_version);
     log_output_stop();
     return status;
 }
@@ -137,7 +138,7 @@ int main(int argc, char **argv)
             confirmed = optarg;
             break;
         case 'V':
-            (void)puts("presenced " PRESENCED_VERSION);
+            (void)printf("presenced %s\n", build_version);
             return PRESENCE_NODE_EXIT_STOPPED;
         case 'h':
             (void)fputs(usage, stdout);

@@ -17,6 +17,7 @@ endif()
 function(add_other_day name oldest newest)
     add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/join_client.c
                 cluster/join/join_server.c)
+    target_link_libraries(${name} PRIVATE build_version)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     target_compile_definitions(${name} PRIVATE LINKHELLO_OLDEST=${oldest}
                                LINKHELLO_NEWEST=${newest})
@@ -26,6 +27,7 @@ add_other_day(presenced_later 2 2)
 
 # For nodes under libfaketime: jemalloc asks for the time before that is ready.
 add_program(presenced_libc node node/presenced_main.c)
+target_link_libraries(presenced_libc PRIVATE build_version)
 set_target_properties(presenced_libc PROPERTIES EXCLUDE_FROM_ALL ON)
 
 # Preloaded into a node whose disk is to fail (tests/scenario/crash.py).

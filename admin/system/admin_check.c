@@ -367,7 +367,7 @@ static void check_others(struct admin_check *c)
             admin_check_found(c, "node.others",
                               health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
                               health->why.hint, "%s: %s", node->name, health->why.text);
-        if (node->report.version[0] && strcmp(node->report.version, version) != 0)
+        if (node->report.version[0] && strcmp(node->report.version, c->api->version) != 0)
             version = node->report.version;
     }
     if (c->all.count < 2)

@@ -33,7 +33,6 @@ struct web_context {
     struct credentials *credentials;
     struct auth_service *auth;
     struct sso_service *sso; /* on port 8443 */
-    const char *version;     /* of presenced */
 };
 
 struct web_service {

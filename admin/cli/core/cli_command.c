@@ -10,6 +10,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "base/sys/build_version.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/object_value.h"
@@ -346,7 +347,7 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
         } else if (strcmp(argument, "-h") == 0 || strcmp(argument, "--help") == 0) {
             is_help = true;
         } else if (strcmp(argument, "--version") == 0) {
-            (void)printf("presencectl %s\n", PRESENCED_VERSION);
+            (void)printf("presencectl %s\n", build_version);
             return CLI_EXIT_OK;
         } else {
             const int rc = option_add(command, &a, argument);

@@ -153,7 +153,7 @@ void epas_session_login(struct epas_call *call)
         .name = span_text(epas_call_text(call, session_child(call, "username"))),
         .peer = &call->http->peer};
     struct auth_account account;
-    xml_builder_attr(&call->out, "cup-version", span_text(call->web->version));
+    xml_builder_attr(&call->out, "cup-version", SPAN(PRESENCED_RELEASE));
     if (session_child(call, "app-session-id")) {
         session_login_by_application(
             call, request.name, epas_call_text(call, session_child(call, "app-session-id")));

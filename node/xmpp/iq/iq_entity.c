@@ -148,7 +148,7 @@ void iq_entity_small(struct xmpp_iq *iq, const struct xml_node *payload)
         return;
     case ENTITY_QUERY_VERSION:
         (void)uname(&system);
-        xmpp_iq_result(iq, entity_query_version(iq->arena, "presenced", PRESENCED_VERSION,
+        xmpp_iq_result(iq, entity_query_version(iq->arena, "presenced", PRESENCED_RELEASE,
                                                 system.sysname));
         return;
     case ENTITY_QUERY_TIME:
