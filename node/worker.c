@@ -377,11 +377,6 @@ void worker_close(struct worker *w)
     loop_call_send(w->config.loop, worker_closing, w);
 }
 
-struct loop *worker_loop(const struct worker *w)
-{
-    return w->config.loop;
-}
-
 unsigned worker_index(const struct worker *w)
 {
     return w->config.index;

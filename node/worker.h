@@ -62,7 +62,6 @@ void worker_close(struct worker *worker);
 /* Reloads the settings after a change. Any thread. */
 void worker_refresh(struct worker *worker);
 
-struct loop *worker_loop(const struct worker *worker);
 unsigned worker_index(const struct worker *worker);
 
 /* Call after closed(), once the loop has ended. Accepts NULL. */

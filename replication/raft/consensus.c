@@ -434,11 +434,6 @@ size_t consensus_held_size(const struct consensus *c)
     return c->cache.size;
 }
 
-uint64_t consensus_held_first(const struct consensus *c)
-{
-    return c->cache.count ? c->cache.first : 0;
-}
-
 /* The library's getters do not write, though some take what they could write to. */
 static struct raft *core_of(const struct consensus *c)
 {

@@ -188,8 +188,7 @@ bool consensus_entry(const struct consensus *c, uint64_t index,
                      struct consensus_entry *ret_entry);
 /* Evicts the entries up to index from memory; they must be durable. */
 void consensus_release(struct consensus *c, uint64_t index);
-size_t consensus_held_size(const struct consensus *c);    /* bytes of payloads in memory */
-uint64_t consensus_held_first(const struct consensus *c); /* 0: none */
+size_t consensus_held_size(const struct consensus *c); /* bytes of payloads in memory */
 
 enum consensus_role consensus_role(const struct consensus *c);
 uint64_t consensus_term(const struct consensus *c);

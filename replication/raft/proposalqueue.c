@@ -47,9 +47,3 @@ void proposalqueue_turned_away(struct message *self)
 {
     proposalqueue_answer((struct proposal *)self, ERR_CLOSED);
 }
-
-void proposalqueue_answer_all(struct proposalqueue *q, int rc)
-{
-    while (q->head)
-        proposalqueue_answer(proposalqueue_pop(q), rc);
-}

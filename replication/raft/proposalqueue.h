@@ -25,6 +25,3 @@ void proposalqueue_answer(struct proposal *p, int rc);
 
 /* For message.discard of a proposal that met a loop already stopped: answers ERR_CLOSED. */
 void proposalqueue_turned_away(struct message *self);
-
-/* Empties the queue, answering each with rc. */
-void proposalqueue_answer_all(struct proposalqueue *q, int rc);

@@ -24,11 +24,6 @@ struct im_hub *im_hub_open(struct im *im, struct loop *loop)
     return hub;
 }
 
-struct im *im_hub_im(const struct im_hub *hub)
-{
-    return hub->im;
-}
-
 /* ---- Calls ------------------------------------------------------------------------------ */
 
 struct hub_link *im_hub_link(const struct im_hub *hub, struct span actor)

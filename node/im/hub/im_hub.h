@@ -25,8 +25,6 @@ struct im_hub *im_hub_open(struct im *im, struct loop *loop);
  * all watchers and receivers first, and free the records' data. Records stay on other nodes. */
 void im_hub_close(struct im_hub *hub, void (*closed)(void *arg), void *arg);
 
-struct im *im_hub_im(const struct im_hub *hub);
-
 /* Opens a table that lives as long as the hub, and fills it from the other nodes. */
 struct record_table *im_hub_open_table(struct im_hub *hub,
                                        const struct record_table_config *config);

@@ -58,11 +58,6 @@ struct span session_user(const struct session *s)
     return s->live.bare;
 }
 
-struct span session_resource(const struct session *s)
-{
-    return s->live.resource;
-}
-
 uint64_t session_epoch(const struct session *s)
 {
     return s->live.epoch;
@@ -275,11 +270,6 @@ void session_enable_acks(struct session *s, bool is_resumable)
     s->safe_told = 0;
     /* The store must know before the first message that is kept for a re-send. */
     progress_flush_session(s);
-}
-
-bool session_has_acks(const struct session *s)
-{
-    return s->outbound.has_acks;
 }
 
 int session_acked(struct session *s, uint32_t h)

@@ -92,7 +92,6 @@ void session_close(struct session *s);
 /* ---- Accessors ------------------------------------------------------------------------- */
 
 struct span session_user(const struct session *s); /* bare JID */
-struct span session_resource(const struct session *s);
 uint64_t session_epoch(const struct session *s);
 struct im_worker *session_worker(const struct session *s);
 
@@ -164,7 +163,6 @@ void session_write(struct session *s, struct span wire);
 
 /* Enables stream management. Both counts start at 0. */
 void session_enable_acks(struct session *s, bool is_resumable);
-bool session_has_acks(const struct session *s);
 
 /* Handles an acknowledgement of h stanzas (XEP-0198, modulo 2^32). ERR_PROTOCOL: h exceeds what
  * was sent. */
