@@ -72,7 +72,7 @@ static const struct rpc_method methods[] = {
                  admin_backup_read),
     METHOD("BackupService", "BeginRestore", backup, restore_state, ADMIN, admin_restore_begin),
     METHOD_PIECE("BackupService", "ContinueRestore", restore_piece, restore_state, ADMIN,
-                 admin_restore_go_on),
+                 admin_restore_continue),
     METHOD("NodeService", "CreateToken", create_node_token_request, node_token, ADMIN,
            admin_node_create_token),
     METHOD("NodeService", "Join", join_node_request, join_node_response, ADMIN,

@@ -78,10 +78,10 @@ static void server_call_began(struct rpc_call *call, void *arg)
                   loop_now_ms(s->loop) + call->timeout_ms);
 }
 
-static void server_go_on(struct rpc_call *call, int rc)
+static void server_continue(struct rpc_call *call, int rc)
 {
     if (rc == 0)
-        rpc_call_go_on(call);
+        rpc_call_continue(call);
     else
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
                       "without --consistent the node answers from its local state",
@@ -91,7 +91,7 @@ static void server_go_on(struct rpc_call *call, int rc)
 static void server_call_read(struct readindex_read *read, void *owner)
 {
     (void)owner;
-    server_go_on(((struct server_call *)read)->call, read->rc);
+    server_continue(((struct server_call *)read)->call, read->rc);
 }
 
 /* Who asks for it sees all that any node has acknowledged before. */
@@ -106,7 +106,7 @@ static bool server_call_holds(struct rpc_call *call, void *arg)
     state->read.ready = server_call_read;
     const int rc = replica_read(s->config.replica, &state->read);
     if (rc < 0)
-        server_go_on(call, rc);
+        server_continue(call, rc);
     return true;
 }
 

@@ -269,7 +269,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     const char *name = row ? row->name : "unknown";
     const bool is_news = nodeview_link(&c->view, peer, is_up, why);
     if (rc == ERR_FOREIGN)
-        replica_forsake(c->replica);
+        replica_exclude(c->replica);
     if (is_up)
         log_info("cluster: link is up", LOG_STR("peer", name));
     else if (is_news)

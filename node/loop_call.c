@@ -12,10 +12,10 @@ struct loop_call {
 
 static void loop_call_deliver(struct message *message, void *owner)
 {
-    const struct loop_call errand = *(struct loop_call *)message;
+    const struct loop_call call = *(struct loop_call *)message;
     (void)owner;
     free(message);
-    errand.fn(errand.arg);
+    call.fn(call.arg);
 }
 
 static void loop_call_discard(struct message *message)
@@ -25,10 +25,10 @@ static void loop_call_discard(struct message *message)
 
 void loop_call_send(struct loop *loop, void (*fn)(void *arg), void *arg)
 {
-    struct loop_call *errand = mem_zeroed(1, sizeof(*errand));
-    *errand = (struct loop_call){
+    struct loop_call *call = mem_zeroed(1, sizeof(*call));
+    *call = (struct loop_call){
         .message = {.deliver = loop_call_deliver, .discard = loop_call_discard},
         .fn = fn,
         .arg = arg};
-    loop_reply(loop, &errand->message);
+    loop_reply(loop, &call->message);
 }

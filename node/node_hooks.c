@@ -20,7 +20,7 @@ static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
     *ret_clients = 0;
     if (phase != NODE_SERVING && phase != NODE_STOPPING)
         return 0;
-    return worker_set_session_count(node->crew, ret_clients);
+    return worker_set_session_count(node->workers, ret_clients);
 }
 
 static size_t node_checks(struct admin_hooks_check *rows, size_t max, void *arg)
@@ -53,13 +53,14 @@ static int node_ask(struct admin_hooks_ask *ask, void *arg)
     const struct presence_node *node = arg;
     if (node_phase_of(node) != NODE_SERVING)
         return ERR_CLOSED;
-    return worker_set_ask(node->crew, ask);
+    return worker_set_ask(node->workers, ask);
 }
 
 static int node_trace(struct admin_hooks_trace *ask, void *arg)
 {
     const struct presence_node *node = arg;
-    return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->crew, ask) : ERR_CLOSED;
+    return node_phase_of(node) == NODE_SERVING ? worker_set_trace(node->workers, ask)
+                                               : ERR_CLOSED;
 }
 
 static int node_list_sip(struct sip_admin_query *query, void *arg)

@@ -51,13 +51,13 @@ void node_report_configure_log(const struct node_config *config, struct replica 
                        : LOG_LOGFMT);
 }
 
-void node_report_dump(struct replica *replica, const struct worker_set *crew, int phase)
+void node_report_dump(struct replica *replica, const struct worker_set *workers, int phase)
 {
     struct replica_status status;
     uint64_t client_count = 0;
     replica_status(replica, &status);
     log_info("node: state", LOG_INT("phase", phase),
-             LOG_U64("sessions", worker_set_session_count(crew, &client_count)),
+             LOG_U64("sessions", worker_set_session_count(workers, &client_count)),
              LOG_U64("applied", status.applied_index), LOG_U64("last", status.last_index),
              LOG_BOOL("leader", status.is_leader),
              LOG_U64("in_flight", status.in_flight_count));

@@ -24,4 +24,4 @@ void node_report_status(struct node_report *report, struct replica *replica, con
 void node_report_configure_log(const struct node_config *config, struct replica *replica);
 
 /* Logs the node's state, for SIGUSR2. */
-void node_report_dump(struct replica *replica, const struct worker_set *crew, int phase);
+void node_report_dump(struct replica *replica, const struct worker_set *workers, int phase);

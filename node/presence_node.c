@@ -57,11 +57,11 @@ static void node_notify(struct presence_node *node)
     const enum node_phase phase = node_phase_of(node);
     if (phase != NODE_STOPPING)
         node_report_status(&node->report, node->replica,
-                           phase == NODE_SERVING ? worker_set_domain(node->crew) : NULL,
+                           phase == NODE_SERVING ? worker_set_domain(node->workers) : NULL,
                            phase == NODE_VOTING);
 }
 
-static void node_crew_opened(int rc, const char *why, void *arg)
+static void node_workers_opened(int rc, const char *why, void *arg)
 {
     struct presence_node *node = arg;
     if (node_phase_of(node) != NODE_OPENING)
@@ -71,13 +71,13 @@ static void node_crew_opened(int rc, const char *why, void *arg)
         node_stop(node, PRESENCE_NODE_EXIT_CANNOT_START);
         return;
     }
-    calendar_thread_serve(node->calendar, worker_set_im(node->crew));
-    sip_server_serve(node->sip, worker_set_im(node->crew), worker_set_domain(node->crew));
-    pws_server_serve(node->pws, worker_set_im(node->crew));
+    calendar_thread_serve(node->calendar, worker_set_im(node->workers));
+    sip_server_serve(node->sip, worker_set_im(node->workers), worker_set_domain(node->workers));
+    pws_server_serve(node->pws, worker_set_im(node->workers));
     atomic_cell_set(&node->phase, NODE_SERVING);
     node->jobs = node_jobs_open(node->main, node->replica, node->watch, node->config->data_dir);
     node_notify(node);
-    log_info("node: ready", LOG_STR("domain", worker_set_domain(node->crew)),
+    log_info("node: ready", LOG_STR("domain", worker_set_domain(node->workers)),
              LOG_MS("after", loop_now_ms(node->main) - node->started_ms));
 }
 
@@ -128,10 +128,10 @@ static void node_try_serving(void *arg)
         log_warn("node: no quorum, serving from local state",
                  LOG_U64("applied", status.applied_index), LOG_U64("log", status.last_index));
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const int rc = worker_set_open(node->crew, cluster->domain, &why);
+    const int rc = worker_set_open(node->workers, cluster->domain, &why);
     store__cluster_row__free_unpacked(cluster, NULL);
-    for (unsigned i = 0; i < worker_set_worker_count(node->crew); i++)
-        node_monitor_add_loop(node->watch, worker_set_loop(node->crew, i));
+    for (unsigned i = 0; i < worker_set_worker_count(node->workers); i++)
+        node_monitor_add_loop(node->watch, worker_set_loop(node->workers, i));
     if (rc < 0) {
         log_error("node: cannot start its workers", LOG_STR("why", strbuf_span(&why).ptr),
                   LOG_RC(rc));
@@ -234,7 +234,7 @@ static void node_signalled(enum node_monitor_signal signal, void *arg)
                   loop_now_ms(node->main) + NODE_DEBUG_MS);
         break;
     case NODE_MONITOR_DUMP:
-        node_report_dump(node->replica, node->crew, (int)node_phase_of(node));
+        node_report_dump(node->replica, node->workers, (int)node_phase_of(node));
         break;
     }
 }
@@ -246,7 +246,7 @@ static void node_replica_closed(void *arg)
     struct presence_node *node = arg;
     node->is_replica_closed = true;
     if (!node->is_cluster_closed)
-        return; /* it was closed before its turn: node_farewell_overdue() */
+        return; /* it was closed before its turn: node_teardown_overdue() */
     stop_watchdog_step(node->watchdog, "main loop");
     wheel_cancel(loop_wheel(node->main), &node->debug_end);
     wheel_cancel(loop_wheel(node->main), &node->quorum_wait);
@@ -316,12 +316,12 @@ static void node_hub_closed(void *arg)
 {
     struct presence_node *node = arg;
     if (--node->hub_count == 0)
-        worker_set_close(node->crew);
+        worker_set_close(node->workers);
 }
 
 /* Sessions wait until the store knows of their end. Nobody can tell it without a leader: their
  * rows stay as after a crash, and the next start puts them right. */
-static void node_farewell_overdue(struct wheel_timer *timer, void *arg)
+static void node_teardown_overdue(struct wheel_timer *timer, void *arg)
 {
     struct presence_node *node = arg;
     struct replica_status status;
@@ -422,7 +422,7 @@ static int node_open_admin(struct presence_node *node, struct strbuf *why)
     return rc < 0 ? rc : admin_server_open(&config, &node->admin, why);
 }
 
-static int node_make_crew(struct presence_node *node)
+static int node_make_workers(struct presence_node *node)
 {
     const struct worker_set_config config = {.main = node->main,
                                              .node = node->config,
@@ -432,10 +432,10 @@ static int node_make_crew(struct presence_node *node)
                                              .admin = node->admin,
                                              .replica = node->replica,
                                              .cluster = node->cluster,
-                                             .opened = node_crew_opened,
+                                             .opened = node_workers_opened,
                                              .closed = node_front_end_closed,
                                              .arg = node};
-    return worker_set_new(&config, &node->crew);
+    return worker_set_new(&config, &node->workers);
 }
 
 static int node_open_web(struct presence_node *node, struct strbuf *why)
@@ -502,7 +502,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     if (rc == 0)
         rc = node_open_admin(node, why);
     if (rc == 0)
-        rc = node_make_crew(node);
+        rc = node_make_workers(node);
     if (rc == 0)
         rc = node_open_web(node, why);
     if (rc == 0)
@@ -532,7 +532,7 @@ static void node_done(struct presence_node *node)
     cluster_free(node->cluster);
     stop_watchdog_step(node->watchdog, "worker threads");
     credentials_halt(node->credentials);
-    worker_set_free(node->crew);
+    worker_set_free(node->workers);
     web_server_free(node->web);
     sip_server_free(node->sip);
     calendar_thread_free(node->calendar);
@@ -562,7 +562,7 @@ int presence_node_run(const struct node_config *config, const char *version)
     CLEANUP(strbuf_done) struct strbuf why = {0};
 
     node.session_teardown_end =
-        (struct wheel_timer){.expired = node_farewell_overdue, .arg = &node};
+        (struct wheel_timer){.expired = node_teardown_overdue, .arg = &node};
     node.debug_end = (struct wheel_timer){.expired = node_debug_ended, .arg = &node};
     node.quorum_wait = (struct wheel_timer){.expired = node_quorum_overdue, .arg = &node};
     log_set_node(config->name);

@@ -40,7 +40,7 @@ struct presence_node {
 
     struct credentials *credentials;
     struct auth_service *admin_auth; /* the admin loop's, from its first login on */
-    struct worker_set *crew;
+    struct worker_set *workers;
     struct web_server *web;
     struct sip_server *sip;
     struct calendar_thread *calendar;

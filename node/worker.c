@@ -42,26 +42,26 @@ struct worker_port {
 
 struct worker {
     struct worker_config config;
-    struct credentials_desk *desk;
+    struct credentials_context *credentials;
     struct fast_token *tokens;
     struct c2s_service *c2s;
     struct component_service *components;
     struct peering_service *peering;
     struct federation_service *federation;
     struct push_service *push;
-    struct redirect signpost;
+    struct redirect redirect;
     struct proxy_reader proxy_headers;
     struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last: of components */
-    struct hashmap guests;                            /* address bytes -> struct worker_guest */
-    enum log_level level;                             /* the cluster's, as last seen */
-    unsigned parts;                                   /* still to close: connections, IM core */
+    struct hashmap admissions; /* address bytes -> struct worker_admission */
+    enum log_level level;      /* the cluster's, as last seen */
+    unsigned parts;            /* still to close: connections, IM core */
 };
 
 /* Connections of one peer address. */
-struct worker_guest {
+struct worker_admission {
     struct worker *worker;    /* this and the next two where it is one client's */
     struct worker_port *port; /* NULL: it has no connection of its own */
-    struct worker_guest *crowd;
+    struct worker_admission *crowd;
     uint32_t count;
     uint8_t address[CIDR_ADDRESS_SIZE];
 };
@@ -69,35 +69,36 @@ struct worker_guest {
 /* ---- Connections ------------------------------------------------------------------------ */
 
 /* The count of an address, made when it is the first connection from there. */
-static struct worker_guest *worker_crowd(struct worker *w, const struct sockaddr_storage *peer)
+static struct worker_admission *worker_crowd(struct worker *w,
+                                             const struct sockaddr_storage *peer)
 {
     uint8_t address[CIDR_ADDRESS_SIZE];
     cidr_address(peer, address);
     const struct span key = span_of(address, sizeof(address));
-    struct worker_guest *crowd = hashmap_find(&w->guests, key);
+    struct worker_admission *crowd = hashmap_find(&w->admissions, key);
     if (!crowd) {
         crowd = mem_zeroed(1, sizeof(*crowd));
         memcpy(crowd->address, address, sizeof(address));
-        (void)hashmap_set(&w->guests, key, crowd);
+        (void)hashmap_set(&w->admissions, key, crowd);
     }
     return crowd;
 }
 
-static void worker_crowd_left(struct worker *w, struct worker_guest *crowd)
+static void worker_crowd_left(struct worker *w, struct worker_admission *crowd)
 {
     if (--crowd->count > 0)
         return;
-    (void)hashmap_remove(&w->guests, span_of(crowd->address, sizeof(crowd->address)));
+    (void)hashmap_remove(&w->admissions, span_of(crowd->address, sizeof(crowd->address)));
     free(crowd);
 }
 
-static void worker_guest_left(void *arg)
+static void worker_admission_left(void *arg)
 {
-    struct worker_guest *guest = arg;
-    if (guest->port)
-        listener_release(guest->port->listener);
-    worker_crowd_left(guest->worker, guest->crowd);
-    free(guest);
+    struct worker_admission *admission = arg;
+    if (admission->port)
+        listener_release(admission->port->listener);
+    worker_crowd_left(admission->worker, admission->crowd);
+    free(admission);
 }
 
 /* Counts a client of that address. port: that it came through; NULL: through another client's
@@ -106,7 +107,7 @@ static void *worker_admit(struct worker *w, const struct sockaddr_storage *peer,
                           struct worker_port *port)
 {
     const uint32_t most = w->config.node->limits.connections_per_address_max;
-    struct worker_guest *crowd = worker_crowd(w, peer);
+    struct worker_admission *crowd = worker_crowd(w, peer);
 
     crowd->count++;
     if (most && crowd->count > most && !edge_policy_has(peer, EDGE_FORWARDS)) {
@@ -115,9 +116,9 @@ static void *worker_admit(struct worker *w, const struct sockaddr_storage *peer,
         worker_crowd_left(w, crowd);
         return NULL;
     }
-    struct worker_guest *guest = mem_zeroed(1, sizeof(*guest));
-    *guest = (struct worker_guest){.worker = w, .port = port, .crowd = crowd};
-    return guest;
+    struct worker_admission *admission = mem_zeroed(1, sizeof(*admission));
+    *admission = (struct worker_admission){.worker = w, .port = port, .crowd = crowd};
+    return admission;
 }
 
 static void *worker_admit_bosh(const struct sockaddr_storage *peer, void *arg)
@@ -137,17 +138,17 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         listener_release(port->listener);
         return;
     }
-    void *guest = worker_admit(w, peer, port);
-    if (!guest) {
+    void *admission = worker_admit(w, peer, port);
+    if (!admission) {
         (void)close(fd);
         listener_release(port->listener);
         return;
     }
     if (port->listener_kind == C2S_LISTENER_COUNT) {
-        component_open(w->components, fd, worker_guest_left, guest);
+        component_open(w->components, fd, worker_admission_left, admission);
         return;
     }
-    c2s_open(w->c2s, fd, peer, port->listener_kind, worker_guest_left, guest);
+    c2s_open(w->c2s, fd, peer, port->listener_kind, worker_admission_left, admission);
     /* Who begins with STARTTLS is told to come again; to the others nothing can be said. */
     if (port->listener_kind != C2S_LISTENER_STARTTLS && c2s_service_is_full(w->c2s))
         listener_pause(port->listener);
@@ -213,13 +214,13 @@ static void worker_look_around(struct worker *w)
 {
     struct replica_status status;
     replica_status(w->config.replica, &status);
-    const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->signpost);
+    const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->redirect);
     if (rc < 0)
         log_warn("worker: the node table cannot be read", LOG_RC(rc));
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *nodes = cluster_nodes(w->config.cluster);
     if (status.leader_id == 0)
-        observed_state_place(nodes, &w->signpost.placement);
+        observed_state_place(nodes, &w->redirect.placement);
 }
 
 static void worker_refreshed(void *arg)
@@ -272,8 +273,8 @@ static void worker_opened(void *arg)
     worker_trust(w, settings.auth_trusted_networks);
     w->level = cluster_settings_log_level(replica_view(w->config.replica),
                                           (enum log_level)node->log.level);
-    w->desk = credentials_desk_new(w->config.credentials, w->config.loop);
-    auth_service_set_admin(credentials_auth(w->desk), w->config.admin);
+    w->credentials = credentials_context_new(w->config.credentials, w->config.loop);
+    auth_service_set_admin(credentials_auth(w->credentials), w->config.admin);
     w->tokens = fast_token_new(w->config.replica, w->config.loop);
     const struct c2s_config c2s = {
         .loop = w->config.loop,
@@ -283,19 +284,19 @@ static void worker_opened(void *arg)
         .bosh_shared = w->config.bosh_shared,
         .index = w->config.index,
         .admit = worker_admit_bosh,
-        .left = worker_guest_left,
-        .guest_arg = w,
+        .left = worker_admission_left,
+        .admit_arg = w,
         .web_port = (uint16_t)node->listeners.web.port,
         .sign_in = {.loop = w->config.loop,
-                    .desk = w->desk,
+                    .credentials = w->credentials,
                     .tokens = w->tokens,
-                    .guessing = credentials_throttle(w->config.credentials),
+                    .penalty = credentials_throttle(w->config.credentials),
                     .metrics = w->config.metrics},
         .pool = w->config.pool,
         .admin = w->config.admin,
-        .signpost = &w->signpost,
-        .detour = w->config.detour,
-        .newcomers = w->config.newcomers,
+        .redirect = &w->redirect,
+        .redirect_guard = w->config.redirect_guard,
+        .register_limit = w->config.register_limit,
         .uploads = w->config.uploads,
         .limits = worker_limits(w, &settings)};
     worker_look_around(w);
@@ -386,11 +387,11 @@ void worker_free(struct worker *w)
 {
     if (!w)
         return;
-    credentials_desk_free(w->desk);
+    credentials_context_free(w->credentials);
     fast_token_free(w->tokens);
     peering_service_free(w->peering);
     federation_service_free(w->federation);
     push_service_free(w->push);
-    hashmap_done(&w->guests);
+    hashmap_done(&w->admissions);
     free(w);
 }

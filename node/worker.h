@@ -39,9 +39,9 @@ struct worker_config {     /* everything borrowed for the worker's life */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
-    struct redirect_guard *detour;       /* shared by the node's workers */
-    struct register_limit *newcomers;    /* shared by the node's workers */
-    const struct upload_config *uploads; /* NULL disables uploads */
+    struct redirect_guard *redirect_guard; /* shared by the node's workers */
+    struct register_limit *register_limit; /* shared by the node's workers */
+    const struct upload_config *uploads;   /* NULL disables uploads */
     struct replica *replica;
     struct cluster *cluster; /* may be NULL */
     /* Called once on the worker's loop: rc 0 if it is serving, otherwise why describes the

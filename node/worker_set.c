@@ -33,8 +33,8 @@ struct worker_set {
     struct worker_set_config config;
     char *domain;
     struct xmpp_metrics metrics;
-    struct redirect_guard detour;
-    struct register_limit newcomers;
+    struct redirect_guard redirect_guard;
+    struct register_limit register_limit;
     struct upload_config uploads;
     struct im *im;
     struct spool *spool;
@@ -44,28 +44,28 @@ struct worker_set {
     struct worker *workers[WORKER_SET_WORKERS_MAX]; /* NULL: not started */
 };
 
-static void free_crew(struct worker_set **crew)
+static void free_worker_set(struct worker_set **workers)
 {
-    worker_set_free(*crew);
+    worker_set_free(*workers);
 }
 
-int worker_set_new(const struct worker_set_config *config, struct worker_set **ret_crew)
+int worker_set_new(const struct worker_set_config *config, struct worker_set **ret_workers)
 {
-    CLEANUP(free_crew) struct worker_set *crew = mem_zeroed(1, sizeof(*crew));
+    CLEANUP(free_worker_set) struct worker_set *workers = mem_zeroed(1, sizeof(*workers));
     const unsigned wanted = config->node->limits.workers ? config->node->limits.workers
                                                          : uv_available_parallelism();
 
-    crew->config = *config;
-    xmpp_metrics_init(&crew->metrics);
-    while (crew->count < wanted && crew->count < WORKER_SET_WORKERS_MAX) {
+    workers->config = *config;
+    xmpp_metrics_init(&workers->metrics);
+    while (workers->count < wanted && workers->count < WORKER_SET_WORKERS_MAX) {
         char name[16];
-        (void)snprintf(name, sizeof(name), "worker%u", crew->count);
-        const int rc = loop_new(name, WORKER_SET_MAILBOX_MAX, &crew->loops[crew->count]);
+        (void)snprintf(name, sizeof(name), "worker%u", workers->count);
+        const int rc = loop_new(name, WORKER_SET_MAILBOX_MAX, &workers->loops[workers->count]);
         if (rc < 0)
             return rc;
-        crew->count++;
+        workers->count++;
     }
-    *ret_crew = STEAL(crew);
+    *ret_workers = STEAL(workers);
     return 0;
 }
 
@@ -74,7 +74,7 @@ int worker_set_new(const struct worker_set_config *config, struct worker_set **r
 
 /* One worker's report, on its way to the main thread. */
 struct worker_set_report {
-    struct worker_set *crew;
+    struct worker_set *workers;
     int rc;
     char why[160];
 };
@@ -82,13 +82,13 @@ struct worker_set_report {
 static void worker_set_worker_reported(void *arg)
 {
     struct worker_set_report *report = arg;
-    struct worker_set *crew = report->crew;
+    struct worker_set *workers = report->workers;
 
-    crew->opened_count++;
-    if (crew->opened_count == crew->count)
-        spool_replay(crew->spool, spool_backlog_post, crew->im);
-    if (report->rc < 0 || crew->opened_count == crew->count)
-        crew->config.opened(report->rc, report->why, crew->config.arg);
+    workers->opened_count++;
+    if (workers->opened_count == workers->count)
+        spool_replay(workers->spool, spool_backlog_post, workers->im);
+    if (report->rc < 0 || workers->opened_count == workers->count)
+        workers->config.opened(report->rc, report->why, workers->config.arg);
     free(report);
 }
 
@@ -96,35 +96,35 @@ static void worker_set_worker_opened(struct worker *worker, int rc, const char *
 {
     struct worker_set_report *report = mem_zeroed(1, sizeof(*report));
     (void)worker;
-    *report = (struct worker_set_report){.crew = arg, .rc = rc};
+    *report = (struct worker_set_report){.workers = arg, .rc = rc};
     (void)snprintf(report->why, sizeof(report->why), "%s", why);
-    loop_call_send(report->crew->config.main, worker_set_worker_reported, report);
+    loop_call_send(report->workers->config.main, worker_set_worker_reported, report);
 }
 
 static void worker_set_counted_out(void *arg)
 {
-    struct worker_set *crew = arg;
-    if (++crew->closed_count < crew->count)
+    struct worker_set *workers = arg;
+    if (++workers->closed_count < workers->count)
         return;
-    spool_halt(crew->spool);
-    crew->config.closed(crew->config.arg);
+    spool_halt(workers->spool);
+    workers->config.closed(workers->config.arg);
 }
 
 static void worker_set_worker_closed(struct worker *worker, void *arg)
 {
-    struct worker_set *crew = arg;
+    struct worker_set *workers = arg;
     (void)worker;
-    loop_call_send(crew->config.main, worker_set_counted_out, crew);
+    loop_call_send(workers->config.main, worker_set_counted_out, workers);
 }
 
 /* The IM core asks for its settings, on a worker, at the start and when one has changed;
  * that worker's connections then want theirs as well. */
 static void worker_set_load_settings(struct im_settings *ret_settings, void *arg)
 {
-    const struct worker_set *crew = arg;
+    const struct worker_set *workers = arg;
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(crew->config.replica));
+    (void)cluster_settings_load(&settings, replica_view(workers->config.replica));
     *ret_settings = (struct im_settings){
         .sessions_max = settings.resources_max,
         .resume_window_ms = (uint32_t)settings.resume_window_ms,
@@ -169,30 +169,30 @@ static void worker_set_nodes_changed(void *arg)
         worker_refresh(here);
 }
 
-static int worker_set_start_worker(struct worker_set *crew, unsigned index)
+static int worker_set_start_worker(struct worker_set *workers, unsigned index)
 {
-    const struct worker_config config = {.index = index,
-                                         .count = crew->count,
-                                         .loop = crew->loops[index],
-                                         .im = crew->im,
-                                         .node = crew->config.node,
-                                         .domain = crew->domain,
-                                         .tls = crew->config.tls,
-                                         .bosh_shared = crew->bosh_shared,
-                                         .credentials = crew->config.credentials,
-                                         .metrics = &crew->metrics,
-                                         .pool = crew->config.pool,
-                                         .admin = crew->config.admin,
-                                         .detour = &crew->detour,
-                                         .newcomers = &crew->newcomers,
-                                         .uploads =
-                                             crew->uploads.web_port ? &crew->uploads : NULL,
-                                         .replica = crew->config.replica,
-                                         .cluster = crew->config.cluster,
-                                         .opened = worker_set_worker_opened,
-                                         .closed = worker_set_worker_closed,
-                                         .arg = crew};
-    return worker_start(&config, &crew->workers[index]);
+    const struct worker_config config = {
+        .index = index,
+        .count = workers->count,
+        .loop = workers->loops[index],
+        .im = workers->im,
+        .node = workers->config.node,
+        .domain = workers->domain,
+        .tls = workers->config.tls,
+        .bosh_shared = workers->bosh_shared,
+        .credentials = workers->config.credentials,
+        .metrics = &workers->metrics,
+        .pool = workers->config.pool,
+        .admin = workers->config.admin,
+        .redirect_guard = &workers->redirect_guard,
+        .register_limit = &workers->register_limit,
+        .uploads = workers->uploads.web_port ? &workers->uploads : NULL,
+        .replica = workers->config.replica,
+        .cluster = workers->config.cluster,
+        .opened = worker_set_worker_opened,
+        .closed = worker_set_worker_closed,
+        .arg = workers};
+    return worker_start(&config, &workers->workers[index]);
 }
 
 /* ---- The other nodes ------------------------------------------------------------------------
@@ -223,146 +223,148 @@ static void worker_set_peer_said(uint64_t from, struct span message, void *arg)
 
 static void worker_set_post(struct cluster_post *post, void *arg)
 {
-    const struct worker_set *crew = arg;
-    cluster_post(crew->config.cluster, post);
+    const struct worker_set *workers = arg;
+    cluster_post(workers->config.cluster, post);
 }
 
-static void worker_set_listen(const struct worker_set *crew)
+static void worker_set_listen(const struct worker_set *workers)
 {
     const struct cluster_live live = {.opened = worker_set_peer_opened,
                                       .began = worker_set_peer_began,
                                       .lost = worker_set_peer_lost,
                                       .received = worker_set_peer_said,
-                                      .arg = crew->im};
-    if (crew->config.cluster)
-        cluster_set_live(crew->config.cluster, &live);
+                                      .arg = workers->im};
+    if (workers->config.cluster)
+        cluster_set_live(workers->config.cluster, &live);
 }
 
 /* The epoch that the node will ask for when there is a quorum, as in livelink_life(). */
-static uint64_t worker_set_next_epoch(const struct worker_set *crew, uint64_t node_id)
+static uint64_t worker_set_next_epoch(const struct worker_set *workers, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
-    (void)read_node(replica_view(crew->config.replica), node_id, &row);
+    (void)read_node(replica_view(workers->config.replica), node_id, &row);
     const uint64_t epoch = (row ? row->epoch : 0) + 1;
     store__node_row__free_unpacked(row, NULL);
     return epoch;
 }
 
-int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *why)
+int worker_set_open(struct worker_set *workers, const char *domain, struct strbuf *why)
 {
-    int rc = spool_open(crew->config.node->data_dir, crew->config.replica, &crew->spool, why);
+    int rc = spool_open(workers->config.node->data_dir, workers->config.replica,
+                        &workers->spool, why);
     if (rc < 0)
         return rc;
     struct replica_status status;
-    replica_status(crew->config.replica, &status);
-    crew->domain = mem_text(domain, strlen(domain));
+    replica_status(workers->config.replica, &status);
+    workers->domain = mem_text(domain, strlen(domain));
     const struct im_config im = {
-        .replica = crew->config.replica,
-        .spool = crew->spool,
-        .domain = crew->domain,
+        .replica = workers->config.replica,
+        .spool = workers->spool,
+        .domain = workers->domain,
         .node_id = status.node_id,
-        .node_epoch = status.epoch ? status.epoch : worker_set_next_epoch(crew, status.node_id),
+        .node_epoch =
+            status.epoch ? status.epoch : worker_set_next_epoch(workers, status.node_id),
         .is_epoch_assumed = status.epoch == 0,
-        .loops = crew->loops,
-        .worker_count = crew->count,
+        .loops = workers->loops,
+        .worker_count = workers->count,
         .load_settings = worker_set_load_settings,
         .nodes_changed = worker_set_nodes_changed,
-        .post = crew->config.cluster ? worker_set_post : NULL,
-        .arg = crew};
-    const struct node_config_listener *web = &crew->config.node->listeners.web;
-    crew->uploads = (struct upload_config){
-        .data_dir = crew->config.node->data_dir,
-        .domain = crew->domain,
+        .post = workers->config.cluster ? worker_set_post : NULL,
+        .arg = workers};
+    const struct node_config_listener *web = &workers->config.node->listeners.web;
+    workers->uploads = (struct upload_config){
+        .data_dir = workers->config.node->data_dir,
+        .domain = workers->domain,
         .web_port = web->is_enabled ? (uint16_t)web->port : 0,
         .node_id = status.node_id,
-        .replica = crew->config.replica,
-        .desk = crew->config.cluster ? cluster_files(crew->config.cluster) : NULL};
-    crew->bosh_shared = bosh_shared_new(crew->loops, crew->count);
-    rc = im_new(&im, &crew->im);
-    for (unsigned i = 0; i < crew->count && rc == 0; i++)
-        rc = worker_set_start_worker(crew, i);
+        .replica = workers->config.replica,
+        .fileservice = workers->config.cluster ? cluster_files(workers->config.cluster) : NULL};
+    workers->bosh_shared = bosh_shared_new(workers->loops, workers->count);
+    rc = im_new(&im, &workers->im);
+    for (unsigned i = 0; i < workers->count && rc == 0; i++)
+        rc = worker_set_start_worker(workers, i);
     if (rc == 0)
-        worker_set_listen(crew);
+        worker_set_listen(workers);
     return rc;
 }
 
 /* ---- Closing --------------------------------------------------------------------------------
  */
 
-void worker_set_close(struct worker_set *crew)
+void worker_set_close(struct worker_set *workers)
 {
     bool has_worker = false;
-    for (unsigned i = 0; i < crew->count; i++) {
-        if (crew->workers[i])
-            worker_close(crew->workers[i]);
+    for (unsigned i = 0; i < workers->count; i++) {
+        if (workers->workers[i])
+            worker_close(workers->workers[i]);
         else
-            crew->closed_count++;
-        has_worker |= crew->workers[i] != NULL;
+            workers->closed_count++;
+        has_worker |= workers->workers[i] != NULL;
     }
     if (has_worker)
         return;
-    spool_halt(crew->spool);
-    crew->config.closed(crew->config.arg);
+    spool_halt(workers->spool);
+    workers->config.closed(workers->config.arg);
 }
 
-void worker_set_free(struct worker_set *crew)
+void worker_set_free(struct worker_set *workers)
 {
-    if (!crew)
+    if (!workers)
         return;
-    for (unsigned i = 0; i < crew->count; i++) {
-        loop_stop(crew->loops[i]);
-        if (crew->workers[i])
-            loop_join(crew->loops[i]);
+    for (unsigned i = 0; i < workers->count; i++) {
+        loop_stop(workers->loops[i]);
+        if (workers->workers[i])
+            loop_join(workers->loops[i]);
     }
-    spool_free(crew->spool);
-    im_lifecycle_free(crew->im);
-    for (unsigned i = 0; i < crew->count; i++) {
-        worker_free(crew->workers[i]);
-        loop_free(crew->loops[i]);
+    spool_free(workers->spool);
+    im_lifecycle_free(workers->im);
+    for (unsigned i = 0; i < workers->count; i++) {
+        worker_free(workers->workers[i]);
+        loop_free(workers->loops[i]);
     }
-    bosh_shared_free(crew->bosh_shared);
-    free(crew->domain);
-    free(crew);
+    bosh_shared_free(workers->bosh_shared);
+    free(workers->domain);
+    free(workers);
 }
 
 /* ---- Questions ------------------------------------------------------------------------------
  */
 
-struct im *worker_set_im(const struct worker_set *crew)
+struct im *worker_set_im(const struct worker_set *workers)
 {
-    return crew->im;
+    return workers->im;
 }
 
-unsigned worker_set_worker_count(const struct worker_set *crew)
+unsigned worker_set_worker_count(const struct worker_set *workers)
 {
-    return crew->count;
+    return workers->count;
 }
 
-struct loop *worker_set_loop(const struct worker_set *crew, unsigned index)
+struct loop *worker_set_loop(const struct worker_set *workers, unsigned index)
 {
-    return crew->loops[index];
+    return workers->loops[index];
 }
 
-const char *worker_set_domain(const struct worker_set *crew)
+const char *worker_set_domain(const struct worker_set *workers)
 {
-    return crew->domain;
+    return workers->domain;
 }
 
-uint64_t worker_set_session_count(const struct worker_set *crew, uint64_t *ret_clients)
+uint64_t worker_set_session_count(const struct worker_set *workers, uint64_t *ret_clients)
 {
     struct im_counts counts = {0};
-    if (crew->im)
-        im_counts(crew->im, &counts);
+    if (workers->im)
+        im_counts(workers->im, &counts);
     *ret_clients = counts.sessions > counts.detached ? counts.sessions - counts.detached : 0;
     return counts.sessions;
 }
 
-int worker_set_ask(struct worker_set *crew, struct admin_hooks_ask *ask)
+int worker_set_ask(struct worker_set *workers, struct admin_hooks_ask *ask)
 {
-    return session_query_ask(crew->im, ask);
+    return session_query_ask(workers->im, ask);
 }
 
-int worker_set_trace(struct worker_set *crew, struct admin_hooks_trace *ask)
+int worker_set_trace(struct worker_set *workers, struct admin_hooks_trace *ask)
 {
-    return trace_ask(crew->im, ask);
+    return trace_ask(workers->im, ask);
 }

@@ -40,30 +40,30 @@ struct worker_set_config { /* borrowed for the life of the worker set */
 };
 
 /* Creates the workers' loops without starting them. Returns 0 or a negative error. */
-int worker_set_new(const struct worker_set_config *config, struct worker_set **ret_crew);
+int worker_set_new(const struct worker_set_config *config, struct worker_set **ret_workers);
 
 /* Starts the workers for a domain (copied). Returns 0, and opened() follows; or a negative
  * error, and the caller must still close what was started. */
-int worker_set_open(struct worker_set *crew, const char *domain, struct strbuf *why);
+int worker_set_open(struct worker_set *workers, const char *domain, struct strbuf *why);
 
 /* Ends all sessions and connections. closed() follows, at once if nothing was started. */
-void worker_set_close(struct worker_set *crew);
+void worker_set_close(struct worker_set *workers);
 
 /* Call after closed(), or if worker_set_open() was never called. Free the replica first,
  * because it posts answers to the loops. Accepts NULL. */
-void worker_set_free(struct worker_set *crew);
+void worker_set_free(struct worker_set *workers);
 
-struct im *worker_set_im(const struct worker_set *crew); /* NULL before worker_set_open() */
-unsigned worker_set_worker_count(const struct worker_set *crew);
-struct loop *worker_set_loop(const struct worker_set *crew, unsigned index);
+struct im *worker_set_im(const struct worker_set *workers); /* NULL before worker_set_open() */
+unsigned worker_set_worker_count(const struct worker_set *workers);
+struct loop *worker_set_loop(const struct worker_set *workers, unsigned index);
 const char *
-worker_set_domain(const struct worker_set *crew); /* NULL before worker_set_open() */
+worker_set_domain(const struct worker_set *workers); /* NULL before worker_set_open() */
 
 /* Counts this node's sessions; *ret_clients are connected. Any thread; may be slightly
  * stale. */
-uint64_t worker_set_session_count(const struct worker_set *crew, uint64_t *ret_clients);
+uint64_t worker_set_session_count(const struct worker_set *workers, uint64_t *ret_clients);
 
 /* Admin queries about live sessions (admin/core/admin_hooks.h). Any thread, while the workers
  * are serving. Return 0, or a negative error if the query is not accepted. */
-int worker_set_ask(struct worker_set *crew, struct admin_hooks_ask *ask);
-int worker_set_trace(struct worker_set *crew, struct admin_hooks_trace *ask);
+int worker_set_ask(struct worker_set *workers, struct admin_hooks_ask *ask);
+int worker_set_trace(struct worker_set *workers, struct admin_hooks_trace *ask);

@@ -18,7 +18,7 @@ enum { WRITER_BUSY_MS = 20 }; /* until the state writer is asked again */
 /* One checkpoint; the pool's while job is there, and read by it. */
 struct checkpoint_source_files {
     struct pool_job job; /* first: hashes them, in the end removes them */
-    struct checkpoint_source *depot;
+    struct checkpoint_source *checkpoint_source;
     struct strbuf path;
     struct strbuf about; /* manifest without files */
     struct strbuf manifest;
@@ -170,7 +170,7 @@ static void files_hashed(struct message *self, void *owner)
 {
     (void)owner;
     const struct checkpoint_source_files *f = (const struct checkpoint_source_files *)self;
-    struct checkpoint_source *d = f->depot;
+    struct checkpoint_source *d = f->checkpoint_source;
     if (d->is_closed)
         return;
     if (f->rc < 0) {
@@ -275,7 +275,7 @@ static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_q
     if (d->stage != CHECKPOINT_SOURCE_EMPTY)
         return;
     d->files = mem_zeroed(1, sizeof(*d->files));
-    d->files->depot = d;
+    d->files->checkpoint_source = d;
     d->stage = CHECKPOINT_SOURCE_COPYING;
     copy_state(d);
 }

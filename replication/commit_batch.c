@@ -39,7 +39,7 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
     if (command && command->body_case == STORE__COMMAND__BODY_STATE_VERDICT &&
         statecheck_compare(&a->check, command->state_verdict->index,
                            command->state_verdict->hash) < 0) {
-        a->condemned_index = command->state_verdict->index;
+        a->diverged_index = command->state_verdict->index;
         return ERR_CORRUPT;
     }
     struct proposal *p = proposer_applied(a->own, &header);

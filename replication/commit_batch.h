@@ -33,7 +33,7 @@ struct commit_batch {
     uint64_t applied;
     struct commit_news news; /* of the last batch */
     struct statecheck check;
-    uint64_t condemned_index;    /* index at which the state diverged; 0: none */
+    uint64_t diverged_index;     /* index at which the state diverged; 0: none */
     uint64_t stamp_us;           /* highest of the log so far */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;

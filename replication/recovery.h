@@ -8,7 +8,7 @@
  * entries.
  *
  * Data that only the others had is lost. A lost node that restarts and reaches this one stops
- * permanently (replica_forsake()). Until then two of them could form their own majority, so the
+ * permanently (replica_exclude()). Until then two of them could form their own majority, so the
  * operator must keep them off.
  *
  * Blocks on the disk. */

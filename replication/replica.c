@@ -123,9 +123,9 @@ static void state_fetched(Store__Checkpoint *about, struct statedb_disk *base, v
     replicator_fetched(((struct replica *)owner)->replicator, about, base);
 }
 
-static void state_refounded(Store__Checkpoint *about, struct statedb_disk *base, void *owner)
+static void state_restored(Store__Checkpoint *about, struct statedb_disk *base, void *owner)
 {
-    replicator_refound(((struct replica *)owner)->replicator, about, base);
+    replicator_bootstrap_restored(((struct replica *)owner)->replicator, about, base);
 }
 
 /* ---- Opening, again --------------------------------------------------------------------- */
@@ -133,7 +133,7 @@ static void state_refounded(Store__Checkpoint *about, struct statedb_disk *base,
 static int open_replicator(struct replica *r, struct strbuf *why)
 {
     uint64_t boot_id = 0;
-    const struct replicator_world world = replica_io_world(r);
+    const struct replicator_io io = replica_io_callbacks(r);
     while (boot_id == 0)
         entropy_fill(&boot_id, sizeof(boot_id));
     storemetrics_init(&r->metrics);
@@ -148,16 +148,16 @@ static int open_replicator(struct replica *r, struct strbuf *why)
                                             .loop = r->loop,
                                             .pool = r->files,
                                             .fetched = state_fetched,
-                                            .refounded = state_refounded});
+                                            .restored = state_restored});
     rc = logwriter_open(r->raftdb, r->loop, log_written, &r->writer);
     if (rc == 0)
         rc = statewriter_open(r->statedb, r->raftdb, r->loop, state_written, &r->flusher);
     if (rc == 0)
-        rc = replicator_new(&r->config, &world, boot_id, r->raftdb, r->statedb, &r->shared,
+        rc = replicator_new(&r->config, &io, boot_id, r->raftdb, r->statedb, &r->shared,
                             &r->replicator, why);
     if (rc < 0)
         return rc;
-    r->depot =
+    r->checkpoint_source =
         checkpoint_source_new(&(struct checkpoint_source_config){.data_dir = r->data_dir,
                                                                  .loop = r->loop,
                                                                  .pool = r->files,
@@ -208,7 +208,7 @@ int replica_open(const struct replica_config *config, const struct replica_event
 enum replica_ask {
     REPLICA_CLOSE,
     REPLICA_FOUND,
-    REPLICA_FORSAKE,
+    REPLICA_EXCLUDE,
     REPLICA_LISTEN,
     REPLICA_UNLISTEN,
 };
@@ -240,8 +240,8 @@ static void request_came(struct message *self, void *owner)
     case REPLICA_FOUND:
         (void)replicator_found(r->replicator);
         break;
-    case REPLICA_FORSAKE:
-        replicator_forsake(r->replicator);
+    case REPLICA_EXCLUDE:
+        replicator_exclude(r->replicator);
         break;
     case REPLICA_LISTEN:
         commit_watch_add(&r->listeners, wakeup_ref(request->wakeup), request->filter);
@@ -277,9 +277,9 @@ void replica_found(struct replica *r)
     request(r, REPLICA_FOUND, NULL);
 }
 
-void replica_forsake(struct replica *r)
+void replica_exclude(struct replica *r)
 {
-    request(r, REPLICA_FORSAKE, NULL);
+    request(r, REPLICA_EXCLUDE, NULL);
 }
 
 void replica_listen(struct replica *r, struct wakeup *w)
@@ -325,7 +325,7 @@ void replica_free(struct replica *r)
     pool_free(r->files);
     loop_free(r->loop);
     replicator_free(r->replicator);
-    checkpoint_source_free(r->depot);
+    checkpoint_source_free(r->checkpoint_source);
     checkpoint_install_free(r->taker);
     commit_watch_done(&r->listeners);
     statedb_close(r->statedb);
@@ -363,36 +363,36 @@ void replica_look(struct replica *r, struct replica_group *group)
     loop_reply(r->loop, &group->message);
 }
 
-struct replica_wish {
+struct replica_change_request {
     struct message message;
     enum consensus_event_type type;
     uint64_t member;
     enum membership_role role;
 };
 
-static void wish_discarded(struct message *self)
+static void change_request_discarded(struct message *self)
 {
     free(self);
 }
 
-static void wish_came(struct message *self, void *owner)
+static void change_request_received(struct message *self, void *owner)
 {
-    const struct replica_wish *wish = (struct replica_wish *)self;
-    replicator_change(((struct replica *)owner)->replicator, wish->type, wish->member,
-                      wish->role);
+    const struct replica_change_request *request = (struct replica_change_request *)self;
+    replicator_change(((struct replica *)owner)->replicator, request->type, request->member,
+                      request->role);
     free(self);
 }
 
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
                     enum membership_role role)
 {
-    struct replica_wish *wish = mem_zeroed(1, sizeof(*wish));
-    wish->message.deliver = wish_came;
-    wish->message.discard = wish_discarded;
-    wish->type = type;
-    wish->member = member;
-    wish->role = role;
-    loop_reply(r->loop, &wish->message);
+    struct replica_change_request *request = mem_zeroed(1, sizeof(*request));
+    request->message.deliver = change_request_received;
+    request->message.discard = change_request_discarded;
+    request->type = type;
+    request->member = member;
+    request->role = role;
+    loop_reply(r->loop, &request->message);
 }
 
 struct replica_saying {
@@ -472,7 +472,7 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
 
 static void question_came(struct message *self, void *owner)
 {
-    checkpoint_source_ask(((struct replica *)owner)->depot,
+    checkpoint_source_ask(((struct replica *)owner)->checkpoint_source,
                           (struct checkpoint_source_question *)self);
 }
 

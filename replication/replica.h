@@ -99,7 +99,7 @@ void replica_found(struct replica *r);
 
 /* The cluster was recovered without this node, whose state may have diverged. The store fails
  * with ERR_FOREIGN and can never be opened again. */
-void replica_forsake(struct replica *r);
+void replica_exclude(struct replica *r);
 
 /* Delivers a message from another member's events.send; from is authenticated. Returns 0; or
  * ERR_FULL (over REPLICA_MAIL_SIZE_MAX bytes queued), ERR_CLOSED or ERR_TOO_BIG: the message is

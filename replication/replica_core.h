@@ -28,7 +28,7 @@ struct replica {
     struct replicator *replicator;
     struct logwriter *writer;
     struct statewriter *flusher;
-    struct checkpoint_source *depot;
+    struct checkpoint_source *checkpoint_source;
     struct commit_watch listeners;
     struct wheel_timer tell_all; /* for the listeners that were skipped */
     struct storemetrics metrics;
@@ -38,7 +38,7 @@ struct replica {
 };
 
 /* Builds the replicator's I/O interface from the replica's thread, clocks, disks and events. */
-struct replicator_world replica_io_world(struct replica *r);
+struct replicator_io replica_io_callbacks(struct replica *r);
 
 /* Returns a read to its originating loop with its rc. Any thread. */
 void replica_io_answer_read(struct readindex_read *read, void *arg);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a replicator meets threads, clocks and disks: struct replicator_world of a process. */
+/* Where a replicator meets threads, clocks and disks: struct replicator_io of a process. */
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -15,12 +15,12 @@
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statewriter.h"
 
-static uint64_t world_now_ms(void *arg)
+static uint64_t replica_io_now_ms(void *arg)
 {
     return loop_now_ms(((struct replica *)arg)->loop);
 }
 
-static uint64_t world_now_us(void *arg)
+static uint64_t replica_io_now_us(void *arg)
 {
     return ((struct replica *)arg)->config.now_us();
 }
@@ -36,7 +36,7 @@ static void message_kept(struct message *self)
     (void)self; /* part of the replica */
 }
 
-static void world_turn(void *arg)
+static void replica_io_turn(void *arg)
 {
     struct replica *r = arg;
     loop_later(r->loop, &r->turn);
@@ -61,7 +61,7 @@ static void tick_expired(struct wheel_timer *timer, void *arg)
     r->is_tick_queued = true;
 }
 
-static void world_wake(uint64_t at_ms, void *arg)
+static void replica_io_wake(uint64_t at_ms, void *arg)
 {
     struct replica *r = arg;
     if (at_ms == UINT64_MAX)
@@ -70,50 +70,50 @@ static void world_wake(uint64_t at_ms, void *arg)
         wheel_set(loop_wheel(r->loop), &r->tick, at_ms);
 }
 
-static void world_append(struct logwriter_request *request, void *arg)
+static void replica_io_append(struct logwriter_request *request, void *arg)
 {
     logwriter_append(((struct replica *)arg)->writer, request);
 }
 
-static void world_flush(void *arg)
+static void replica_io_flush(void *arg)
 {
     statewriter_flush(((struct replica *)arg)->flusher);
 }
 
-static void world_send(uint64_t to, struct span message, void *arg)
+static void replica_io_send(uint64_t to, struct span message, void *arg)
 {
     const struct replica *r = arg;
     if (r->events.send)
         r->events.send(to, message, r->events.arg);
 }
 
-static void world_fetch(uint64_t index, uint64_t from, void *arg)
+static void replica_io_fetch(uint64_t index, uint64_t from, void *arg)
 {
     const struct replica *r = arg;
     if (r->events.wanted)
         r->events.wanted(index, from, r->events.arg);
 }
 
-static void world_retire(struct statedb_disk *base, void *arg)
+static void replica_io_retire(struct statedb_disk *base, void *arg)
 {
     checkpoint_install_retire(((struct replica *)arg)->taker, base);
 }
 
-static void world_outrun(void *arg)
+static void replica_io_outrun(void *arg)
 {
     const struct replica *r = arg;
     if (r->events.outrun)
         r->events.outrun(r->events.arg);
 }
 
-static int world_check_space(void *arg)
+static int replica_io_check_space(void *arg)
 {
     struct replica *r = arg;
     return freespace_check(r->data_dir, r->config.free_space_min, &r->shared.disk_free,
                            &r->shared.disk_size);
 }
 
-static void world_answer(struct proposal *p, void *arg)
+static void replica_io_answer(struct proposal *p, void *arg)
 {
     const struct replica *r = arg;
     if (p->rc == 0)
@@ -147,7 +147,7 @@ static void tell_all_due(struct wheel_timer *timer, void *arg)
     (void)commit_watch_tell(&r->listeners, statedb_index(r->statedb), NULL);
 }
 
-static void world_applied(uint64_t index, void *arg)
+static void replica_io_applied(uint64_t index, void *arg)
 {
     struct replica *r = arg;
     const struct commit_news *news = r->replicator ? replicator_news(r->replicator) : NULL;
@@ -158,25 +158,25 @@ static void world_applied(uint64_t index, void *arg)
                   loop_now_ms(r->loop) + COMMIT_WATCH_DELAY_MS);
 }
 
-static void world_changed(void *arg)
+static void replica_io_changed(void *arg)
 {
     const struct replica *r = arg;
     if (r->events.changed)
         r->events.changed(r->events.arg);
 }
 
-static void world_failed(int rc, const char *why, void *arg)
+static void replica_io_failed(int rc, const char *why, void *arg)
 {
     const struct replica *r = arg;
     r->events.failed(rc, why, r->events.arg);
 }
 
-static void world_closed(void *arg)
+static void replica_io_closed(void *arg)
 {
     struct replica *r = arg;
     wheel_cancel(loop_wheel(r->loop), &r->tick);
     wheel_cancel(loop_wheel(r->loop), &r->tell_all);
-    checkpoint_source_close(r->depot);
+    checkpoint_source_close(r->checkpoint_source);
     statewriter_close(STEAL(r->flusher)); /* and what it has under way */
     if (!atomic_cell_get(&r->shared.is_failed))
         (void)statedb_flush_all(r->statedb); /* saves the next start a replay, no more */
@@ -185,28 +185,28 @@ static void world_closed(void *arg)
     loop_stop(r->loop);
 }
 
-struct replicator_world replica_io_world(struct replica *r)
+struct replicator_io replica_io_callbacks(struct replica *r)
 {
     r->turn = (struct message){.deliver = turn_due, .discard = message_kept};
     r->tick_due = (struct message){.deliver = tick_due, .discard = message_kept};
     r->tick = (struct wheel_timer){.expired = tick_expired, .arg = r};
     r->tell_all = (struct wheel_timer){.expired = tell_all_due, .arg = r};
-    return (struct replicator_world){.now_ms = world_now_ms,
-                                     .now_us = world_now_us,
-                                     .turn = world_turn,
-                                     .wake = world_wake,
-                                     .append = world_append,
-                                     .flush = world_flush,
-                                     .fetch = world_fetch,
-                                     .retire = world_retire,
-                                     .outrun = world_outrun,
-                                     .send = world_send,
-                                     .check_space = world_check_space,
-                                     .answer = world_answer,
-                                     .answer_read = replica_io_answer_read,
-                                     .applied = world_applied,
-                                     .changed = world_changed,
-                                     .failed = world_failed,
-                                     .closed = world_closed,
-                                     .arg = r};
+    return (struct replicator_io){.now_ms = replica_io_now_ms,
+                                  .now_us = replica_io_now_us,
+                                  .turn = replica_io_turn,
+                                  .wake = replica_io_wake,
+                                  .append = replica_io_append,
+                                  .flush = replica_io_flush,
+                                  .fetch = replica_io_fetch,
+                                  .retire = replica_io_retire,
+                                  .outrun = replica_io_outrun,
+                                  .send = replica_io_send,
+                                  .check_space = replica_io_check_space,
+                                  .answer = replica_io_answer,
+                                  .answer_read = replica_io_answer_read,
+                                  .applied = replica_io_applied,
+                                  .changed = replica_io_changed,
+                                  .failed = replica_io_failed,
+                                  .closed = replica_io_closed,
+                                  .arg = r};
 }

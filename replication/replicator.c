@@ -22,7 +22,7 @@ enum {
 static void answer_one(struct replicator *r, struct proposal *p, int rc)
 {
     p->rc = rc;
-    r->world.answer(p, r->world.arg);
+    r->io.answer(p, r->io.arg);
 }
 
 void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc)
@@ -48,7 +48,7 @@ void replicator_fail(struct replicator *r, int rc, const char *why)
     atomic_cell_set(&r->shared->is_ready, false);
     atomic_cell_set(&r->shared->is_failed, true);
     if (r->is_open)
-        r->world.failed(rc, why, r->world.arg);
+        r->io.failed(rc, why, r->io.arg);
     give_up_own(r);
     replicator_peer_refuse_reads(r, ERR_CLOSED);
 }
@@ -56,7 +56,7 @@ void replicator_fail(struct replicator *r, int rc, const char *why)
 void replicator_ask_turn(struct replicator *r)
 {
     if (!r->is_turn_asked)
-        r->world.turn(r->world.arg);
+        r->io.turn(r->io.arg);
     r->is_turn_asked = true;
 }
 
@@ -98,13 +98,13 @@ void replicator_carry_out(struct replicator *r, const struct consensus_update *u
     if (u->must_install)
         replicator_install_log(r, u);
     if (u->has_wanted && r->install.stage == INSTALL_NONE && !r->is_closing)
-        r->world.fetch(u->wanted.index, u->wanted_from, r->world.arg);
+        r->io.fetch(u->wanted.index, u->wanted_from, r->io.arg);
     replicator_peer_send(r, u);
     if (u->apply_to > r->apply_to)
         r->apply_to = u->apply_to;
     if (u->has_role_change) {
         share(r);
-        r->world.changed(r->world.arg);
+        r->io.changed(r->io.arg);
     }
 }
 
@@ -127,7 +127,7 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
     if (done->head)
         replicator_submit_moved(r);
     replicator_answer_all(r, done, 0);
-    r->world.applied(r->run.applied, r->world.arg);
+    r->io.applied(r->run.applied, r->io.arg);
     replicator_group_observe(r, &r->run.news);
     r->run.news.is_chat_only = false;
     replicator_submit_look_up(r);
@@ -153,11 +153,11 @@ static const char *apply_fault(int rc)
 /* Another start would find the same wrong rows, and no one would know: it is written down. */
 static void apply_failed(struct replicator *r, int rc)
 {
-    if (r->run.condemned_index == 0) {
+    if (r->run.diverged_index == 0) {
         replicator_fail(r, rc, apply_fault(rc));
         return;
     }
-    (void)raftdb_condemn(r->raftdb, r->run.condemned_index);
+    (void)raftdb_mark_diverged(r->raftdb, r->run.diverged_index);
     replicator_fail(r, rc,
                     "the state of this node diverged from the others: remove it from the "
                     "cluster, empty its data_dir and join it again");
@@ -174,7 +174,7 @@ static void apply_ready(struct replicator *r)
             return;
         }
         const struct consensus_event event = {.type = CONSENSUS_CHANGED,
-                                              .now_ms = r->world.now_ms(r->world.arg),
+                                              .now_ms = r->io.now_ms(r->io.arg),
                                               .index = r->run.configuration_index,
                                               .payload = strbuf_span(&r->run.configuration)};
         if (rc > 0 && replicator_step(r, &event) < 0)
@@ -194,13 +194,13 @@ static void wake_in_time(struct replicator *r)
                                  replicator_log_wake_ms(r),
                                  replicator_group_wake_ms(r),
                                  r->is_closing ? r->close_by_ms : UINT64_MAX,
-                                 can_apply(r) ? r->world.now_ms(r->world.arg) : UINT64_MAX};
+                                 can_apply(r) ? r->io.now_ms(r->io.arg) : UINT64_MAX};
     uint64_t due_ms = UINT64_MAX;
     for (size_t i = 0; i < sizeof(times_ms) / sizeof(times_ms[0]); i++)
         if (times_ms[i] < due_ms)
             due_ms = times_ms[i];
     if (due_ms != r->wake_ms)
-        r->world.wake(due_ms, r->world.arg);
+        r->io.wake(due_ms, r->io.arg);
     r->wake_ms = due_ms;
 }
 
@@ -208,14 +208,14 @@ static void close_if_drained(struct replicator *r)
 {
     if (!r->is_closing || r->is_closed)
         return;
-    if (r->world.now_ms(r->world.arg) >= r->close_by_ms)
+    if (r->io.now_ms(r->io.arg) >= r->close_by_ms)
         give_up_own(r);
     else if (!r->is_failed && replicator_log_is_behind(r))
         return;
     if (r->own.in_flight.head || r->own.waiting.head)
         return;
     r->is_closed = r->is_failed = true;
-    r->world.closed(r->world.arg);
+    r->io.closed(r->io.arg);
 }
 
 static void settle(struct replicator *r)
@@ -246,7 +246,7 @@ void replicator_tick(struct replicator *r)
         return;
     r->wake_ms = 0;
     const struct consensus_event event = {.type = CONSENSUS_TICK,
-                                          .now_ms = r->world.now_ms(r->world.arg)};
+                                          .now_ms = r->io.now_ms(r->io.arg)};
     (void)replicator_step(r, &event);
     settle(r);
 }
@@ -256,7 +256,7 @@ void replicator_written(struct replicator *r, int rc, uint64_t generation, uint6
     if (rc < 0)
         replicator_fail(r, rc, "cannot write to the log database");
     const struct consensus_event event = {.type = CONSENSUS_DURABLE,
-                                          .now_ms = r->world.now_ms(r->world.arg),
+                                          .now_ms = r->io.now_ms(r->io.arg),
                                           .generation = generation,
                                           .index = index};
     if (!r->is_failed) {
@@ -278,7 +278,7 @@ void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
                         struct statedb_disk *base)
 {
     if (r->install.stage != INSTALL_NONE || r->is_failed || r->is_closing) {
-        r->world.retire(base, r->world.arg);
+        r->io.retire(base, r->io.arg);
         checkpoint_free(about);
         return;
     }
@@ -346,7 +346,7 @@ void replicator_propose(struct replicator *r, struct proposal *p)
     if (!p->may_wait)
         r->submit_by_ms = 0;
     else if (!own->waiting.head)
-        r->submit_by_ms = r->world.now_ms(r->world.arg) + PROPOSAL_WAIT_MS;
+        r->submit_by_ms = r->io.now_ms(r->io.arg) + PROPOSAL_WAIT_MS;
     proposalqueue_push(&r->own.waiting, p);
     replicator_ask_turn(r);
 }
@@ -368,7 +368,7 @@ void replicator_change(struct replicator *r, enum consensus_event_type type, uin
                        enum membership_role role)
 {
     const struct consensus_event event = {
-        .type = type, .now_ms = r->world.now_ms(r->world.arg), .member = member, .role = role};
+        .type = type, .now_ms = r->io.now_ms(r->io.arg), .member = member, .role = role};
     if (r->is_failed)
         return;
     r->group.due_ms = 0; /* a transfer would refuse them */
@@ -420,7 +420,7 @@ uint64_t replicator_durable(const struct replicator *r)
 void replicator_close(struct replicator *r)
 {
     if (!r->is_closing)
-        r->close_by_ms = r->world.now_ms(r->world.arg) + CLOSING_MS;
+        r->close_by_ms = r->io.now_ms(r->io.arg) + CLOSING_MS;
     r->is_closing = true;
     r->submit_by_ms = 0;
     atomic_cell_set(&r->shared->is_ready, false);
@@ -443,18 +443,18 @@ int replicator_found(struct replicator *r)
     return rc;
 }
 
-void replicator_forsake(struct replicator *r)
+void replicator_exclude(struct replicator *r)
 {
     if (r->is_failed)
         return;
-    (void)raftdb_condemn(r->raftdb, RAFTDB_LOST);
+    (void)raftdb_mark_diverged(r->raftdb, RAFTDB_LOST);
     replicator_fail(r, ERR_FOREIGN,
                     "this node was removed by a lost-majority recovery: empty its data_dir and "
                     "join it again");
 }
 
-void replicator_refound(struct replicator *r, Store__Checkpoint *about,
-                        struct statedb_disk *base)
+void replicator_bootstrap_restored(struct replicator *r, Store__Checkpoint *about,
+                                   struct statedb_disk *base)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const bool is_blank = !r->is_failed && !r->is_closing && r->install.stage == INSTALL_NONE &&
@@ -462,11 +462,11 @@ void replicator_refound(struct replicator *r, Store__Checkpoint *about,
                           !statedb_flush_is_busy(r->statedb);
     const int rc = is_blank ? replicator_boot_behind(r, about, base, &why) : 0;
     if (!is_blank)
-        r->world.retire(base, r->world.arg);
+        r->io.retire(base, r->io.arg);
     else if (rc < 0)
         replicator_fail(r, rc, why.data);
     else
-        r->world.applied(r->run.applied, r->world.arg);
+        r->io.applied(r->run.applied, r->io.arg);
     checkpoint_free(about);
 }
 
@@ -477,14 +477,14 @@ static void free_replicator(struct replicator **r)
     replicator_free(*r);
 }
 
-int replicator_new(const struct replica_config *config, const struct replicator_world *world,
+int replicator_new(const struct replica_config *config, const struct replicator_io *io,
                    uint64_t boot_id, struct raftdb *raftdb, struct statedb *statedb,
                    struct replicator_shared *shared, struct replicator **ret_replicator,
                    struct strbuf *why)
 {
     CLEANUP(free_replicator) struct replicator *r = mem_zeroed(1, sizeof(*r));
     r->config = config;
-    r->world = *world;
+    r->io = *io;
     r->boot_id = boot_id;
     r->pinned_index = UINT64_MAX;
     r->raftdb = raftdb;
@@ -499,8 +499,8 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     const int rc = replicator_boot(r, why);
     if (rc < 0)
         return rc;
-    r->leader_seen_ms = world->now_ms(world->arg);
-    (void)world->check_space(world->arg); /* for who asks before the first proposal */
+    r->leader_seen_ms = io->now_ms(io->arg);
+    (void)io->check_space(io->arg); /* for who asks before the first proposal */
     r->is_open = true;
     *ret_replicator = STEAL(r);
     return 0;

@@ -7,7 +7,7 @@
  *                                 answers, the applied index to the listeners <───────┘
  *
  * It writes term and vote synchronously. Log and state are written asynchronously, and the I/O
- * interface (struct replicator_world) reports completion. Other threads read struct
+ * interface (struct replicator_io) reports completion. Other threads read struct
  * replicator_shared.
  *
  * Threads: one. No function of the I/O interface may call back before it returns. */
@@ -39,7 +39,7 @@ struct replicator_shared {
     struct atomic_cell in_flight_count, in_flight_size, disk_free, disk_size;
 };
 
-struct replicator_world {
+struct replicator_io {
     uint64_t (*now_ms)(void *arg); /* monotonic */
     uint64_t (*now_us)(void *arg); /* wall clock, for the stamps */
     /* Requests replicator_turn() after all pending input is processed. */
@@ -76,7 +76,7 @@ struct replicator_world {
 /* config has its defaults filled in; it and the databases are borrowed. boot_id: random for
  * each process start, not 0. Checks the log against the state. ERR_CORRUPT or ERR_STORAGE, with
  * a sentence added to why. */
-int replicator_new(const struct replica_config *config, const struct replicator_world *world,
+int replicator_new(const struct replica_config *config, const struct replicator_io *io,
                    uint64_t boot_id, struct raftdb *raftdb, struct statedb *statedb,
                    struct replicator_shared *shared, struct replicator **ret_replicator,
                    struct strbuf *why);
@@ -87,8 +87,8 @@ void replicator_free(struct replicator *r);
  * ERR_STORAGE. */
 int replicator_found(struct replicator *r);
 
-/* See replica_forsake(). */
-void replicator_forsake(struct replicator *r);
+/* See replica_exclude(). */
+void replicator_exclude(struct replicator *r);
 
 /* Fills in what this node knows of the group. */
 void replicator_look(const struct replicator *r, struct replica_group *group);
@@ -114,8 +114,8 @@ void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
 
 /* Delivers the initial state of a restored single-node cluster; takes ownership. Does nothing
  * if a log exists. */
-void replicator_refound(struct replicator *r, Store__Checkpoint *about,
-                        struct statedb_disk *base);
+void replicator_bootstrap_restored(struct replicator *r, Store__Checkpoint *about,
+                                   struct statedb_disk *base);
 
 /* A message from an authenticated member; its content is not trusted. */
 void replicator_received(struct replicator *r, uint64_t from, struct span message);

@@ -30,8 +30,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
                                           .read_entry = commit_batch_read_back,
                                           .arg = &r->run};
     struct consensus_update update;
-    rc = consensus_new(&core, &image.boot, r->world.now_ms(r->world.arg), &r->consensus,
-                       &update);
+    rc = consensus_new(&core, &image.boot, r->io.now_ms(r->io.arg), &r->consensus, &update);
     if (rc < 0) {
         strbuf_add_text(why, "the log violates a Raft invariant: it is damaged");
         return rc;
@@ -82,9 +81,10 @@ int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
                            struct statedb_disk *base, struct strbuf *why)
 {
     const struct logrecord_snapshot snapshot = replicator_install_record(about);
-    const int rc = raftdb_refound(r->raftdb, consensus_term(r->consensus), &snapshot);
+    const int rc =
+        raftdb_bootstrap_restored(r->raftdb, consensus_term(r->consensus), &snapshot);
     struct statedb_disk *const former = rc < 0 ? base : statedb_exchange(r->statedb, base);
-    r->world.retire(former, r->world.arg);
+    r->io.retire(former, r->io.arg);
     if (rc < 0) {
         strbuf_add_text(why, "cannot write the new cluster's log");
         return rc;

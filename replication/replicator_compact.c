@@ -46,7 +46,7 @@ void replicator_compact_compact(struct replicator *r)
         return;
     const struct consensus_event event = {
         .type = CONSENSUS_COMPACTED,
-        .now_ms = r->world.now_ms(r->world.arg),
+        .now_ms = r->io.now_ms(r->io.arg),
         .snapshot = {.index = flushed->index,
                      .term = flushed->term,
                      .configuration_index = r->run.configuration_index,
@@ -74,6 +74,6 @@ void replicator_compact_compact(struct replicator *r)
     r->first_index = snapshot.first_index;
     if (r->first_index > r->pinned_index && r->first_index - r->pinned_index > 1) {
         r->pinned_index = UINT64_MAX;
-        r->world.outrun(r->world.arg);
+        r->io.outrun(r->io.arg);
     }
 }

@@ -40,7 +40,7 @@ struct replicator_group {
 
 struct replicator {
     const struct replica_config *config;
-    struct replicator_world world;
+    struct replicator_io io;
     struct raftdb *raftdb;
     struct statedb *statedb;
     struct replicator_shared *shared;

@@ -29,7 +29,7 @@ static void group_clear(struct replicator_group *g)
 static uint64_t group_due_ms(const struct replicator *r, struct span entry)
 {
     const struct replicator_group *g = &r->group;
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     const Store__Command__BodyCase body = command_body_case(entry);
     if (now_ms >= g->busy_until_ms)
         return 0;
@@ -62,7 +62,7 @@ void replicator_group_add(struct replicator *r, struct span entry)
 void replicator_group_observe(struct replicator *r, const struct commit_news *news)
 {
     struct replicator_group *g = &r->group;
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (now_ms - g->window_ms >= GROUP_WINDOW_MS) {
         g->window_ms = now_ms;
         g->message_count = 0;
@@ -81,12 +81,12 @@ void replicator_group_observe(struct replicator *r, const struct commit_news *ne
 void replicator_group_turn(struct replicator *r)
 {
     struct replicator_group *g = &r->group;
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (g->term != consensus_term(r->consensus))
         group_clear(g); /* their proposers send them to the new leader */
     if (g->count == 0 || now_ms < g->due_ms)
         return;
-    const uint64_t now_us = r->world.now_us(r->world.arg);
+    const uint64_t now_us = r->io.now_us(r->io.arg);
     if (now_us > r->run.stamp_us)
         r->run.stamp_us = now_us; /* stamps never go back, whatever the clock does */
     char *block = consensus_block_new(g->bytes.size), *at = block;

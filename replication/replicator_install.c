@@ -38,14 +38,14 @@ static void install_end(struct replicator *r, struct statedb_disk *retired)
 {
     checkpoint_free(r->install.about);
     r->install = (struct replicator_install){.stage = INSTALL_NONE};
-    r->world.retire(retired, r->world.arg);
+    r->io.retire(retired, r->io.arg);
 }
 
 /* The core takes it as from the leader of today; without one it waits. */
 static void install_offer(struct replicator *r)
 {
     const struct consensus_event event = {.type = CONSENSUS_PULLED,
-                                          .now_ms = r->world.now_ms(r->world.arg),
+                                          .now_ms = r->io.now_ms(r->io.arg),
                                           .snapshot = install_snapshot(r->install.about)};
     const bool is_old = r->install.about->index <= r->apply_to;
     const int rc = is_old ? ERR_INVALID : replicator_step(r, &event);
@@ -72,7 +72,7 @@ void replicator_install_log(struct replicator *r, const struct consensus_update 
     logwriter_request_install(request, &snapshot);
     r->install.stage = INSTALL_LOGGING;
     r->install.generation = u->generation;
-    r->world.append(request, r->world.arg);
+    r->io.append(request, r->io.arg);
 }
 
 void replicator_install_logged(struct replicator *r, uint64_t generation)
@@ -105,7 +105,7 @@ static void install_answer_own(struct replicator *r)
         struct proposal *p = proposer_applied(&r->own, &header);
         p->result = store__result__unpack(NULL, value.size, (const uint8_t *)value.data);
         p->rc = p->result ? 0 : ERR_UNKNOWN;
-        r->world.answer(p, r->world.arg);
+        r->io.answer(p, r->io.arg);
     }
     if (rc < 0)
         replicator_fail(r, rc, "cannot read the state database");
@@ -117,7 +117,7 @@ static void install_exchange(struct replicator *r)
 {
     const Store__Checkpoint *about = r->install.about;
     const struct consensus_event event = {.type = CONSENSUS_INSTALLED,
-                                          .now_ms = r->world.now_ms(r->world.arg),
+                                          .now_ms = r->io.now_ms(r->io.arg),
                                           .snapshot = install_snapshot(about)};
     struct statedb_disk *const former = statedb_exchange(r->statedb, r->install.base);
     r->install.base = NULL;
@@ -134,7 +134,7 @@ static void install_exchange(struct replicator *r)
         return;
     }
     install_answer_own(r);
-    r->world.applied(r->run.applied, r->world.arg);
+    r->io.applied(r->run.applied, r->io.arg);
     replicator_submit_look_up(r);
 }
 

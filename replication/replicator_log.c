@@ -19,7 +19,7 @@ enum {
 void replicator_log_write(struct replicator *r)
 {
     if (r->unwritten.request)
-        r->world.append(STEAL(r->unwritten.request), r->world.arg);
+        r->io.append(STEAL(r->unwritten.request), r->io.arg);
 }
 
 static void log_add_entries(struct replicator *r, const struct consensus_update *u)
@@ -29,7 +29,7 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
         replicator_log_write(r);
     if (!w->request) {
         w->request = logwriter_request_new(u->generation, u->truncate_from, u->append_from);
-        w->due_ms = r->world.now_ms(r->world.arg) + LOG_DEFERRED_MS;
+        w->due_ms = r->io.now_ms(r->io.arg) + LOG_DEFERRED_MS;
         w->count = w->size = 0;
     }
     for (uint64_t i = 0; i < u->append_count; i++) {
@@ -47,7 +47,7 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
 static bool log_is_eager(const struct replicator *r)
 {
     return r->is_closing || r->unwritten.is_flush_wanted ||
-           r->world.now_ms(r->world.arg) < r->unwritten.eager_until_ms;
+           r->io.now_ms(r->io.arg) < r->unwritten.eager_until_ms;
 }
 
 void replicator_log_append(struct replicator *r, const struct consensus_update *u)
@@ -74,20 +74,20 @@ bool replicator_log_is_behind(const struct replicator *r)
 void replicator_log_turn(struct replicator *r)
 {
     struct replicator_unwritten *w = &r->unwritten;
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (statedb_flush_set_allowed(r->statedb, !replicator_log_is_behind(r)))
         w->is_flush_wanted = true;
     if (now_ms >= w->due_ms || log_is_eager(r))
         replicator_log_write(r);
     if (w->is_flush_wanted && !r->is_failed && !replicator_log_is_behind(r)) {
         w->is_flush_wanted = false;
-        r->world.flush(r->world.arg);
+        r->io.flush(r->io.arg);
     }
 }
 
 void replicator_log_expect_flush(struct replicator *r)
 {
-    r->unwritten.eager_until_ms = r->world.now_ms(r->world.arg) + LOG_EAGER_MS;
+    r->unwritten.eager_until_ms = r->io.now_ms(r->io.arg) + LOG_EAGER_MS;
     replicator_ask_turn(r);
 }
 

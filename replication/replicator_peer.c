@@ -9,7 +9,7 @@ static void peer_send(struct replicator *r, uint64_t to, const struct peermessag
 {
     strbuf_clear(&r->wire);
     peermessage_format(m, &r->wire);
-    r->world.send(to, strbuf_span(&r->wire), r->world.arg);
+    r->io.send(to, strbuf_span(&r->wire), r->io.arg);
 }
 
 /* The same entries for another follower are the same bytes. */
@@ -26,7 +26,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
     for (size_t i = 0; i < u->message_count; i++) {
         const struct consensus_message *m = &u->messages[i];
         if (former && peer_is_same(former, m)) {
-            r->world.send(m->to, strbuf_span(&r->wire), r->world.arg);
+            r->io.send(m->to, strbuf_span(&r->wire), r->io.arg);
             continue;
         }
         const struct peermessage message = {
@@ -41,7 +41,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
 static void peer_answer_read(struct replicator *r, struct readindex_read *read, int rc)
 {
     read->rc = rc;
-    r->world.answer_read(read, r->world.arg);
+    r->io.answer_read(read, r->io.arg);
 }
 
 void replicator_peer_refuse_reads(struct replicator *r, int rc)
@@ -96,7 +96,7 @@ static void peer_ask_terms(struct replicator *r)
                                     .group = r->config->group,
                                     .term = consensus_term(r->consensus),
                                     .round = r->reads.term_round};
-    r->asked_ms = r->world.now_ms(r->world.arg);
+    r->asked_ms = r->io.now_ms(r->io.arg);
     for (size_t i = 0; i < members.count; i++)
         if (members.members[i].id != r->config->node_id &&
             members.members[i].role == MEMBERSHIP_VOTER)
@@ -108,7 +108,7 @@ static void peer_ask_index(struct replicator *r, uint64_t leader)
 {
     const struct peermessage ask = {
         .kind = PEERMESSAGE_READ_ASK, .group = r->config->group, .round = r->reads.round};
-    r->asked_ms = r->world.now_ms(r->world.arg);
+    r->asked_ms = r->io.now_ms(r->io.arg);
     if (leader == r->config->node_id)
         (void)readindex_asked(&r->reads, leader, ask.round);
     else
@@ -118,8 +118,7 @@ static void peer_ask_index(struct replicator *r, uint64_t leader)
 /* A question or its answer may be lost, and another leader knows of none. */
 static void peer_ask_again(struct replicator *r, uint64_t leader, bool is_settled)
 {
-    if (leader == r->asked_leader &&
-        r->world.now_ms(r->world.arg) - r->asked_ms < PEER_PATIENCE_MS)
+    if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_PATIENCE_MS)
         return;
     r->asked_leader = leader;
     readindex_again(&r->reads);
@@ -156,7 +155,7 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
     m->from = from;
     m->to = r->config->node_id;
     const struct consensus_event event = {
-        .type = CONSENSUS_RECEIVED, .now_ms = r->world.now_ms(r->world.arg), .message = m};
+        .type = CONSENSUS_RECEIVED, .now_ms = r->io.now_ms(r->io.arg), .message = m};
     (void)replicator_step(r, &event); /* what no correct peer sends is dropped */
 }
 

@@ -40,8 +40,8 @@ static bool submit_accepts(struct replicator *r, uint64_t from, struct span entr
 static bool submit_hand_over(struct replicator *r)
 {
     const struct consensus_event event = {.type = CONSENSUS_TRANSFER,
-                                          .now_ms = r->world.now_ms(r->world.arg)};
-    if (r->world.check_space(r->world.arg) == 0)
+                                          .now_ms = r->io.now_ms(r->io.arg)};
+    if (r->io.check_space(r->io.arg) == 0)
         return false;
     (void)replicator_step(r, &event);
     return true;
@@ -73,7 +73,7 @@ static void submit_send(struct replicator *r, uint64_t leader, const struct span
                                   .entry_count = count};
     strbuf_clear(&r->wire);
     peermessage_format(&m, &r->wire);
-    r->world.send(leader, strbuf_span(&r->wire), r->world.arg);
+    r->io.send(leader, strbuf_span(&r->wire), r->io.arg);
 }
 
 /* The next epoch is known when the state has all that is committed. */
@@ -126,14 +126,14 @@ void replicator_submit_look_up(struct replicator *r)
     if (row->boot_id == r->boot_id) {
         r->is_up = true;
         r->own.epoch = row->epoch;
-        r->world.changed(r->world.arg);
+        r->io.changed(r->io.arg);
     }
     store__node_row__free_unpacked(row, NULL);
 }
 
 void replicator_submit_moved(struct replicator *r)
 {
-    r->moved_ms = r->world.now_ms(r->world.arg);
+    r->moved_ms = r->io.now_ms(r->io.arg);
     r->patience_ms = SUBMIT_PATIENCE_MS;
 }
 
@@ -162,7 +162,7 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
 
 void replicator_submit_turn(struct replicator *r)
 {
-    const uint64_t now_ms = r->world.now_ms(r->world.arg);
+    const uint64_t now_ms = r->io.now_ms(r->io.arg);
     const uint64_t leader = consensus_leader(r->consensus);
     if (leader == 0) {
         if (now_ms - r->leader_seen_ms >= SUBMIT_LEADERLESS_MS) {
@@ -180,7 +180,7 @@ void replicator_submit_turn(struct replicator *r)
     }
     submit_again(r, leader, now_ms);
     if (r->own.waiting.head && now_ms >= r->submit_by_ms) {
-        const int rc = r->world.check_space(r->world.arg);
+        const int rc = r->io.check_space(r->io.arg);
         if (rc < 0)
             replicator_answer_all(r, &r->own.waiting, rc);
         if (!r->own.in_flight.head)

@@ -65,7 +65,7 @@ const char *admin_api_user_in(struct arena *arena, const char *domain, const cha
     return arena_copy(arena, address_bare(&address)).ptr;
 }
 
-bool admin_api_has_people(struct rpc_call *call)
+bool admin_api_has_users(struct rpc_call *call)
 {
     if (admin_api_of(call)->node->role == NODE_CONFIG_FULL)
         return true;
@@ -76,7 +76,7 @@ bool admin_api_has_people(struct rpc_call *call)
 
 bool admin_api_has_directory(struct rpc_call *call)
 {
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return false;
     if (admin_api_is_initialised(admin_api_of(call)))
         return true;

@@ -54,7 +54,7 @@ bool admin_api_is_initialised(const struct admin_api *api);
 const char *admin_api_domain(struct rpc_call *call);
 
 /* Whether this node has users and sessions. On a witness it fails the call. */
-bool admin_api_has_people(struct rpc_call *call);
+bool admin_api_has_users(struct rpc_call *call);
 
 /* The same, and also requires an initialised cluster. */
 bool admin_api_has_directory(struct rpc_call *call);

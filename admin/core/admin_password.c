@@ -25,7 +25,7 @@ struct password_job {
     size_t first, count;
 };
 
-static void password_list_go_on(struct admin_password_list *list);
+static void password_list_continue(struct admin_password_list *list);
 
 /* On a pool thread. */
 static void password_work(struct pool_job *job)
@@ -55,7 +55,7 @@ static void password_worked(struct message *message, void *owner)
     (void)owner;
     free(self);
     list->jobs--;
-    password_list_go_on(list);
+    password_list_continue(list);
 }
 
 static void password_discarded(struct message *message)
@@ -64,7 +64,7 @@ static void password_discarded(struct message *message)
 }
 
 /* Fills the places for jobs; reports when nothing is left. */
-static void password_list_go_on(struct admin_password_list *list)
+static void password_list_continue(struct admin_password_list *list)
 {
     while (list->rc == 0 && list->next < list->count && list->jobs < ADMIN_PASSWORD_JOBS_MAX) {
         struct password_job *self = mem_zeroed(1, sizeof(*self));
@@ -97,7 +97,7 @@ static void password_list_go_on(struct admin_password_list *list)
 static void password_list_start(struct message *message, void *owner)
 {
     (void)owner;
-    password_list_go_on((struct admin_password_list *)(void *)message);
+    password_list_continue((struct admin_password_list *)(void *)message);
 }
 
 struct admin_password_list *admin_password_derive(struct pool *pool, struct loop *home,

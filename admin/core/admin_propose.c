@@ -12,14 +12,14 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-struct admin_errand {
+struct pending_call {
     struct proposal proposal; /* must stay first */
     struct admin_api *api;
     admin_propose_fn done;
     void *arg;
 };
 
-struct errand_of_call {
+struct pending_call_new {
     struct rpc_call *call;
     void (*done)(struct rpc_call *call, const Store__Result *result);
 };
@@ -37,7 +37,7 @@ bool admin_propose_has_quorum(struct rpc_call *call)
     return false;
 }
 
-static void errand_fail(struct rpc_call *call, int rc)
+static void pending_call_fail(struct rpc_call *call, int rc)
 {
     switch (rc) {
     case ERR_UNKNOWN:
@@ -68,7 +68,7 @@ static void errand_fail(struct rpc_call *call, int rc)
     }
 }
 
-static bool errand_name_old_node(const Store__NodeRow *row, void *arg)
+static bool pending_call_name_old_node(const Store__NodeRow *row, void *arg)
 {
     struct strbuf *names = arg;
     if (!row->is_removed && row->epoch > 0 && row->level < COMMAND_LEVEL)
@@ -81,12 +81,12 @@ bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result 
     CLEANUP(strbuf_done) struct strbuf old = {0};
 
     if (rc < 0) {
-        errand_fail(call, rc);
+        pending_call_fail(call, rc);
         return false;
     }
     if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
         return true;
-    (void)read_node_table(replica_view(admin_api_of(call)->replica), errand_name_old_node,
+    (void)read_node_table(replica_view(admin_api_of(call)->replica), pending_call_name_old_node,
                           &old);
     if (old.size > 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
@@ -98,46 +98,46 @@ bool admin_propose_succeeded(struct rpc_call *call, int rc, const Store__Result 
     return false;
 }
 
-static void errand_answered(struct proposal *p, void *owner)
+static void pending_call_answered(struct proposal *p, void *owner)
 {
-    struct admin_errand *errand = (struct admin_errand *)(void *)p;
-    struct admin_api *api = errand->api;
+    struct pending_call *pending = (struct pending_call *)(void *)p;
+    struct admin_api *api = pending->api;
     (void)owner;
-    errand->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, errand->arg);
+    pending->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, pending->arg);
     proposal_release(p);
-    free(errand);
+    free(pending);
     admin_api_release(api);
 }
 
 void admin_propose_for(struct admin_api *api, const Store__Command *command,
                        admin_propose_fn done, void *arg)
 {
-    struct admin_errand *errand = mem_zeroed(1, sizeof(*errand));
-    errand->api = api;
-    errand->done = done;
-    errand->arg = arg;
-    errand->proposal.home = api->loop;
-    errand->proposal.answered = errand_answered;
-    proposal_fill(&errand->proposal, command);
+    struct pending_call *pending = mem_zeroed(1, sizeof(*pending));
+    pending->api = api;
+    pending->done = done;
+    pending->arg = arg;
+    pending->proposal.home = api->loop;
+    pending->proposal.answered = pending_call_answered;
+    proposal_fill(&pending->proposal, command);
     admin_api_hold(api);
-    const int rc = replica_propose(api->replica, &errand->proposal);
+    const int rc = replica_propose(api->replica, &pending->proposal);
     if (rc < 0) {
-        errand->proposal.rc = rc;
-        errand_answered(&errand->proposal, NULL);
+        pending->proposal.rc = rc;
+        pending_call_answered(&pending->proposal, NULL);
     }
 }
 
-static void errand_answer_call(int rc, const Store__Result *result, void *arg)
+static void pending_call_reply(int rc, const Store__Result *result, void *arg)
 {
-    const struct errand_of_call *errand = arg;
-    if (admin_propose_succeeded(errand->call, rc, result))
-        errand->done(errand->call, result);
+    const struct pending_call_new *pending = arg;
+    if (admin_propose_succeeded(pending->call, rc, result))
+        pending->done(pending->call, result);
 }
 
 void admin_propose(struct rpc_call *call, const Store__Command *command,
                    void (*done)(struct rpc_call *call, const Store__Result *result))
 {
-    struct errand_of_call *errand = arena_zeroed(&call->arena, sizeof(*errand));
-    *errand = (struct errand_of_call){.call = call, .done = done};
-    admin_propose_for(admin_api_of(call), command, errand_answer_call, errand);
+    struct pending_call_new *pending = arena_zeroed(&call->arena, sizeof(*pending));
+    *pending = (struct pending_call_new){.call = call, .done = done};
+    admin_propose_for(admin_api_of(call), command, pending_call_reply, pending);
 }

@@ -141,12 +141,12 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
     const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
     const struct object_kind *kind = call->method->data;
     const char *key_field = admin_module_hooks(kind)->key_field;
-    const size_t wished = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
-    struct object_page page = {.key_field = key_field ? key_field : "name",
-                               .prefix =
-                                   object_rules_fold(span_text(ask->prefix), &call->arena),
-                               .call = call,
-                               .max = wished < OBJECT_PAGE_MAX ? wished : OBJECT_PAGE_MAX};
+    const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
+    struct object_page page = {
+        .key_field = key_field ? key_field : "name",
+        .prefix = object_rules_fold(span_text(ask->prefix), &call->arena),
+        .call = call,
+        .max = requested < OBJECT_PAGE_MAX ? requested : OBJECT_PAGE_MAX};
 
     if (!admin_api_has_directory(call))
         return;

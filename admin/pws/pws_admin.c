@@ -118,7 +118,7 @@ static void pws_admin_ask(const struct admin_api *api, struct pws_admin_query fi
 static void pws_admin_get_status(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__PwsStatusRequest *ask = (const void *)request;
-    if (admin_api_has_people(call))
+    if (admin_api_has_users(call))
         pws_admin_ask(admin_api_of(call), (struct pws_admin_query){.application = ask->name,
                                                                    .user = ask->name,
                                                                    .call = call});
@@ -127,7 +127,7 @@ static void pws_admin_get_status(struct rpc_call *call, const ProtobufCMessage *
 static void pws_admin_logout(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__PwsLogoutRequest *ask = (const void *)request;
-    if (admin_api_has_people(call))
+    if (admin_api_has_users(call))
         pws_admin_ask(admin_api_of(call),
                       (struct pws_admin_query){.application = ask->application,
                                                .user = ask->user,

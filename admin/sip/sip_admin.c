@@ -107,7 +107,7 @@ static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request
     const Presenced__Admin__V1__ListSipRequest *ask = (const void *)request;
     const struct admin_api *api = admin_api_of(call);
     const char *user = NULL;
-    if (!admin_api_has_people(call) ||
+    if (!admin_api_has_users(call) ||
         (ask->user[0] && !(user = admin_api_user(call, ask->user))))
         return;
     struct sip_admin_query *query = mem_zeroed(1, sizeof(*query));

@@ -32,12 +32,12 @@ enum {
     BACKUP_RETRIES_MAX = CHECKPOINT_SOURCE_IDLE_MS / BACKUP_RETRY_MS + 4,
 };
 
-static void backup_ask_depot(struct backup_ask *ask);
+static void backup_ask_source(struct backup_ask *ask);
 
 static void backup_retry(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
-    backup_ask_depot(arg);
+    backup_ask_source(arg);
 }
 
 static void backup_ask_done(struct checkpoint_source_question *q)
@@ -71,7 +71,7 @@ static void backup_answered(struct checkpoint_source_question *q, void *owner)
     backup_ask_done(q);
 }
 
-static void backup_ask_depot(struct backup_ask *ask)
+static void backup_ask_source(struct backup_ask *ask)
 {
     const int rc = replica_give(admin_api_of(ask->call)->replica, &ask->question);
     if (rc == 0)
@@ -142,14 +142,14 @@ static void backup_is_up_to_date(struct readindex_read *read, void *owner)
         (struct backup_ask *)((char *)read - offsetof(struct backup_ask, read));
     (void)owner;
     ask->question.index = replica_applied(admin_api_of(ask->call)->replica);
-    backup_ask_depot(ask);
+    backup_ask_source(ask);
 }
 
 void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct admin_api *api = admin_api_of(call);
     (void)request;
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
     if (!admin_api_is_initialised(api)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
@@ -185,5 +185,5 @@ void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
     ask->question.id = asked->id;
     ask->question.file = asked->file;
     ask->question.offset = asked->offset;
-    backup_ask_depot(ask);
+    backup_ask_source(ask);
 }

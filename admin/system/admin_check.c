@@ -357,12 +357,12 @@ static void check_raft(struct admin_check *c)
 static void check_others(struct admin_check *c)
 {
     const char *version = c->api->version;
-    size_t well = 0;
+    size_t healthy = 0;
     for (size_t i = 0; i < c->all.count; i++) {
         const struct cluster_node *node = &c->all.nodes[i];
         const struct clusterhealth_node *health = &c->health.nodes[i];
         if (health->state == CLUSTERHEALTH_OK)
-            well++;
+            healthy++;
         else if (!node->is_self)
             admin_check_found(c, "node.others",
                               health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
@@ -372,8 +372,8 @@ static void check_others(struct admin_check *c)
     }
     if (c->all.count < 2)
         return;
-    if (well == c->all.count)
-        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are healthy", well);
+    if (healthy == c->all.count)
+        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are healthy", healthy);
     if (version == c->api->version)
         admin_check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
     else

@@ -137,7 +137,7 @@ static void restore_take(struct restore_piece *piece)
 static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
 {
     const char *domain = admin_api_domain(call);
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return false;
     if (domain) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
@@ -167,7 +167,7 @@ void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request)
     restore_take(piece);
 }
 
-void admin_restore_go_on(struct rpc_call *call, const ProtobufCMessage *request)
+void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RestorePiece *asked = (const void *)request;
     if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||

@@ -6,4 +6,4 @@
 #include "proto/rpc/rpc_call.h"
 
 void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request);
-void admin_restore_go_on(struct rpc_call *call, const ProtobufCMessage *request);
+void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request);

@@ -14,7 +14,7 @@
 enum {
     ROOM_PAGE_STANDARD = 100,
     ROOM_PAGE_MAX = 1000,
-    ROOM_PEOPLE_MAX = 1000, /* of each list in an answer */
+    ROOM_USERS_MAX = 1000, /* of each list in an answer */
 };
 
 /* By their numbers in the store. */
@@ -39,7 +39,7 @@ static char *room_address(struct rpc_call *call, const char *text)
     CLEANUP(strbuf_done) struct strbuf service = {0};
     const char *wrong = NULL;
 
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return NULL;
     const char *domain = admin_api_domain(call);
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", domain ? domain : "");
@@ -74,38 +74,37 @@ static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct s
     return room;
 }
 
-struct room_people {
+struct room_users {
     struct rpc_call *call;
     Presenced__Admin__V1__Room *room;
 };
 
 static bool room_add_member(struct span address, const Store__RoomMemberRow *row, void *arg)
 {
-    const struct room_people *people = arg;
-    Presenced__Admin__V1__Room *room = people->room;
-    Presenced__Admin__V1__RoomMember *told = arena_zeroed(&people->call->arena, sizeof(*told));
+    const struct room_users *users = arg;
+    Presenced__Admin__V1__Room *room = users->room;
+    Presenced__Admin__V1__RoomMember *told = arena_zeroed(&users->call->arena, sizeof(*told));
 
     presenced__admin__v1__room_member__init(told);
-    told->user = arena_text(&people->call->arena, address);
+    told->user = arena_text(&users->call->arena, address);
     told->affiliation = (char *)(uintptr_t)room_affiliations[row->affiliation];
-    told->nick = room_text(people->call, row->nick);
+    told->nick = room_text(users->call, row->nick);
     room->members[room->n_members++] = told;
-    return room->n_members < ROOM_PEOPLE_MAX;
+    return room->n_members < ROOM_USERS_MAX;
 }
 
 static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
-    const struct room_people *people = arg;
-    Presenced__Admin__V1__Room *room = people->room;
-    Presenced__Admin__V1__RoomOccupant *told =
-        arena_zeroed(&people->call->arena, sizeof(*told));
+    const struct room_users *users = arg;
+    Presenced__Admin__V1__Room *room = users->room;
+    Presenced__Admin__V1__RoomOccupant *told = arena_zeroed(&users->call->arena, sizeof(*told));
 
     presenced__admin__v1__room_occupant__init(told);
-    told->nick = room_text(people->call, row->nick);
-    told->address = room_text(people->call, row->address);
+    told->nick = room_text(users->call, row->nick);
+    told->address = room_text(users->call, row->address);
     told->role = (char *)(uintptr_t)room_roles[row->role];
     room->inside[room->n_inside++] = told;
-    return room->n_inside < ROOM_PEOPLE_MAX;
+    return room->n_inside < ROOM_USERS_MAX;
 }
 
 /* Answers with the room as the store has it now. */
@@ -119,13 +118,13 @@ static void room_answer(struct rpc_call *call, const char *name)
                       "presencectl room list", "there is no room %s", name);
         return;
     }
-    struct room_people people = {call, room_describe(call, span_text(name), row)};
+    struct room_users users = {call, room_describe(call, span_text(name), row)};
     store__room_row__free_unpacked(row, NULL);
-    people.room->members = arena_zeroed(&call->arena, ROOM_PEOPLE_MAX * sizeof(void *));
-    people.room->inside = arena_zeroed(&call->arena, ROOM_PEOPLE_MAX * sizeof(void *));
-    (void)read_room_members(room_view(call), span_text(name), room_add_member, &people);
-    (void)read_room_occupants(room_view(call), span_text(name), room_add_occupant, &people);
-    rpc_call_finish(call, &people.room->base);
+    users.room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
+    users.room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
+    (void)read_room_members(room_view(call), span_text(name), room_add_member, &users);
+    (void)read_room_occupants(room_view(call), span_text(name), room_add_occupant, &users);
+    rpc_call_finish(call, &users.room->base);
 }
 
 void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
@@ -157,13 +156,13 @@ static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg
 void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListRoomsRequest *ask = (const void *)request;
-    const size_t wished = ask->page_size ? ask->page_size : ROOM_PAGE_STANDARD;
+    const size_t requested = ask->page_size ? ask->page_size : ROOM_PAGE_STANDARD;
     struct room_page page = {.call = call,
-                             .max = wished < ROOM_PAGE_MAX ? wished : ROOM_PAGE_MAX};
+                             .max = requested < ROOM_PAGE_MAX ? requested : ROOM_PAGE_MAX};
     Presenced__Admin__V1__ListRoomsResponse answer =
         PRESENCED__ADMIN__V1__LIST_ROOMS_RESPONSE__INIT;
 
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
     page.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const struct span after = ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE;

@@ -170,7 +170,7 @@ void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListSessionsRequest *ask = (const void *)request;
     const char *user = NULL;
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
     if (ask->user[0]) {
         user = admin_api_user(call, ask->user);

@@ -125,10 +125,10 @@ struct team_page {
     const char *last, *next; /* next: token of another page, or "" */
 };
 
-static struct team_page team_page_new(struct rpc_call *call, uint32_t wished)
+static struct team_page team_page_new(struct rpc_call *call, uint32_t requested)
 {
     struct team_page page = {.arena = &call->arena, .last = "", .next = ""};
-    page.max = wished > 0 && wished < TEAM_PAGE_MAX ? wished : TEAM_PAGE_MAX;
+    page.max = requested > 0 && requested < TEAM_PAGE_MAX ? requested : TEAM_PAGE_MAX;
     page.items = arena_zeroed(page.arena, page.max * sizeof(void *));
     return page;
 }

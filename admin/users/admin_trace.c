@@ -210,7 +210,7 @@ void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
         ask->subject[0] && strspn(ask->subject, "0123456789") == strlen(ask->subject);
     const char *user = NULL;
     bool is_complete = false;
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
     if (!is_id) {
         user = admin_api_account(call, ask->subject);

@@ -49,7 +49,7 @@ static void census_online(struct rpc_call *call, const struct admin_hooks_ask *a
     census_finish(census, 0);
 }
 
-static void census_go_on(struct message *message, void *owner)
+static void census_continue(struct message *message, void *owner)
 {
     struct census *census = (struct census *)(void *)message;
     const struct admin_api *api = admin_api_of(census->call);
@@ -75,10 +75,10 @@ static void census_dropped(struct message *message)
 void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
     struct census *census = arena_zeroed(&call->arena, sizeof(*census));
-    census->step.deliver = census_go_on;
+    census->step.deliver = census_continue;
     census->step.discard = census_dropped;
     census->call = call;
     presenced__admin__v1__user_counts__init(&census->counts);

@@ -122,14 +122,14 @@ static bool user_page_add(struct span name, const Store__UserRow *row, void *arg
 void admin_users_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListUsersRequest *ask = (const void *)request;
-    if (!admin_api_has_people(call))
+    if (!admin_api_has_users(call))
         return;
-    const size_t wished = ask->page_size ? ask->page_size : PAGE_SIZE_STANDARD;
+    const size_t requested = ask->page_size ? ask->page_size : PAGE_SIZE_STANDARD;
     const char *prefix = object_rules_fold(span_text(ask->prefix), &call->arena);
     struct user_page page = {.prefix = span_text(prefix),
                              .arena = &call->arena,
                              .is_disabled = ask->is_disabled,
-                             .max = wished < PAGE_SIZE_MAX ? wished : PAGE_SIZE_MAX};
+                             .max = requested < PAGE_SIZE_MAX ? requested : PAGE_SIZE_MAX};
     page.users = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const struct span after = admin_api_page_start(call, ask->page_token, prefix);
     const int rc =

@@ -119,7 +119,7 @@ static const char *portable_reason(const Store__Command *command, const Store__R
                : "a name or value is empty, too long, or has a forbidden character";
 }
 
-static void portable_go_on(struct portable_restore *restore);
+static void portable_continue(struct portable_restore *restore);
 
 static void portable_applied(int rc, const Store__Result *result, void *arg)
 {
@@ -141,11 +141,11 @@ static void portable_applied(int rc, const Store__Result *result, void *arg)
             arena_text(&restore->call->arena, strbuf_span(&why));
     }
     if (!restore->is_proposing)
-        portable_go_on(restore);
+        portable_continue(restore);
 }
 
 /* Nothing follows the command that creates the account until it has succeeded. */
-static void portable_go_on(struct portable_restore *restore)
+static void portable_continue(struct portable_restore *restore)
 {
     restore->is_proposing = true;
     while (restore->rc == 0 && restore->next < restore->piece.command_count &&
@@ -220,5 +220,5 @@ void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *reques
         restore->next = piece->command_count;
         restore->taken = (uint32_t)piece->command_count;
     }
-    portable_go_on(restore);
+    portable_continue(restore);
 }

@@ -11,7 +11,7 @@ enum { HELD_MAX = 32 }; /* bells of one turn; more are rung at once */
 static _Thread_local struct {
     bool is_held;
     size_t count;
-    struct loop_notify *bells[HELD_MAX];
+    struct loop_notify *notifiers[HELD_MAX];
 } rings;
 
 static void loop_notify_polled(uv_poll_t *poll, int status, int events)
@@ -51,7 +51,7 @@ static void ring_now(struct loop_notify *b)
 bool loop_notify_begin_ring(struct loop_notify *b)
 {
     for (size_t i = 0; i < rings.count; i++)
-        if (rings.bells[i] == b)
+        if (rings.notifiers[i] == b)
             return false;
     atomic_fetch_add(&b->ringing_count, 1);
     return true;
@@ -60,7 +60,7 @@ bool loop_notify_begin_ring(struct loop_notify *b)
 void loop_notify_end_ring(struct loop_notify *b)
 {
     if (rings.is_held && rings.count < HELD_MAX)
-        rings.bells[rings.count++] = b;
+        rings.notifiers[rings.count++] = b;
     else
         ring_now(b);
 }
@@ -74,7 +74,7 @@ void loop_notify_ring(struct loop_notify *b)
 void loop_notify_make_rings(void)
 {
     for (size_t i = 0; i < rings.count; i++)
-        ring_now(rings.bells[i]);
+        ring_now(rings.notifiers[i]);
     rings.count = 0;
 }
 

@@ -10,7 +10,7 @@
 #include "base/util/mem.h"
 
 struct mailbox {
-    struct loop_notify bell;
+    struct loop_notify notify;
     uv_mutex_t lock; /* guards what follows, down to the blank line */
     struct message *head;
     struct message **tail;
@@ -74,7 +74,7 @@ int mailbox_open(uv_loop_t *loop, size_t capacity, struct mailbox **ret_mailbox)
     int rc = uv_mutex_init(&m->lock);
     if (rc < 0)
         return rc;
-    rc = loop_notify_open(&m->bell, loop, mailbox_rung, m);
+    rc = loop_notify_open(&m->notify, loop, mailbox_rung, m);
     if (rc < 0) {
         uv_mutex_destroy(&m->lock);
         return rc;
@@ -96,7 +96,7 @@ static bool mailbox_append(struct mailbox *m, struct message *message)
     const bool was_empty = !m->head;
     *m->tail = message;
     m->tail = &message->next;
-    return was_empty && loop_notify_begin_ring(&m->bell);
+    return was_empty && loop_notify_begin_ring(&m->notify);
 }
 
 int mailbox_post(struct mailbox *m, struct message *message)
@@ -116,7 +116,7 @@ int mailbox_post(struct mailbox *m, struct message *message)
     }
     uv_mutex_unlock(&m->lock);
     if (is_first)
-        loop_notify_end_ring(&m->bell);
+        loop_notify_end_ring(&m->notify);
     return rc;
 }
 
@@ -129,7 +129,7 @@ void mailbox_reply(struct mailbox *m, struct message *message)
     uv_mutex_unlock(&m->lock);
 
     if (is_first)
-        loop_notify_end_ring(&m->bell);
+        loop_notify_end_ring(&m->notify);
     if (is_closed)
         message->discard(message);
 }
@@ -140,7 +140,7 @@ void mailbox_close(struct mailbox *m)
     const bool was_closed = m->is_closed;
     m->is_closed = true;
     if (!was_closed)
-        loop_notify_close(&m->bell, NULL);
+        loop_notify_close(&m->notify, NULL);
     uv_mutex_unlock(&m->lock);
 
     mailbox_discard_all(mailbox_take_all(m));
@@ -156,7 +156,7 @@ void mailbox_free(struct mailbox *m)
     if (!m)
         return;
     assert(m->is_closed);
-    loop_notify_done(&m->bell);
+    loop_notify_done(&m->notify);
     uv_mutex_destroy(&m->lock);
     free(m);
 }

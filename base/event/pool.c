@@ -12,7 +12,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-enum { POOL_STANDBACK = 5 };
+enum { POOL_NICENESS = 5 };
 
 struct pool {
     pthread_mutex_t lock; /* guards what follows, down to the blank line */
@@ -48,7 +48,7 @@ static void *pool_thread(void *arg)
 {
     struct pool *pool = arg;
     (void)pthread_setname_np(pthread_self(), "pool");
-    thread_nice_thread(POOL_STANDBACK);
+    thread_nice_thread(POOL_NICENESS);
     for (struct pool_job *job = pool_wait_for_job(pool); job; job = pool_wait_for_job(pool)) {
         job->work(job);
         loop_reply(job->home, &job->done);

@@ -9,7 +9,7 @@
 #include "base/util/mem.h"
 
 struct wakeup {
-    struct loop_notify bell;
+    struct loop_notify notify;
     void (*woken)(uint64_t value, void *arg); /* loop's thread, as is arg */
     void *arg;
     uint64_t told; /* loop's thread: the last value handed on */
@@ -31,7 +31,7 @@ int wakeup_open(struct loop *loop, void (*woken)(uint64_t value, void *arg), voi
                 struct wakeup **ret_wakeup)
 {
     CLEANUP(mem_release) struct wakeup *w = mem_zeroed(1, sizeof(*w));
-    const int rc = loop_notify_open(&w->bell, loop_uv(loop), wakeup_rung, w);
+    const int rc = loop_notify_open(&w->notify, loop_uv(loop), wakeup_rung, w);
     if (rc < 0)
         return rc;
     w->woken = woken;
@@ -50,10 +50,10 @@ void wakeup_send(struct wakeup *w, uint64_t value)
         if (value <= former)
             return;
     } while (!atomic_compare_exchange_weak(&w->value, &former, value));
-    loop_notify_ring(&w->bell);
+    loop_notify_ring(&w->notify);
 }
 
-static void wakeup_bell_closed(uv_handle_t *handle)
+static void wakeup_notify_closed(uv_handle_t *handle)
 {
     wakeup_unref(loop_notify_arg(handle));
 }
@@ -62,7 +62,7 @@ void wakeup_close(struct wakeup *w)
 {
     if (!w)
         return;
-    loop_notify_close(&w->bell, wakeup_bell_closed);
+    loop_notify_close(&w->notify, wakeup_notify_closed);
 }
 
 struct wakeup *wakeup_ref(struct wakeup *w)
@@ -75,6 +75,6 @@ void wakeup_unref(struct wakeup *w)
 {
     if (atomic_fetch_sub_explicit(&w->ref_count, 1, memory_order_acq_rel) != 1)
         return;
-    loop_notify_done(&w->bell);
+    loop_notify_done(&w->notify);
     free(w);
 }

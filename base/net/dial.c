@@ -64,7 +64,7 @@ static void dial_turn_discarded(struct message *self)
 }
 
 /* Goes on after the callback that we are in. */
-static void dial_go_on(struct dial *d)
+static void dial_continue(struct dial *d)
 {
     d->held_count++;
     loop_later(d->loop, &d->turn);
@@ -110,7 +110,7 @@ static void dial_failed(struct dial *d, int rc)
     if (d->rc == 0 || d->rc == UV_ECONNREFUSED || rc == ERR_TIMEOUT)
         d->rc = rc;
     if (!d->is_poll_closing) /* else its end goes on, when the handle is free again */
-        dial_go_on(d);
+        dial_continue(d);
 }
 
 static void dial_answered(uv_poll_t *poll, int status, int events)
@@ -265,7 +265,7 @@ int dial_start(struct loop *loop, const char *const *addresses, size_t count, ui
     d->fd = -1;
     d->timer = (struct wheel_timer){.expired = dial_deadline_passed, .arg = d};
     d->turn = (struct message){.deliver = dial_turned, .discard = dial_turn_discarded};
-    dial_go_on(d);
+    dial_continue(d);
     *ret_dial = d;
     return 0;
 }

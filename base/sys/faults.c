@@ -23,14 +23,14 @@ static struct {
     pthread_mutex_t lock;
     struct fault_point points[FAULTS_MAX];
     size_t point_count;
-} armory = {.lock = PTHREAD_MUTEX_INITIALIZER};
+} armed_faults = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* Under the lock. */
 static struct fault_point *fault_find(struct span name)
 {
-    for (size_t i = 0; i < armory.point_count; i++)
-        if (span_is(name, armory.points[i].name))
-            return &armory.points[i];
+    for (size_t i = 0; i < armed_faults.point_count; i++)
+        if (span_is(name, armed_faults.points[i].name))
+            return &armed_faults.points[i];
     return NULL;
 }
 
@@ -45,10 +45,10 @@ static bool fault_strikes(struct fault_point *p)
 
 bool faults_hit(const char *name)
 {
-    (void)pthread_mutex_lock(&armory.lock);
+    (void)pthread_mutex_lock(&armed_faults.lock);
     struct fault_point *p = fault_find(span_text(name));
     const bool fails = p && fault_strikes(p);
-    (void)pthread_mutex_unlock(&armory.lock);
+    (void)pthread_mutex_unlock(&armed_faults.lock);
     return fails;
 }
 
@@ -58,19 +58,19 @@ static int fault_arm(struct span name, const struct fault_point *wanted)
         return ERR_INVALID;
 
     int rc = 0;
-    (void)pthread_mutex_lock(&armory.lock);
+    (void)pthread_mutex_lock(&armed_faults.lock);
     struct fault_point *p = fault_find(name);
-    if (!p && armory.point_count == FAULTS_MAX)
+    if (!p && armed_faults.point_count == FAULTS_MAX)
         rc = ERR_FULL;
     else if (!p)
-        p = &armory.points[armory.point_count++];
+        p = &armed_faults.points[armed_faults.point_count++];
     if (p) {
         *p = *wanted;
         memcpy(p->name, name.ptr, name.size);
         p->name[name.size] = '\0';
         atomic_store(&faults_armed, true);
     }
-    (void)pthread_mutex_unlock(&armory.lock);
+    (void)pthread_mutex_unlock(&armed_faults.lock);
     return rc;
 }
 
@@ -153,17 +153,17 @@ int faults_arm_text(const char *text, struct strbuf *ret_why)
 
 uint64_t faults_passed(const char *name)
 {
-    (void)pthread_mutex_lock(&armory.lock);
+    (void)pthread_mutex_lock(&armed_faults.lock);
     const struct fault_point *p = fault_find(span_text(name));
     const uint64_t count = p ? p->passed_count : 0;
-    (void)pthread_mutex_unlock(&armory.lock);
+    (void)pthread_mutex_unlock(&armed_faults.lock);
     return count;
 }
 
 void faults_reset(void)
 {
-    (void)pthread_mutex_lock(&armory.lock);
-    armory.point_count = 0;
+    (void)pthread_mutex_lock(&armed_faults.lock);
+    armed_faults.point_count = 0;
     atomic_store(&faults_armed, false);
-    (void)pthread_mutex_unlock(&armory.lock);
+    (void)pthread_mutex_unlock(&armed_faults.lock);
 }

@@ -79,9 +79,9 @@ static void failover_become(struct failover_node *n, enum failover_state state,
     n->epoch = n->epoch_now;
 }
 
-static bool failover_is_well(const struct failover_node *n)
+static bool failover_is_healthy(const struct failover_node *n)
 {
-    return n->health == FAILOVER_HEALTH_WELL;
+    return n->health == FAILOVER_HEALTH_OK;
 }
 
 static bool failover_is_gone(const struct failover_node *n)
@@ -90,12 +90,12 @@ static bool failover_is_gone(const struct failover_node *n)
 }
 
 /* It has started anew since its state was found. */
-static bool failover_is_reborn(const struct failover_node *n)
+static bool failover_has_restarted(const struct failover_node *n)
 {
     return n->epoch != n->epoch_now;
 }
 
-static bool failover_is_sent_away(const struct failover_node *n)
+static bool failover_is_drained(const struct failover_node *n)
 {
     return n->order == FAILOVER_ORDER_FAILOVER || n->order == FAILOVER_ORDER_DRAIN;
 }
@@ -104,7 +104,7 @@ static bool failover_is_sent_away(const struct failover_node *n)
 static enum failover_reason failover_own_reason(const struct failover_node *n)
 {
     static const enum failover_reason reasons[] = {
-        [FAILOVER_HEALTH_WELL] = FAILOVER_CRITICAL_SERVICE_DOWN, /* it was */
+        [FAILOVER_HEALTH_OK] = FAILOVER_CRITICAL_SERVICE_DOWN, /* it was */
         [FAILOVER_HEALTH_GONE] = FAILOVER_LOST,
         [FAILOVER_HEALTH_STOPPED] = FAILOVER_STOPPED,
         [FAILOVER_HEALTH_STARTING] = FAILOVER_INITIALIZATION,
@@ -117,7 +117,7 @@ static enum failover_reason failover_own_reason(const struct failover_node *n)
 static enum failover_reason failover_peer_reason(const struct failover_node *n)
 {
     static const enum failover_reason reasons[] = {
-        [FAILOVER_HEALTH_WELL] = FAILOVER_ADMIN_REQUEST,
+        [FAILOVER_HEALTH_OK] = FAILOVER_ADMIN_REQUEST,
         [FAILOVER_HEALTH_GONE] = FAILOVER_PEER_DOWN,
         [FAILOVER_HEALTH_STOPPED] = FAILOVER_PEER_REBOOT,
         [FAILOVER_HEALTH_STARTING] = FAILOVER_PEER_REBOOT,
@@ -132,14 +132,14 @@ static enum failover_reason failover_peer_reason(const struct failover_node *n)
 /* The state of the node whose users are away. */
 static void failover_stay_away(struct failover_node *away, uint64_t now_us)
 {
-    const bool is_new = failover_is_reborn(away) || away->state == FAILOVER_DOWN ||
+    const bool is_new = failover_has_restarted(away) || away->state == FAILOVER_DOWN ||
                         away->reason == FAILOVER_INITIALIZATION;
     if (failover_is_gone(away))
         failover_become(away, FAILOVER_DOWN, failover_own_reason(away), now_us);
-    else if (!failover_is_well(away))
+    else if (!failover_is_healthy(away))
         failover_become(away, FAILOVER_FAILED_OVER_NO_SERVICES, failover_own_reason(away),
                         now_us);
-    else if (failover_is_sent_away(away))
+    else if (failover_is_drained(away))
         failover_become(away, FAILOVER_IDLE,
                         is_new ? FAILOVER_INITIALIZATION : FAILOVER_ADMIN_REQUEST, now_us);
     else if (is_new)
@@ -170,11 +170,11 @@ static void failover_fail(struct failover_node *n, enum failover_reason reason, 
 static bool failover_settle(struct failover_node *one, struct failover_node *other,
                             enum failover_reason reason, uint64_t now_us)
 {
-    if (failover_is_well(one) && failover_is_well(other))
+    if (failover_is_healthy(one) && failover_is_healthy(other))
         return false;
-    if (failover_is_well(other)) {
+    if (failover_is_healthy(other)) {
         failover_stand_in(one, other, now_us);
-    } else if (failover_is_well(one)) {
+    } else if (failover_is_healthy(one)) {
         failover_stand_in(other, one, now_us);
     } else {
         failover_fail(one, reason, now_us);
@@ -186,8 +186,8 @@ static bool failover_settle(struct failover_node *one, struct failover_node *oth
 static void failover_be_normal(struct failover_node *one, struct failover_node *other,
                                uint64_t now_us)
 {
-    one->is_order_done = !failover_is_sent_away(one); /* that comes next */
-    other->is_order_done = !failover_is_sent_away(other);
+    one->is_order_done = !failover_is_drained(one); /* that comes next */
+    other->is_order_done = !failover_is_drained(other);
     failover_become(one, FAILOVER_NORMAL, FAILOVER_NO_REASON, now_us);
     failover_become(other, FAILOVER_NORMAL, FAILOVER_NO_REASON, now_us);
 }
@@ -215,9 +215,9 @@ static void failover_step_normal(struct failover_node *one, struct failover_node
 {
     if (failover_settle(one, other, FAILOVER_CRITICAL_SERVICE_DOWN, now_us))
         return;
-    if (failover_is_sent_away(one))
+    if (failover_is_drained(one))
         failover_go(one, other, now_us);
-    else if (failover_is_sent_away(other))
+    else if (failover_is_drained(other))
         failover_go(other, one, now_us);
     else
         failover_be_normal(one, other, now_us);
@@ -228,9 +228,9 @@ static void failover_step_going(struct failover_node *away, struct failover_node
 {
     if (failover_settle(away, backup, FAILOVER_TAKE_OVER_FAILED, now_us))
         return;
-    if (failover_is_reborn(backup)) {
+    if (failover_has_restarted(backup)) {
         failover_become(backup, FAILOVER_TAKING_OVER, FAILOVER_INITIALIZATION, now_us);
-    } else if (!failover_is_sent_away(away)) {
+    } else if (!failover_is_drained(away)) {
         failover_return(away, backup, FAILOVER_ADMIN_REQUEST, now_us);
     } else if (!away->has_users ||
                failover_has_passed(away->since_us, FAILOVER_MOVE_US, now_us)) {
@@ -246,7 +246,7 @@ static void failover_lose_backup(struct failover_node *away, struct failover_nod
     const enum failover_reason reason = backup->health == FAILOVER_HEALTH_STORE
                                             ? FAILOVER_AUTO_RECOVER_DATABASE_FAILURE
                                             : FAILOVER_AUTO_RECOVER_CRITICAL_SERVICE_DOWN;
-    if (!failover_is_well(away) || failover_is_gone(backup)) {
+    if (!failover_is_healthy(away) || failover_is_gone(backup)) {
         (void)failover_settle(away, backup, FAILOVER_CRITICAL_SERVICE_DOWN, now_us);
         return;
     }
@@ -258,15 +258,15 @@ static void failover_lose_backup(struct failover_node *away, struct failover_nod
 static void failover_step_away(struct failover_node *away, struct failover_node *backup,
                                uint64_t fallback_us, uint64_t now_us)
 {
-    if (!failover_is_well(backup)) {
+    if (!failover_is_healthy(backup)) {
         failover_lose_backup(away, backup, now_us);
         return;
     }
-    if (failover_is_reborn(backup))
+    if (failover_has_restarted(backup))
         failover_become(backup, FAILOVER_BACKUP, FAILOVER_INITIALIZATION, now_us);
     backup->is_order_done = true; /* it cannot go as well */
     failover_stay_away(away, now_us);
-    if (!failover_is_well(away) || failover_is_sent_away(away))
+    if (!failover_is_healthy(away) || failover_is_drained(away))
         return;
     if (away->order != FAILOVER_ORDER_NONE)
         failover_return(away, backup, FAILOVER_ADMIN_REQUEST, now_us);
@@ -283,7 +283,7 @@ static void failover_step_returning(struct failover_node *away, struct failover_
             : FAILOVER_START_FAILED;
     if (failover_settle(away, backup, reason, now_us))
         return;
-    if (failover_is_reborn(away))
+    if (failover_has_restarted(away))
         failover_become(away, FAILOVER_TAKING_BACK, FAILOVER_INITIALIZATION, now_us);
     else
         failover_be_normal(away, backup, now_us);
@@ -301,7 +301,7 @@ static enum failover_reason failover_failed_reason(const struct failover_node *n
 {
     if (n->state != FAILOVER_FAILED_MODE)
         return failover_own_reason(n);
-    return failover_is_reborn(n) ? FAILOVER_UNKNOWN_REASON : n->reason;
+    return failover_has_restarted(n) ? FAILOVER_UNKNOWN_REASON : n->reason;
 }
 
 /* Nobody could serve, or nothing is known yet. When one node can, it waits for the other one a
@@ -309,23 +309,24 @@ static enum failover_reason failover_failed_reason(const struct failover_node *n
 static void failover_step_failed(struct failover_node *one, struct failover_node *other,
                                  uint64_t now_us)
 {
-    struct failover_node *well = failover_is_well(one) ? one : other;
-    struct failover_node *ill = failover_is_well(one) ? other : one;
+    struct failover_node *healthy = failover_is_healthy(one) ? one : other;
+    struct failover_node *ill = failover_is_healthy(one) ? other : one;
     const bool is_asked =
         one->order == FAILOVER_ORDER_RECOVER || other->order == FAILOVER_ORDER_RECOVER;
-    if (failover_is_well(one) && failover_is_well(other)) {
+    if (failover_is_healthy(one) && failover_is_healthy(other)) {
         failover_be_normal(one, other, now_us);
-    } else if (!failover_is_well(well)) {
+    } else if (!failover_is_healthy(healthy)) {
         failover_fail(one, failover_failed_reason(one), now_us);
         failover_fail(other, failover_failed_reason(other), now_us);
-    } else if (is_asked || (well->state == FAILOVER_INITIALIZING &&
-                            failover_has_passed(well->since_us, FAILOVER_START_US, now_us))) {
-        failover_stand_in(ill, well, now_us);
+    } else if (is_asked ||
+               (healthy->state == FAILOVER_INITIALIZING &&
+                failover_has_passed(healthy->since_us, FAILOVER_START_US, now_us))) {
+        failover_stand_in(ill, healthy, now_us);
         ill->is_order_done = true;
         if (failover_is_gone(ill))
-            well->reason = FAILOVER_PEER_DOWN_DURING_INITIALIZATION;
+            healthy->reason = FAILOVER_PEER_DOWN_DURING_INITIALIZATION;
     } else {
-        failover_become(well, FAILOVER_INITIALIZING, FAILOVER_INITIALIZATION, now_us);
+        failover_become(healthy, FAILOVER_INITIALIZING, FAILOVER_INITIALIZATION, now_us);
         failover_fail(ill, failover_failed_reason(ill), now_us);
     }
 }
@@ -374,9 +375,9 @@ void failover_step_alone(struct failover_node *node, bool is_grouped, uint64_t n
                           !failover_has_passed(node->since_us, FAILOVER_MOVE_US, now_us);
     const bool is_back = node->state == FAILOVER_DOWN || node->state == FAILOVER_FAILED_MODE;
     node->is_order_done = false;
-    if (!failover_is_well(node)) {
+    if (!failover_is_healthy(node)) {
         failover_fail(node, failover_own_reason(node), now_us);
-    } else if (!failover_is_sent_away(node)) {
+    } else if (!failover_is_drained(node)) {
         node->is_order_done = true;
         failover_become(node, is_grouped ? FAILOVER_UNKNOWN : FAILOVER_NORMAL,
                         is_grouped ? FAILOVER_HA_NOT_ENABLED : FAILOVER_NO_REASON, now_us);
@@ -384,8 +385,8 @@ void failover_step_alone(struct failover_node *node, bool is_grouped, uint64_t n
         failover_become(node, FAILOVER_FAILING_OVER, FAILOVER_ADMIN_REQUEST, now_us);
     } else {
         failover_become(node, FAILOVER_IDLE,
-                        is_back || failover_is_reborn(node) ? FAILOVER_INITIALIZATION
-                                                            : node->reason,
+                        is_back || failover_has_restarted(node) ? FAILOVER_INITIALIZATION
+                                                                : node->reason,
                         now_us);
     }
 }

@@ -67,7 +67,7 @@ enum failover_order {
 };
 
 enum failover_health {
-    FAILOVER_HEALTH_WELL,     /* up in the log; all other values mean down */
+    FAILOVER_HEALTH_OK,       /* up in the log; all other values mean down */
     FAILOVER_HEALTH_GONE,     /* no heartbeat */
     FAILOVER_HEALTH_STOPPED,  /* the same, after an orderly shutdown */
     FAILOVER_HEALTH_STARTING, /* a new process is running but not up yet */

@@ -27,7 +27,7 @@ static bool failover_driver_health(const struct nodeview *view, const struct liv
     const bool is_silent =
         !seen || seen->heard_ms == 0 || now_ms - seen->heard_ms > FAILOVER_DRIVER_SILENT_MS;
     if (!row->is_down)
-        *ret_health = FAILOVER_HEALTH_WELL;
+        *ret_health = FAILOVER_HEALTH_OK;
     else if (seen && seen->report.is_leaving)
         *ret_health = FAILOVER_HEALTH_STOPPED;
     else if (is_silent || (!seen->is_up && row->node_id != view->self)) /* no link to itself */

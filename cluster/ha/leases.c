@@ -101,7 +101,7 @@ static void leases_yield(struct leases *l, const struct nodeview *view,
 {
     const Store__NodeRow *self = nodeview_find(view, view->self);
     if (!group->is_leader || group->member_count < 2 || !self || self->epoch == 0 ||
-        liveness_is_well(&l->liveness, view->self, now_ms) ||
+        liveness_is_healthy(&l->liveness, view->self, now_ms) ||
         (l->yielded_ms > 0 && now_ms - l->yielded_ms < LEASES_YIELD_MS))
         return;
     l->yielded_ms = now_ms;

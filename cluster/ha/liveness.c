@@ -66,14 +66,14 @@ bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_told
         memcpy(seen->gone, told->gone, seen->gone_count * sizeof(seen->gone[0]));
 
     if (told->epoch == 0 || told->still_ms >= LIVENESS_STILL_MS || late_ms > LIVENESS_LATE_MS) {
-        seen->well_since_ms = 0;
+        seen->healthy_since_ms = 0;
         return is_news;
     }
-    if (seen->well_since_ms == 0 || seen->epoch != told->epoch ||
-        now_ms - seen->well_ms >= LIVENESS_LEASE_MS)
-        seen->well_since_ms = now_ms;
+    if (seen->healthy_since_ms == 0 || seen->epoch != told->epoch ||
+        now_ms - seen->healthy_ms >= LIVENESS_LEASE_MS)
+        seen->healthy_since_ms = now_ms;
     seen->epoch = told->epoch;
-    seen->well_ms = now_ms;
+    seen->healthy_ms = now_ms;
     return is_news;
 }
 
@@ -90,15 +90,15 @@ uint64_t liveness_late_ms(const struct liveness *l, uint64_t id, uint64_t now_ms
     const struct liveness_sighting *seen = liveness_sighting(l, id);
     /* A mark is set with a report that has passed the former one, and looked at with the next.
      */
-    if (!seen || seen->mark_ms == 0 || now_ms - seen->mark_ms <= LIVENESS_OFFICE_MS)
+    if (!seen || seen->mark_ms == 0 || now_ms - seen->mark_ms <= LIVENESS_LEADER_GRACE_MS)
         return 0;
     return now_ms - seen->mark_ms;
 }
 
-bool liveness_is_well(const struct liveness *l, uint64_t id, uint64_t now_ms)
+bool liveness_is_healthy(const struct liveness *l, uint64_t id, uint64_t now_ms)
 {
     const struct liveness_sighting *seen = liveness_sighting(l, id);
-    return seen && seen->well_ms > 0 && now_ms - seen->well_ms < LIVENESS_LEASE_MS;
+    return seen && seen->healthy_ms > 0 && now_ms - seen->healthy_ms < LIVENESS_LEASE_MS;
 }
 
 /* ---- Who is gone ------------------------------------------------------------------------ */
@@ -138,7 +138,7 @@ static bool liveness_all_miss(const struct liveness *l, const struct liveness_no
         const struct liveness_node *other = &nodes[i];
         const struct liveness_sighting *seen = liveness_sighting(l, other->id);
         if (other->id == self || other->id == node->id || other->is_removed || other->is_down ||
-            liveness_is_gone(l, other) || !liveness_is_well(l, other->id, now_ms))
+            liveness_is_gone(l, other) || !liveness_is_healthy(l, other->id, now_ms))
             continue;
         if (!liveness_says_gone(seen, node->id))
             return false;
@@ -167,19 +167,20 @@ static void liveness_take_rows(struct liveness *l, const struct liveness_node *n
 static bool liveness_is_over(const struct liveness *l, const struct liveness_sighting *seen,
                              const struct liveness_node *node, uint64_t now_ms)
 {
-    const uint64_t office_ms = node->is_linked ? LIVENESS_LEASE_MS : LIVENESS_OFFICE_MS;
+    const uint64_t grace_ms = node->is_linked ? LIVENESS_LEASE_MS : LIVENESS_LEADER_GRACE_MS;
     const bool is_of_this_life = seen->epoch >= node->epoch;
-    const uint64_t heard_ms =
-        is_of_this_life && seen->well_ms > seen->since_ms ? seen->well_ms : seen->since_ms;
-    return now_ms - heard_ms >= LIVENESS_LEASE_MS && now_ms - l->office_ms >= office_ms;
+    const uint64_t heard_ms = is_of_this_life && seen->healthy_ms > seen->since_ms
+                                  ? seen->healthy_ms
+                                  : seen->since_ms;
+    return now_ms - heard_ms >= LIVENESS_LEASE_MS && now_ms - l->elected_ms >= grace_ms;
 }
 
 static bool liveness_is_back(const struct liveness_sighting *seen,
                              const struct liveness_node *node, uint64_t now_ms)
 {
-    return seen->epoch == node->epoch && seen->well_since_ms > 0 &&
-           now_ms - seen->well_since_ms >= LIVENESS_BACK_MS &&
-           now_ms - seen->well_ms < LIVENESS_BACK_MS;
+    return seen->epoch == node->epoch && seen->healthy_since_ms > 0 &&
+           now_ms - seen->healthy_since_ms >= LIVENESS_BACK_MS &&
+           now_ms - seen->healthy_ms < LIVENESS_BACK_MS;
 }
 
 size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, size_t count,
@@ -190,8 +191,8 @@ size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, siz
     if (count > LIVENESS_NODES_MAX)
         count = LIVENESS_NODES_MAX;
     liveness_take_rows(l, nodes, count, now_ms);
-    if (l->term != term || now_ms - l->looked_ms >= LIVENESS_OFFICE_MS)
-        l->office_ms = now_ms;
+    if (l->term != term || now_ms - l->looked_ms >= LIVENESS_LEADER_GRACE_MS)
+        l->elected_ms = now_ms;
     l->term = term;
     l->looked_ms = now_ms;
     for (size_t i = 0; term > 0 && i < count; i++) {

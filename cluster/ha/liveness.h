@@ -25,12 +25,12 @@ enum {
     LIVENESS_NODES_MAX = 64, /* rows of the node table that are looked at */
     LIVENESS_GONE_MAX = 8,   /* more than a cluster's current nodes */
 
-    LIVENESS_LEASE_MS = 4000,  /* eight reports */
-    LIVENESS_OFFICE_MS = 1500, /* a new leader waits for reports in transit */
-    LIVENESS_STILL_MS = 5000,  /* a thread without progress this long is stalled */
-    LIVENESS_LATE_MS = 5000,   /* maximum apply lag of a healthy node */
-    LIVENESS_BACK_MS = 1000,   /* of healthy reports before a node is up again */
-    LIVENESS_AGAIN_MS = 1000,  /* retry interval for logging a verdict */
+    LIVENESS_LEASE_MS = 4000,        /* eight reports */
+    LIVENESS_LEADER_GRACE_MS = 1500, /* a new leader waits for reports in transit */
+    LIVENESS_STILL_MS = 5000,        /* a thread without progress this long is stalled */
+    LIVENESS_LATE_MS = 5000,         /* maximum apply lag of a healthy node */
+    LIVENESS_BACK_MS = 1000,         /* of healthy reports before a node is up again */
+    LIVENESS_AGAIN_MS = 1000,        /* retry interval for logging a verdict */
 };
 
 /* A node's report. */
@@ -47,8 +47,8 @@ struct liveness_sighting {
     uint64_t id;
     uint64_t row_epoch, since_ms; /* the epoch in its row, and since when */
     uint64_t epoch;               /* of its last healthy report */
-    uint64_t well_ms;             /* when that came; 0: never */
-    uint64_t well_since_ms;       /* start of its unbroken healthy reports */
+    uint64_t healthy_ms;          /* when that came; 0: never */
+    uint64_t healthy_since_ms;    /* start of its unbroken healthy reports */
     uint64_t mark_index, mark_ms; /* a commit index it has not applied, and when */
     uint64_t said_ms;             /* when a verdict was last proposed; 0: never */
     bool is_refused;              /* the last connection attempt was refused */
@@ -59,7 +59,7 @@ struct liveness_sighting {
 struct liveness {
     struct liveness_sighting sightings[LIVENESS_NODES_MAX];
     size_t count;
-    uint64_t term, office_ms; /* the term this node leads, and since when */
+    uint64_t term, elected_ms; /* the term this node leads, and since when */
     uint64_t looked_ms;
 };
 
@@ -102,4 +102,4 @@ size_t liveness_gone(const struct liveness *l, const struct liveness_node *nodes
 uint64_t liveness_late_ms(const struct liveness *l, uint64_t id, uint64_t now_ms);
 
 /* Whether the node sent a healthy report within the lease time. */
-bool liveness_is_well(const struct liveness *l, uint64_t id, uint64_t now_ms);
+bool liveness_is_healthy(const struct liveness *l, uint64_t id, uint64_t now_ms);

@@ -143,7 +143,7 @@ struct placement_home placement_find(const struct placement *p, struct span user
 {
     Store__ObjectRow *row = NULL;
     Presenced__Admin__V1__EndUser *entry = NULL;
-    /* The key may be a socket address (redirect_detour), which is no valid name in the store.
+    /* The key may be a socket address (redirect_choose), which is no valid name in the store.
      */
     if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
         read_object(p->view, READ_OBJECT_USER, user, &row) == 1)

@@ -20,14 +20,14 @@ static bool redirect_take_node(const Store__NodeRow *row, void *arg)
     return s->count < PLACEMENT_NODES_MAX;
 }
 
-int redirect_read(const struct statedb_view *view, uint64_t self, struct redirect *ret_signpost)
+int redirect_read(const struct statedb_view *view, uint64_t self, struct redirect *ret_redirect)
 {
     struct redirect s = {.self = self};
     int rc = read_node_table(view, redirect_take_node, &s);
     if (rc == 0)
         rc = placement_read(view, &s.placement);
     if (rc == 0)
-        *ret_signpost = s;
+        *ret_redirect = s;
     return rc;
 }
 
@@ -88,7 +88,7 @@ bool redirect_is_away(const struct redirect *s)
     return false;
 }
 
-const struct redirect_node *redirect_detour(const struct redirect *s, struct span key,
+const struct redirect_node *redirect_choose(const struct redirect *s, struct span key,
                                             bool is_direct_tls)
 {
     const struct placement_home home = placement_find(&s->placement, key);
@@ -96,8 +96,8 @@ const struct redirect_node *redirect_detour(const struct redirect *s, struct spa
     return node ? node : redirect_any(s, key, is_direct_tls);
 }
 
-const struct redirect_node *redirect_refuge(const struct redirect *s, struct span user,
-                                            bool is_direct_tls)
+const struct redirect_node *redirect_failover_target(const struct redirect *s, struct span user,
+                                                     bool is_direct_tls)
 {
     const struct placement_home home = placement_find(&s->placement, user);
     const struct redirect_node *node = redirect_other(s, home.home, is_direct_tls);

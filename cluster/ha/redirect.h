@@ -3,9 +3,10 @@
  * client addresses. Redirects are advisory: a client that ignores them is served where it
  * connects.
  *
- *   before login, on a drained or failed-over node:   redirect_detour()   see-other-host
+ *   before login, on a drained or failed-over node:   redirect_choose()   see-other-host
  *   before login, when the client names its user:     redirect_homes()    home, then backup
- *   failover target for when this node fails:         redirect_refuge()   XEP-0198 location
+ *   failover target for when this node fails:         redirect_failover_target()   XEP-0198
+ * location
  *
  * Plain data; redirect_read() reads the store, the rest is pure. */
 #pragma once
@@ -40,7 +41,7 @@ struct redirect {
 /* self: this node's id. Returns 0, or an error without changing anything. Repeat it after a
  * NODE feed row. */
 int redirect_read(const struct statedb_view *view, uint64_t self,
-                  struct redirect *ret_signpost);
+                  struct redirect *ret_redirect);
 
 /* Whether new clients should be redirected: an administrator has drained this node or failed it
  * over, and another node serves. A node that is healthy again after a failure redirects nobody,
@@ -49,13 +50,13 @@ bool redirect_is_away(const struct redirect *s);
 
 /* Another node that serves the user and has this kind of port, or NULL. key: the bare JID or,
  * while that is unknown, any value that differs between clients. */
-const struct redirect_node *redirect_detour(const struct redirect *s, struct span key,
+const struct redirect_node *redirect_choose(const struct redirect *s, struct span key,
                                             bool is_direct_tls);
 
 /* The failover target: the user's home or else the backup, if that is another node and alive.
  * Otherwise as above. */
-const struct redirect_node *redirect_refuge(const struct redirect *s, struct span user,
-                                            bool is_direct_tls);
+const struct redirect_node *redirect_failover_target(const struct redirect *s, struct span user,
+                                                     bool is_direct_tls);
 
 /* The node to use now and its backup. Returns how many there are; 0 if there is no choice. */
 size_t redirect_homes(const struct redirect *s, struct span user,

@@ -202,21 +202,22 @@ static bool voterplan_can_leave(const struct voterplan *p, uint64_t id)
 
 /* Whom a leader that has no state, or has left the table, hands over to: a living full voter,
  * one that has caught up before others. */
-static const struct voterplan_node *voterplan_heir(const struct voterplan *p, uint32_t goal)
+static const struct voterplan_node *voterplan_successor(const struct voterplan *p,
+                                                        uint32_t goal)
 {
-    const struct voterplan_node *heir = NULL;
-    unsigned heir_rank = 0;
+    const struct voterplan_node *successor = NULL;
+    unsigned successor_rank = 0;
 
     for (size_t i = 0; i < p->node_count; i++) {
         const struct voterplan_node *node = &p->nodes[i];
         const unsigned rank = 1 + (unsigned)node->is_caught_up * 2 + (goal >> i & 1);
         if (node->id != p->leader && !node->is_removed && voterplan_is_voter(p, node->id) &&
-            voterplan_is_copy(p, node->id) && rank > heir_rank) {
-            heir = node;
-            heir_rank = rank;
+            voterplan_is_copy(p, node->id) && rank > successor_rank) {
+            successor = node;
+            successor_rank = rank;
         }
     }
-    return heir;
+    return successor;
 }
 
 /* Members without a vote: all nodes of the table, and nobody else. */
@@ -237,17 +238,18 @@ static struct voterplan_step voterplan_tidy(const struct voterplan *p)
 }
 
 /* Who is to get a vote, one that has caught up before others; NULL: nobody. */
-static const struct voterplan_node *voterplan_newcomer(const struct voterplan *p, uint32_t goal)
+static const struct voterplan_node *voterplan_choose_promotee(const struct voterplan *p,
+                                                              uint32_t goal)
 {
-    const struct voterplan_node *newcomer = NULL;
+    const struct voterplan_node *promotee = NULL;
 
     for (size_t i = 0; i < p->node_count; i++) {
         const struct voterplan_node *node = &p->nodes[i];
         if ((goal >> i & 1) && !voterplan_is_voter(p, node->id) &&
-            (!newcomer || (node->is_caught_up && !newcomer->is_caught_up)))
-            newcomer = node;
+            (!promotee || (node->is_caught_up && !promotee->is_caught_up)))
+            promotee = node;
     }
-    return newcomer;
+    return promotee;
 }
 
 /* Takes the vote of one that is not to have it, a dead one's first. When the living majority
@@ -287,26 +289,26 @@ struct voterplan_step voterplan_next(const struct voterplan *p)
 
     const struct voterplan_node *leader = voterplan_find(p, p->leader);
     if (!leader || leader->is_witness || leader->is_removed) {
-        const struct voterplan_node *heir = voterplan_heir(p, goal);
-        if (heir && heir->is_caught_up)
-            return (struct voterplan_step){VOTERPLAN_TRANSFER, heir->id};
-        if (heir) /* soon it will have all: a longer step would only hold that up */
+        const struct voterplan_node *successor = voterplan_successor(p, goal);
+        if (successor && successor->is_caught_up)
+            return (struct voterplan_step){VOTERPLAN_TRANSFER, successor->id};
+        if (successor) /* soon it will have all: a longer step would only hold that up */
             return voterplan_nothing;
     }
     struct voterplan_step step = voterplan_tidy(p);
     if (step.action != VOTERPLAN_NOTHING)
         return step;
 
-    const struct voterplan_node *newcomer = voterplan_newcomer(p, goal);
-    if (newcomer && !newcomer->is_caught_up)
-        return (struct voterplan_step){VOTERPLAN_CATCH_UP, newcomer->id};
+    const struct voterplan_node *promotee = voterplan_choose_promotee(p, goal);
+    if (promotee && !promotee->is_caught_up)
+        return (struct voterplan_step){VOTERPLAN_CATCH_UP, promotee->id};
     /* A vote that moves is first taken, then given: in between their number is even, and
      * that time is short because the newcomer has caught up. */
-    if (!newcomer || membership_voter_count(p->members) >= voterplan_size(goal)) {
+    if (!promotee || membership_voter_count(p->members) >= voterplan_size(goal)) {
         step = voterplan_drop(p, goal);
         if (step.action != VOTERPLAN_NOTHING)
             return step;
     }
-    return newcomer ? (struct voterplan_step){VOTERPLAN_PROMOTE, newcomer->id}
+    return promotee ? (struct voterplan_step){VOTERPLAN_PROMOTE, promotee->id}
                     : voterplan_nothing;
 }

@@ -54,7 +54,7 @@ struct links_config {
     const char *const *addresses; /* where other nodes reach this one; likewise */
     size_t address_count;
     /* Methods of the upper layers, for other nodes (LINKSERVER_ROLE_NODE) or joining nodes
-     * (LINKSERVER_ROLE_GUEST); the caller's id is call->caller.node_id. May be NULL; what it
+     * (LINKSERVER_ROLE_JOINER); the caller's id is call->caller.node_id. May be NULL; what it
      * points to is borrowed until closed(). */
     const struct rpc_table *table;
     void *context; /* for its handlers */

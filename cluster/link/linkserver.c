@@ -43,7 +43,7 @@ struct linkserver_conn {
     uint64_t epoch;
     struct wheel_timer watch;
     uint32_t ping_count, missed_count; /* pings there were time for; of these not heard */
-    bool is_guest, is_carrying;
+    bool is_joiner, is_carrying;
 };
 
 /* ---- The links' own methods ----------------------------------------------------------- */
@@ -53,14 +53,14 @@ static bool caller_is_node(const struct linkserver_conn *c)
     return c->caller.role == (enum rpc_role)LINKSERVER_ROLE_NODE;
 }
 
-static bool caller_is_stranger(const struct linkserver_conn *c)
+static bool caller_is_unauthenticated(const struct linkserver_conn *c)
 {
     return !caller_is_node(c);
 }
 
-static bool caller_is_guest(const struct linkserver_conn *c)
+static bool caller_is_joiner(const struct linkserver_conn *c)
 {
-    return c->is_guest;
+    return c->is_joiner;
 }
 
 /* Strangers take each other's places, never those of nodes: when there are more than max, the
@@ -266,30 +266,30 @@ static void caller_wrote(void *arg)
 static void caller_identify(struct linkserver_conn *c)
 {
     X509 *certificate = bytestream_peer_certificate(c->endpoint.stream);
-    c->is_guest = !certificate || node_subject_read(certificate, &c->name) < 0;
+    c->is_joiner = !certificate || node_subject_read(certificate, &c->name) < 0;
     X509_free(certificate);
-    c->caller = (struct rpc_caller){.role = (enum rpc_role)LINKSERVER_ROLE_GUEST, .line = c};
-    if (!c->is_guest) {
+    c->caller = (struct rpc_caller){.role = (enum rpc_role)LINKSERVER_ROLE_JOINER, .line = c};
+    if (!c->is_joiner) {
         c->caller.role = (enum rpc_role)ROLE_UNGREETED;
         c->caller.node_id = c->name.node_id;
     }
     (void)snprintf(c->caller.name, sizeof(c->caller.name), "%s",
-                   c->is_guest ? "guest" : c->name.name);
+                   c->is_joiner ? "guest" : c->name.name);
 }
 
 static void caller_opened(void *arg)
 {
     struct linkserver_conn *c = arg;
     caller_identify(c);
-    linkserver_make_room(c->server, caller_is_guest, LINKSERVER_GUESTS_MAX);
+    linkserver_make_room(c->server, caller_is_joiner, LINKSERVER_JOINERS_MAX);
     const struct httpmsg_events events = {.requested = caller_requested,
                                           .opened = caller_opened_call,
                                           .received = caller_received_body,
                                           .cancelled = caller_cancelled,
                                           .wrote = caller_wrote,
                                           .arg = c};
-    c->http = http_conn_new(c->is_guest ? LINKSERVER_GUEST_BODY_MAX
-                                        : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE,
+    c->http = http_conn_new(c->is_joiner ? LINKSERVER_JOINER_BODY_MAX
+                                         : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE,
                             SPAN("h2"), &events);
     c->endpoint.type = &httpio_server;
     c->endpoint.machine = c->http;
@@ -334,7 +334,7 @@ static void caller_watched(struct wheel_timer *timer, void *arg)
     struct linkserver_conn *c = arg;
     const struct linkserver_config *config = &c->server->config;
     if (++c->missed_count > LINKSERVER_SILENT_PINGS ||
-        (++c->ping_count > LINKSERVER_GUEST_PINGS && c->is_guest))
+        (++c->ping_count > LINKSERVER_JOINER_PINGS && c->is_joiner))
         bytestream_abort(c->endpoint.stream);
     else
         wheel_set(loop_wheel(config->loop), timer, loop_now_ms(config->loop) + config->ping_ms);
@@ -358,7 +358,7 @@ static void linkserver_accepted(int fd, const struct sockaddr_storage *peer, voi
     if (c->next)
         c->next->where = &c->next;
     s->first = c;
-    linkserver_make_room(s, caller_is_stranger, LINKSERVER_STRANGERS_MAX);
+    linkserver_make_room(s, caller_is_unauthenticated, LINKSERVER_UNAUTHENTICATED_MAX);
     c->watch = (struct wheel_timer){.expired = caller_watched, .arg = c};
     wheel_set(loop_wheel(s->config.loop), &c->watch,
               loop_now_ms(s->config.loop) + s->config.ping_ms);

@@ -33,17 +33,17 @@ struct tlsctx;
 
 enum {
     LINKSERVER_CONNECTIONS_MAX = 256,
-    LINKSERVER_ACCEPTS_MAX = 100,      /* a second; handshakes cost CPU */
-    LINKSERVER_STRANGERS_MAX = 128,    /* concurrent connections without Hello */
-    LINKSERVER_GUESTS_MAX = 16,        /* of those, without a certificate */
-    LINKSERVER_GUEST_BODY_MAX = 16384, /* bytes of a guest's request */
-    LINKSERVER_SILENT_PINGS = 8,       /* that a caller may miss */
-    LINKSERVER_DOUBTFUL_PINGS = 3,     /* missed: its host may have restarted */
-    LINKSERVER_GUEST_PINGS = 30,       /* lifetime of a guest connection: a minute */
+    LINKSERVER_ACCEPTS_MAX = 100,         /* a second; handshakes cost CPU */
+    LINKSERVER_UNAUTHENTICATED_MAX = 128, /* concurrent connections without Hello */
+    LINKSERVER_JOINERS_MAX = 16,          /* of those, without a certificate */
+    LINKSERVER_JOINER_BODY_MAX = 16384,   /* bytes of a guest's request */
+    LINKSERVER_SILENT_PINGS = 8,          /* that a caller may miss */
+    LINKSERVER_DOUBTFUL_PINGS = 3,        /* missed: its host may have restarted */
+    LINKSERVER_JOINER_PINGS = 30,         /* lifetime of a guest connection: a minute */
 };
 
 /* What a method's role means here. */
-enum { LINKSERVER_ROLE_GUEST = RPC_ROLE_ANYONE, LINKSERVER_ROLE_NODE = RPC_ROLE_OPERATOR };
+enum { LINKSERVER_ROLE_JOINER = RPC_ROLE_ANYONE, LINKSERVER_ROLE_NODE = RPC_ROLE_OPERATOR };
 
 /* All required. */
 struct linkserver_events {

@@ -53,7 +53,8 @@ static void ask_answered(struct checkpoint_source_question *q, void *owner)
     ask_free(q);
 }
 
-static void ask_depot(struct rpc_call *call, const struct checkpoint_source_question *what)
+static void ask_checkpoint_source(struct rpc_call *call,
+                                  const struct checkpoint_source_question *what)
 {
     const struct link_context *service = link_context_of(call);
     struct checkpoint_ask *ask = mem_zeroed(1, sizeof(*ask));
@@ -72,7 +73,7 @@ static void ask_depot(struct rpc_call *call, const struct checkpoint_source_ques
 void checkpointservice_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
-    ask_depot(call, &(struct checkpoint_source_question){.index = asked->index});
+    ask_checkpoint_source(call, &(struct checkpoint_source_question){.index = asked->index});
 }
 
 void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *request)
@@ -82,6 +83,7 @@ void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *reque
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
-    ask_depot(call, &(struct checkpoint_source_question){
-                        .id = asked->id, .file = asked->file, .offset = asked->offset});
+    ask_checkpoint_source(call, &(struct checkpoint_source_question){.id = asked->id,
+                                                                     .file = asked->file,
+                                                                     .offset = asked->offset});
 }

@@ -26,7 +26,7 @@ struct filepull_waiter {
 struct filepull {
     uv_work_t work; /* must stay first */
     struct filepull *next;
-    struct filepull_hall *hall;
+    struct filepull_shared *shared;
     struct filepull_waiter *waiters;
     char id[FILESTORE_ID_SIZE];
     uint64_t sources[FILEPULL_SOURCES_MAX];
@@ -42,11 +42,11 @@ static void filepull_ask(struct filepull *p);
 
 static void filepull_end(struct filepull *p, int rc)
 {
-    struct filepull **at = &p->hall->first;
+    struct filepull **at = &p->shared->first;
     while (*at != p)
         at = &(*at)->next;
     *at = p->next;
-    p->hall->count--;
+    p->shared->count--;
     while (p->waiters) {
         struct filepull_waiter *waiter = p->waiters;
         p->waiters = waiter->next;
@@ -64,8 +64,8 @@ static void filepull_store(uv_work_t *work)
     struct filepull *p = (struct filepull *)work;
     p->rc = p->draft.is_open
                 ? 0
-                : filestore_create(p->hall->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
-                                   &p->draft);
+                : filestore_create(p->shared->data_dir, span_of(p->id, sizeof(p->id)),
+                                   &p->label, &p->draft);
     if (p->rc == 0)
         p->rc = filestore_write(&p->draft, p->offset, strbuf_span(&p->piece));
     if (p->rc == 0 && p->offset + p->piece.size == p->label.size)
@@ -125,65 +125,66 @@ static void filepull_got(const struct nodecall_answer *answer, void *arg)
         filepull_takes(p, (const Link__FilePiece *)message)) {
         const ProtobufCBinaryData data = ((const Link__FilePiece *)message)->data;
         strbuf_add(&p->piece, span_of(data.data, data.len));
-        (void)uv_queue_work(loop_uv(p->hall->loop), &p->work, filepull_store, filepull_stored);
+        (void)uv_queue_work(loop_uv(p->shared->loop), &p->work, filepull_store,
+                            filepull_stored);
         return;
     }
     if (answer->status != RPC_STATUS_NOT_FOUND)
         log_debug("files: cannot fetch a file from a node",
                   LOG_U64("peer", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
     p->source_at++;
-    (void)uv_queue_work(loop_uv(p->hall->loop), &p->work, filepull_drop, filepull_dropped);
+    (void)uv_queue_work(loop_uv(p->shared->loop), &p->work, filepull_drop, filepull_dropped);
 }
 
 static void filepull_ask(struct filepull *p)
 {
     Link__FileRequest request = LINK__FILE_REQUEST__INIT;
     char id[FILESTORE_ID_SIZE + 1] = "";
-    if (p->source_at == p->source_count || !*p->hall->links) {
+    if (p->source_at == p->source_count || !*p->shared->links) {
         filepull_end(p, ERR_NOT_FOUND);
         return;
     }
     memcpy(id, p->id, sizeof(p->id));
     request.id = id;
     request.offset = p->offset;
-    links_call(*p->hall->links, p->sources[p->source_at], FILESERVICE_READ, &request.base,
+    links_call(*p->shared->links, p->sources[p->source_at], FILESERVICE_READ, &request.base,
                FILEPULL_PIECE_MS, filepull_got, p);
 }
 
 /* ---- For whom --------------------------------------------------------------------------- */
 
-static struct filepull *filepull_find(const struct filepull_hall *hall, struct span id)
+static struct filepull *filepull_find(const struct filepull_shared *shared, struct span id)
 {
-    struct filepull *p = hall->first;
+    struct filepull *p = shared->first;
     while (p && !span_equal(span_of(p->id, sizeof(p->id)), id))
         p = p->next;
     return p;
 }
 
-int filepull_start(struct filepull_hall *hall, struct span id, const uint64_t *sources,
+int filepull_start(struct filepull_shared *shared, struct span id, const uint64_t *sources,
                    size_t source_count, filepull_done_fn done, void *arg)
 {
     if (id.size != FILESTORE_ID_SIZE)
         return ERR_INVALID;
-    struct filepull *p = filepull_find(hall, id);
+    struct filepull *p = filepull_find(shared, id);
     const bool is_new = !p;
-    if (is_new && hall->count == FILEPULL_MAX)
+    if (is_new && shared->count == FILEPULL_MAX)
         return ERR_FULL;
     if (is_new) {
         p = mem_zeroed(1, sizeof(*p));
-        p->hall = hall;
+        p->shared = shared;
         memcpy(p->id, id.ptr, sizeof(p->id));
         p->source_count =
             source_count < FILEPULL_SOURCES_MAX ? source_count : FILEPULL_SOURCES_MAX;
         memcpy(p->sources, sources, p->source_count * sizeof(p->sources[0]));
-        p->next = hall->first;
-        hall->first = p;
-        hall->count++;
+        p->next = shared->first;
+        shared->first = p;
+        shared->count++;
     }
     struct filepull_waiter *waiter = mem_zeroed(1, sizeof(*waiter));
     *waiter = (struct filepull_waiter){.next = p->waiters, .done = done, .arg = arg};
     p->waiters = waiter;
     if (is_new) /* nothing to drop yet: a way to begin on a later turn */
-        (void)uv_queue_work(loop_uv(hall->loop), &p->work, filepull_drop, filepull_dropped);
+        (void)uv_queue_work(loop_uv(shared->loop), &p->work, filepull_drop, filepull_dropped);
     return 0;
 }

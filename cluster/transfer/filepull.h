@@ -22,7 +22,7 @@ enum {
 };
 
 /* Shared context; its pointers are borrowed for its lifetime. */
-struct filepull_hall {
+struct filepull_shared {
     struct loop *loop;
     struct links *const *links; /* points to NULL once closed */
     const char *data_dir;
@@ -35,5 +35,5 @@ typedef void (*filepull_done_fn)(int rc, void *arg);
 
 /* Tries the sources in order. done is called once, never synchronously. ERR_FULL: too many
  * transfers; done is not called. */
-int filepull_start(struct filepull_hall *hall, struct span id, const uint64_t *sources,
+int filepull_start(struct filepull_shared *shared, struct span id, const uint64_t *sources,
                    size_t source_count, filepull_done_fn done, void *arg);

@@ -16,7 +16,7 @@
 /* ---- Who has what ----------------------------------------------------------------------- */
 
 /* FNV-1a and a last stir: the same on every node, for ever. */
-static uint64_t desk_weight(struct span id, uint64_t node)
+static uint64_t fileservice_weight(struct span id, uint64_t node)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ node;
     for (size_t i = 0; i < id.size; i++)
@@ -28,25 +28,25 @@ static uint64_t desk_weight(struct span id, uint64_t node)
 void fileservice_order(struct span id, uint64_t *nodes, size_t count)
 {
     for (size_t i = 1; i < count; i++) { /* few: by insertion */
-        const uint64_t node = nodes[i], weight = desk_weight(id, node);
+        const uint64_t node = nodes[i], weight = fileservice_weight(id, node);
         size_t at = i;
-        for (; at > 0 && desk_weight(id, nodes[at - 1]) < weight; at--)
+        for (; at > 0 && fileservice_weight(id, nodes[at - 1]) < weight; at--)
             nodes[at] = nodes[at - 1];
         nodes[at] = node;
     }
 }
 
 /* The other nodes that can be reached and keep files; a witness does not. */
-static size_t desk_nodes(const struct fileservice *desk, struct span id,
-                         uint64_t ret_nodes[FILEPULL_SOURCES_MAX])
+static size_t fileservice_nodes(const struct fileservice *service, struct span id,
+                                uint64_t ret_nodes[FILEPULL_SOURCES_MAX])
 {
-    const struct nodeview *view = desk->view;
+    const struct nodeview *view = service->view;
     size_t count = 0;
-    for (size_t i = 0; i < view->row_count && *desk->pulls.links; i++) {
+    for (size_t i = 0; i < view->row_count && *service->pulls.links; i++) {
         const Store__NodeRow *row = view->rows[i];
         if (row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
             !row->is_removed && count < FILEPULL_SOURCES_MAX &&
-            links_is_up(*desk->pulls.links, row->node_id))
+            links_is_up(*service->pulls.links, row->node_id))
             ret_nodes[count++] = row->node_id;
     }
     fileservice_order(id, ret_nodes, count);
@@ -54,7 +54,7 @@ static size_t desk_nodes(const struct fileservice *desk, struct span id,
 }
 
 /* What this node says of a file to others. id: with its NUL; all is borrowed. */
-static Link__FileLabel desk_label(char *id, const struct filestore_label *label)
+static Link__FileLabel fileservice_pack_label(char *id, const struct filestore_label *label)
 {
     Link__FileLabel m = LINK__FILE_LABEL__INIT;
     m.id = id;
@@ -124,14 +124,14 @@ static void ask_shared(const struct nodecall_answer *answer, void *arg)
 
 static void ask_share(struct fileservice_ask *ask)
 {
-    struct links *links = *ask->desk->pulls.links;
+    struct links *links = *ask->service->pulls.links;
     char id[FILESTORE_ID_SIZE + 1] = "";
     if (!links || ask->node_at == ask->node_count) {
         ask_answer(ask, ERR_NOT_FOUND);
         return;
     }
     memcpy(id, ask->id, sizeof(ask->id));
-    const Link__FileLabel label = desk_label(id, &ask->label);
+    const Link__FileLabel label = fileservice_pack_label(id, &ask->label);
     links_call(links, ask->nodes[ask->node_at], FILESERVICE_COPY, &label.base,
                FILESERVICE_COPY_MS, ask_shared, ask);
 }
@@ -142,30 +142,30 @@ static void ask_came(struct message *self, void *owner)
     const struct span id = span_of(ask->id, sizeof(ask->id));
     (void)owner;
     ask->node_at = 0;
-    ask->node_count = desk_nodes(ask->desk, id, ask->nodes);
-    if (ask->wish == FILESERVICE_SHARE) {
+    ask->node_count = fileservice_nodes(ask->service, id, ask->nodes);
+    if (ask->op == FILESERVICE_SHARE) {
         ask_share(ask);
         return;
     }
     const int rc =
-        filepull_start(&ask->desk->pulls, id, ask->nodes, ask->node_count, ask_fetched, ask);
+        filepull_start(&ask->service->pulls, id, ask->nodes, ask->node_count, ask_fetched, ask);
     if (rc < 0)
         ask_answer(ask, rc);
 }
 
-void fileservice_ask(struct fileservice *desk, struct fileservice_ask *ask)
+void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask)
 {
-    ask->desk = desk;
+    ask->service = service;
     ask->message = (struct message){.deliver = ask_came, .discard = ask_refused};
-    loop_reply(desk->pulls.loop, &ask->message);
+    loop_reply(service->pulls.loop, &ask->message);
 }
 
 /* ---- Questions of other nodes ----------------------------------------------------------- */
 
-struct deskjob {
+struct file_job {
     uv_work_t work; /* must stay first */
     struct rpc_call *call;
-    struct fileservice *desk;
+    struct fileservice *service;
     char id[FILESTORE_ID_SIZE + 1];
     uint64_t offset;
     struct filestore_label label, wanted;
@@ -174,34 +174,35 @@ struct deskjob {
     int rc;
 };
 
-static struct deskjob *deskjob_new(struct rpc_call *call, const char *id)
+static struct file_job *file_job_new(struct rpc_call *call, const char *id)
 {
-    struct deskjob *job = mem_zeroed(1, sizeof(*job));
+    struct file_job *job = mem_zeroed(1, sizeof(*job));
     job->call = call;
-    job->desk = link_context_of(call)->files;
+    job->service = link_context_of(call)->files;
     if (strlen(id) == FILESTORE_ID_SIZE) /* else it is no id, and nothing is found */
         memcpy(job->id, id, FILESTORE_ID_SIZE);
     return job;
 }
 
-static void deskjob_free(struct deskjob *job)
+static void file_job_free(struct file_job *job)
 {
     strbuf_done(&job->piece);
     free(job);
 }
 
-static void deskjob_fail(struct deskjob *job)
+static void file_job_fail(struct file_job *job)
 {
     rpc_call_fail(job->call, rpc_status_of_err(job->rc), NULL, "the file is not available: %s",
                   err_name(job->rc));
-    deskjob_free(job);
+    file_job_free(job);
 }
 
-static void deskjob_read(uv_work_t *work)
+static void file_job_read(uv_work_t *work)
 {
-    struct deskjob *job = (struct deskjob *)work;
+    struct file_job *job = (struct file_job *)work;
     int fd = -1;
-    job->rc = filestore_open(job->desk->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    job->rc =
+        filestore_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
     if (job->rc < 0)
         return;
     char *room = strbuf_reserve(&job->piece, FILEPULL_PIECE_SIZE);
@@ -211,37 +212,38 @@ static void deskjob_read(uv_work_t *work)
     job->rc = size < 0 ? (int)size : 0;
 }
 
-static void deskjob_read_done(uv_work_t *work, int status)
+static void file_job_read_done(uv_work_t *work, int status)
 {
-    struct deskjob *job = (struct deskjob *)work;
+    struct file_job *job = (struct file_job *)work;
     Link__FilePiece piece = LINK__FILE_PIECE__INIT;
     (void)status;
     if (job->rc < 0) {
-        deskjob_fail(job);
+        file_job_fail(job);
         return;
     }
-    Link__FileLabel label = desk_label(job->id, &job->label);
+    Link__FileLabel label = fileservice_pack_label(job->id, &job->label);
     piece.label = &label;
     piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
     rpc_call_finish(job->call, &piece.base);
-    deskjob_free(job);
+    file_job_free(job);
 }
 
 void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__FileRequest *asked = (const Link__FileRequest *)request;
-    struct deskjob *job = deskjob_new(call, asked->id);
+    struct file_job *job = file_job_new(call, asked->id);
     job->offset = asked->offset;
-    (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_read,
-                        deskjob_read_done);
+    (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_read,
+                        file_job_read_done);
 }
 
 /* Whether the file of that id is the one that the caller has. */
-static void deskjob_compare(uv_work_t *work)
+static void file_job_compare(uv_work_t *work)
 {
-    struct deskjob *job = (struct deskjob *)work;
+    struct file_job *job = (struct file_job *)work;
     int fd = -1;
-    job->rc = filestore_open(job->desk->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    job->rc =
+        filestore_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
     if (job->rc < 0)
         return;
     (void)close(fd);
@@ -249,48 +251,48 @@ static void deskjob_compare(uv_work_t *work)
         job->rc = ERR_EXISTS;
 }
 
-static void deskjob_compared(uv_work_t *work, int status);
+static void file_job_compared(uv_work_t *work, int status);
 
-static void deskjob_copied(int rc, void *arg)
+static void file_job_copied(int rc, void *arg)
 {
-    struct deskjob *job = arg;
+    struct file_job *job = arg;
     job->rc = rc;
     job->is_pulled = true;
     if (rc < 0 && rc != ERR_EXISTS)
-        deskjob_fail(job);
+        file_job_fail(job);
     else /* somebody else's may have been faster */
-        (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_compare,
-                            deskjob_compared);
+        (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_compare,
+                            file_job_compared);
 }
 
-static void deskjob_compared(uv_work_t *work, int status)
+static void file_job_compared(uv_work_t *work, int status)
 {
-    struct deskjob *job = (struct deskjob *)work;
+    struct file_job *job = (struct file_job *)work;
     const uint64_t caller = job->call->caller.node_id;
     (void)status;
     if (job->rc == 0) {
         const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
         rpc_call_finish(job->call, &copied.base);
-        deskjob_free(job);
+        file_job_free(job);
         return;
     }
     if (job->rc == ERR_NOT_FOUND && job->is_pulled)
         job->rc = ERR_EXISTS; /* one is on its way from somebody else */
     else if (job->rc == ERR_NOT_FOUND)
-        job->rc = filepull_start(&job->desk->pulls, span_text(job->id), &caller, 1,
-                                 deskjob_copied, job);
+        job->rc = filepull_start(&job->service->pulls, span_text(job->id), &caller, 1,
+                                 file_job_copied, job);
     if (job->rc < 0)
-        deskjob_fail(job);
+        file_job_fail(job);
 }
 
 void fileservice_copy(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__FileLabel *asked = (const Link__FileLabel *)request;
-    struct deskjob *job = deskjob_new(call, asked->id);
+    struct file_job *job = file_job_new(call, asked->id);
     job->rc = fileservice_label(asked, &job->wanted);
     if (job->rc < 0)
-        deskjob_fail(job);
+        file_job_fail(job);
     else
-        (void)uv_queue_work(loop_uv(job->desk->pulls.loop), &job->work, deskjob_compare,
-                            deskjob_compared);
+        (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_compare,
+                            file_job_compared);
 }

@@ -29,11 +29,11 @@ struct rpc_call;
 enum { FILESERVICE_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
 
 struct fileservice {
-    struct filepull_hall pulls;
+    struct filepull_shared pulls;
     const struct nodeview *view;
 };
 
-enum fileservice_wish {
+enum fileservice_op {
     FILESERVICE_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
     /* Copy it to another node. ERR_EXISTS: that has a different file with this id.
      * ERR_NOT_FOUND: there is no node to copy it to. */
@@ -44,18 +44,18 @@ enum fileservice_wish {
 struct fileservice_ask {
     struct message message; /* must stay first; in use until answered() */
     struct loop *home;
-    enum fileservice_wish wish;
+    enum fileservice_op op;
     char id[FILESTORE_ID_SIZE];
     struct filestore_label label;                               /* of a file to be shared */
     void (*answered)(struct fileservice_ask *ask, void *owner); /* on home, once */
 
     int rc;
-    struct fileservice *desk;
+    struct fileservice *service;
     uint64_t nodes[FILEPULL_SOURCES_MAX]; /* left to ask */
     size_t node_count, node_at;
 };
 
-void fileservice_ask(struct fileservice *desk, struct fileservice_ask *ask);
+void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask);
 
 /* Handlers for other nodes' requests (link_methods.h). */
 void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request);

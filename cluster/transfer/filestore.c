@@ -16,12 +16,12 @@
 #include "base/util/utf8.h"
 #include "replication/log/freespace.h"
 
-#define SHELF_MAGIC "PSFILE1\n"
-#define SHELF_DRAFT ".part"
+#define FILESTORE_MAGIC "PSFILE1\n"
+#define FILESTORE_DRAFT ".part"
 
 /* ---- Names ------------------------------------------------------------------------------ */
 
-static bool shelf_is_id(struct span id)
+static bool filestore_is_id(struct span id)
 {
     for (size_t i = 0; i < id.size; i++)
         if (!(id.ptr[i] >= '0' && id.ptr[i] <= '9') && !(id.ptr[i] >= 'a' && id.ptr[i] <= 'f'))
@@ -29,10 +29,10 @@ static bool shelf_is_id(struct span id)
     return id.size == FILESTORE_ID_SIZE;
 }
 
-static int shelf_path(const char *data_dir, struct span id, const char *ending,
-                      char ret_path[FILESTORE_PATH_SIZE])
+static int filestore_path(const char *data_dir, struct span id, const char *ending,
+                          char ret_path[FILESTORE_PATH_SIZE])
 {
-    if (!shelf_is_id(id)) /* nothing but digits ever gets into a path */
+    if (!filestore_is_id(id)) /* nothing but digits ever gets into a path */
         return ERR_INVALID;
     const int size = snprintf(ret_path, FILESTORE_PATH_SIZE, "%s/uploads/%.2s/%.*s%s", data_dir,
                               id.ptr, SPAN_ARG(id), ending);
@@ -40,18 +40,18 @@ static int shelf_path(const char *data_dir, struct span id, const char *ending,
 }
 
 /* The folder of a path. */
-static void shelf_folder(const char *path, char ret_folder[FILESTORE_PATH_SIZE])
+static void filestore_folder(const char *path, char ret_folder[FILESTORE_PATH_SIZE])
 {
     const char *end = strrchr(path, '/');
     (void)snprintf(ret_folder, FILESTORE_PATH_SIZE, "%.*s", (int)(end - path), path);
 }
 
-static int shelf_make_folder(const char *path)
+static int filestore_make_folder(const char *path)
 {
     char folder[FILESTORE_PATH_SIZE], uploads[FILESTORE_PATH_SIZE];
-    shelf_folder(path, folder);
+    filestore_folder(path, folder);
     const char *inner = folder;
-    shelf_folder(inner, uploads);
+    filestore_folder(inner, uploads);
     if ((mkdir(uploads, 0700) < 0 && errno != EEXIST) ||
         (mkdir(folder, 0700) < 0 && errno != EEXIST))
         return -errno;
@@ -63,7 +63,7 @@ static int shelf_make_folder(const char *path)
 static void label_write(const struct filestore_label *label, struct strbuf *out)
 {
     const struct span type = utf8_cut(span_text(label->type), FILESTORE_TYPE_SIZE - 1);
-    strbuf_add_text(out, SHELF_MAGIC);
+    strbuf_add_text(out, FILESTORE_MAGIC);
     strbuf_add_u64be(out, label->size);
     strbuf_add_u64be(out, label->created_us);
     strbuf_add_u64be(out, label->origin);
@@ -82,9 +82,9 @@ static uint64_t label_number(struct cursor *c)
 static int label_read(struct span bytes, struct filestore_label *ret_label)
 {
     struct cursor c = cursor_of(bytes.ptr, bytes.size);
-    const uint8_t *magic = cursor_take(&c, sizeof(SHELF_MAGIC) - 1);
+    const uint8_t *magic = cursor_take(&c, sizeof(FILESTORE_MAGIC) - 1);
     struct filestore_label label = {0};
-    if (!magic || memcmp(magic, SHELF_MAGIC, sizeof(SHELF_MAGIC) - 1) != 0)
+    if (!magic || memcmp(magic, FILESTORE_MAGIC, sizeof(FILESTORE_MAGIC) - 1) != 0)
         return ERR_CORRUPT;
     label.size = label_number(&c);
     label.created_us = label_number(&c);
@@ -108,7 +108,7 @@ bool filestore_has_room(const char *data_dir, uint64_t size)
     return space.free > size && space.free - size > 2 * freespace_default_min(space.size);
 }
 
-static int shelf_write_at(int fd, uint64_t offset, struct span bytes)
+static int filestore_write_at(int fd, uint64_t offset, struct span bytes)
 {
     while (bytes.size > 0) {
         const ssize_t done = pwrite(fd, bytes.ptr, bytes.size, (off_t)offset);
@@ -128,16 +128,16 @@ int filestore_create(const char *data_dir, struct span id, const struct filestor
     struct filestore_draft draft = {0};
     char path[FILESTORE_PATH_SIZE];
     CLEANUP(strbuf_done) struct strbuf head = {0};
-    int rc = shelf_path(data_dir, id, "", path);
+    int rc = filestore_path(data_dir, id, "", path);
     if (rc == 0)
-        rc = shelf_path(data_dir, id, SHELF_DRAFT, draft.path);
+        rc = filestore_path(data_dir, id, FILESTORE_DRAFT, draft.path);
     if (rc < 0)
         return rc;
     if (access(path, F_OK) == 0)
         return ERR_EXISTS;
     if (!filestore_has_room(data_dir, label->size))
         return ERR_NO_SPACE;
-    rc = shelf_make_folder(path);
+    rc = filestore_make_folder(path);
     if (rc < 0)
         return rc;
     draft.fd = open(draft.path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -145,7 +145,7 @@ int filestore_create(const char *data_dir, struct span id, const struct filestor
         return errno == EEXIST ? ERR_EXISTS : -errno;
     draft.is_open = true;
     label_write(label, &head);
-    rc = shelf_write_at(draft.fd, 0, strbuf_span(&head));
+    rc = filestore_write_at(draft.fd, 0, strbuf_span(&head));
     if (rc < 0) {
         filestore_drop(&draft);
         return rc;
@@ -156,7 +156,7 @@ int filestore_create(const char *data_dir, struct span id, const struct filestor
 
 int filestore_write(const struct filestore_draft *draft, uint64_t offset, struct span bytes)
 {
-    return shelf_write_at(draft->fd, FILESTORE_LABEL_SIZE + offset, bytes);
+    return filestore_write_at(draft->fd, FILESTORE_LABEL_SIZE + offset, bytes);
 }
 
 void filestore_drop(struct filestore_draft *draft)
@@ -171,9 +171,9 @@ void filestore_drop(struct filestore_draft *draft)
 int filestore_finish(struct filestore_draft *draft)
 {
     char path[FILESTORE_PATH_SIZE], folder[FILESTORE_PATH_SIZE];
-    (void)snprintf(path, sizeof(path), "%.*s", (int)(strlen(draft->path) - strlen(SHELF_DRAFT)),
-                   draft->path);
-    shelf_folder(path, folder);
+    (void)snprintf(path, sizeof(path), "%.*s",
+                   (int)(strlen(draft->path) - strlen(FILESTORE_DRAFT)), draft->path);
+    filestore_folder(path, folder);
     int rc = fsync(draft->fd) < 0 ? -errno : 0;
     /* link() never replaces a file, whoever else puts one of that id. */
     if (rc == 0 && link(draft->path, path) < 0)
@@ -184,7 +184,7 @@ int filestore_finish(struct filestore_draft *draft)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static long shelf_read_at(int fd, uint64_t offset, void *bytes, size_t size)
+static long filestore_read_at(int fd, uint64_t offset, void *bytes, size_t size)
 {
     size_t done = 0;
     while (done < size) {
@@ -206,12 +206,12 @@ int filestore_open(const char *data_dir, struct span id, struct filestore_label 
 {
     char path[FILESTORE_PATH_SIZE], head[FILESTORE_LABEL_SIZE];
     struct stat stat;
-    if (shelf_path(data_dir, id, "", path) < 0)
+    if (filestore_path(data_dir, id, "", path) < 0)
         return ERR_NOT_FOUND;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : -errno;
-    const long size = shelf_read_at(fd, 0, head, sizeof(head));
+    const long size = filestore_read_at(fd, 0, head, sizeof(head));
     int rc =
         size == sizeof(head) ? label_read(span_of(head, sizeof(head)), ret_label) : ERR_CORRUPT;
     if (rc == 0 && (fstat(fd, &stat) < 0 ||
@@ -226,7 +226,7 @@ int filestore_open(const char *data_dir, struct span id, struct filestore_label 
 
 long filestore_read(int fd, uint64_t offset, void *bytes, size_t size)
 {
-    return shelf_read_at(fd, FILESTORE_LABEL_SIZE + offset, bytes, size);
+    return filestore_read_at(fd, FILESTORE_LABEL_SIZE + offset, bytes, size);
 }
 
 /* ---- Removal ---------------------------------------------------------------------------- */
@@ -234,13 +234,13 @@ long filestore_read(int fd, uint64_t offset, void *bytes, size_t size)
 void filestore_remove(const char *data_dir, struct span id)
 {
     char path[FILESTORE_PATH_SIZE];
-    if (shelf_path(data_dir, id, "", path) == 0)
+    if (filestore_path(data_dir, id, "", path) == 0)
         (void)unlink(path);
 }
 
 /* Whether the file of that name has had its time. */
-static bool shelf_is_over(int folder, const char *name, uint64_t before_us,
-                          uint64_t drafts_before_us)
+static bool filestore_is_expired(int folder, const char *name, uint64_t before_us,
+                                 uint64_t drafts_before_us)
 {
     struct stat stat;
     char head[FILESTORE_LABEL_SIZE];
@@ -253,14 +253,14 @@ static bool shelf_is_over(int folder, const char *name, uint64_t before_us,
     const int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return false;
-    const bool is_read = shelf_read_at(fd, 0, head, sizeof(head)) == sizeof(head) &&
+    const bool is_read = filestore_read_at(fd, 0, head, sizeof(head)) == sizeof(head) &&
                          label_read(span_of(head, sizeof(head)), &label) == 0;
     (void)close(fd);
     return !is_read || label.created_us < before_us;
 }
 
-static uint64_t shelf_sweep_folder(const char *path, uint64_t before_us,
-                                   uint64_t drafts_before_us)
+static uint64_t filestore_sweep_folder(const char *path, uint64_t before_us,
+                                       uint64_t drafts_before_us)
 {
     uint64_t count = 0;
     DIR *folder = opendir(path);
@@ -268,7 +268,7 @@ static uint64_t shelf_sweep_folder(const char *path, uint64_t before_us,
         return 0;
     for (const struct dirent *entry = readdir(folder); entry; entry = readdir(folder))
         if (entry->d_name[0] != '.' &&
-            shelf_is_over(dirfd(folder), entry->d_name, before_us, drafts_before_us) &&
+            filestore_is_expired(dirfd(folder), entry->d_name, before_us, drafts_before_us) &&
             unlinkat(dirfd(folder), entry->d_name, 0) == 0)
             count += strlen(entry->d_name) == FILESTORE_ID_SIZE;
     (void)closedir(folder);
@@ -281,7 +281,7 @@ uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t draf
     for (unsigned i = 0; i < 256; i++) {
         char path[FILESTORE_PATH_SIZE];
         if (snprintf(path, sizeof(path), "%s/uploads/%02x", data_dir, i) < (int)sizeof(path))
-            count += shelf_sweep_folder(path, before_us, drafts_before_us);
+            count += filestore_sweep_folder(path, before_us, drafts_before_us);
     }
     return count;
 }

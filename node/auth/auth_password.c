@@ -33,7 +33,7 @@ static void password_finish(struct auth_check *check, bool is_right)
     struct auth_service *s = check->service;
     if (check->request.peer)
         (is_right ? auth_penalty_succeeded : auth_penalty_failed)(
-            s->shared->guessing, check->key, &check->peer, loop_now_ms(s->loop));
+            s->shared->penalty, check->key, &check->peer, loop_now_ms(s->loop));
     auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
                         "The user name or password is wrong");
 }
@@ -148,10 +148,10 @@ static int password_throttle(struct auth_check *check, uint64_t *ret_delay_ms)
     const struct credentials *shared = check->service->shared;
     Store__SettingRow *row = NULL;
     if (read_setting(replica_view(shared->replica), "auth.trusted_networks", &row) >= 0)
-        (void)auth_penalty_trust_list(shared->guessing, span_text(row ? row->value : ""));
+        (void)auth_penalty_trust_list(shared->penalty, span_text(row ? row->value : ""));
     if (row)
         store__setting_row__free_unpacked(row, NULL);
-    return auth_penalty_ask_within(shared->guessing, check->key, &check->peer,
+    return auth_penalty_ask_within(shared->penalty, check->key, &check->peer,
                                    loop_now_ms(check->service->loop), PASSWORD_DELAY_MAX_MS,
                                    ret_delay_ms);
 }

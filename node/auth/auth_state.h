@@ -12,7 +12,7 @@
 struct credentials {
     struct replica *replica;
     struct pool *pool;
-    struct auth_penalty *guessing;
+    struct auth_penalty *penalty;
     struct ldapauth *ldap;
     struct single_use_table *used;
     uint8_t plain_key[PLAIN_CACHE_KEY_SIZE];

@@ -18,7 +18,7 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-struct credentials_desk {
+struct credentials_context {
     struct credentials *shared;
     struct loop *loop;
     struct auth_service *auth;
@@ -28,7 +28,7 @@ struct credentials_desk {
 
 /* One request of a SASL exchange; lives on the loop until answered or cancelled. */
 struct credentials_check {
-    struct credentials_desk *desk;
+    struct credentials_context *context;
     struct sasl_exchange *exchange; /* borrowed */
     credentials_answered_fn answered;
     void *arg;
@@ -44,7 +44,7 @@ struct credentials_check {
 /* Defers the start of a check, which it names by number because the check may be cancelled. */
 struct credentials_start {
     struct message message; /* must stay first */
-    struct credentials_desk *desk;
+    struct credentials_context *context;
     uint64_t number;
 };
 
@@ -58,7 +58,7 @@ int credentials_new(struct replica *replica, struct pool *pool,
     struct credentials *c = mem_zeroed(1, sizeof(*c));
     *c = (struct credentials){.replica = replica,
                               .pool = pool,
-                              .guessing = auth_penalty_new(),
+                              .penalty = auth_penalty_new(),
                               .ldap = ldap,
                               .used = single_use_table_new()};
     entropy_fill(c->plain_key, sizeof(c->plain_key));
@@ -77,7 +77,7 @@ void credentials_free(struct credentials *c)
     if (!c)
         return;
     credentials_halt(c);
-    auth_penalty_free(c->guessing);
+    auth_penalty_free(c->penalty);
     single_use_table_free(c->used);
     OPENSSL_cleanse(c, sizeof(*c));
     free(c);
@@ -85,38 +85,39 @@ void credentials_free(struct credentials *c)
 
 struct auth_penalty *credentials_throttle(struct credentials *c)
 {
-    return c->guessing;
+    return c->penalty;
 }
 
-struct credentials_desk *credentials_desk_new(struct credentials *c, struct loop *loop)
+struct credentials_context *credentials_context_new(struct credentials *c, struct loop *loop)
 {
-    struct credentials_desk *desk = mem_zeroed(1, sizeof(*desk));
-    desk->shared = c;
-    desk->loop = loop;
-    desk->auth = auth_service_new(c, loop);
-    return desk;
+    struct credentials_context *context = mem_zeroed(1, sizeof(*context));
+    context->shared = c;
+    context->loop = loop;
+    context->auth = auth_service_new(c, loop);
+    return context;
 }
 
-struct auth_service *credentials_auth(struct credentials_desk *desk)
+struct auth_service *credentials_auth(struct credentials_context *context)
 {
-    return desk->auth;
+    return context->auth;
 }
 
-void credentials_desk_free(struct credentials_desk *desk)
+void credentials_context_free(struct credentials_context *context)
 {
-    if (!desk)
+    if (!context)
         return;
     void *check = NULL;
-    for (size_t position = 0; hashmap_next(&desk->checks, &position, NULL, &check);)
+    for (size_t position = 0; hashmap_next(&context->checks, &position, NULL, &check);)
         free(check);
-    hashmap_done(&desk->checks);
-    auth_service_free(desk->auth);
-    free(desk);
+    hashmap_done(&context->checks);
+    auth_service_free(context->auth);
+    free(context);
 }
 
-void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange_offer *offer)
+void credentials_offer(const struct credentials_context *context,
+                       struct sasl_exchange_offer *offer)
 {
-    const struct statedb_view *view = replica_view(desk->shared->replica);
+    const struct statedb_view *view = replica_view(context->shared->replica);
     Store__SettingRow *row = NULL;
     offer->kinds = directory_domain_uses_ldap(view, offer->domain) ? 0 : SCRAM_VERIFIER_ALL;
     if (read_setting(view, "auth.scram_mechanisms", &row) == 1) {
@@ -141,8 +142,8 @@ void credentials_cancel(struct credentials_check *check)
 {
     if (!check)
         return;
-    (void)hashmap_remove(&check->desk->checks, check_key(&check->number));
-    wheel_cancel(loop_wheel(check->desk->loop), &check->timer);
+    (void)hashmap_remove(&check->context->checks, check_key(&check->number));
+    wheel_cancel(loop_wheel(check->context->loop), &check->timer);
     auth_service_cancel(check->auth);
     free(check);
 }
@@ -190,14 +191,15 @@ static void check_secret(struct credentials_check *check)
     if (check->need == SASL_EXCHANGE_NEED_BEARER)
         request.method =
             x->is_vtg && !jwt_token_is_signed(request.secret) ? AUTH_ONE_TIME : AUTH_BEARER;
-    check->auth = auth_service_check(check->desk->auth, &request, check_authenticated, check);
+    check->auth =
+        auth_service_check(check->context->auth, &request, check_authenticated, check);
 }
 
 /* SCRAM and EXTERNAL need only the account. The fake verifier is made for everybody, so that an
  * unknown user costs the same time. */
 static enum sasl_exchange_action check_account(const struct credentials_check *check)
 {
-    const struct statedb_view *view = replica_view(check->desk->shared->replica);
+    const struct statedb_view *view = replica_view(check->context->shared->replica);
     struct sasl_exchange *x = check->exchange;
     CLEANUP(arena_wipe) struct arena arena = {0};
     CLEANUP(scram_verifier_wipe) struct scram_verifier fake = {0};
@@ -240,14 +242,14 @@ static void check_start(struct message *message, void *owner)
 {
     struct credentials_start *start = (struct credentials_start *)message;
     struct credentials_check *check =
-        hashmap_find(&start->desk->checks, check_key(&start->number));
+        hashmap_find(&start->context->checks, check_key(&start->number));
     (void)owner;
     free(start);
     if (check)
         check_due(&check->timer, check);
 }
 
-struct credentials_check *credentials_serve(struct credentials_desk *desk,
+struct credentials_check *credentials_serve(struct credentials_context *context,
                                             struct sasl_exchange *x,
                                             enum sasl_exchange_action need, uint64_t delay_ms,
                                             credentials_answered_fn answered, void *arg)
@@ -255,11 +257,11 @@ struct credentials_check *credentials_serve(struct credentials_desk *desk,
     assert(x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->asked == need);
     struct credentials_check *check = mem_zeroed(1, sizeof(*check));
     struct address user;
-    *check = (struct credentials_check){.desk = desk,
+    *check = (struct credentials_check){.context = context,
                                         .exchange = x,
                                         .need = need,
                                         .question = x->question,
-                                        .number = ++desk->number,
+                                        .number = ++context->number,
                                         .answered = answered,
                                         .arg = arg,
                                         .timer = {.expired = check_due, .arg = check}};
@@ -267,14 +269,15 @@ struct credentials_check *credentials_serve(struct credentials_desk *desk,
         address_join(x->user, x->offer.domain, SPAN_NONE, &check->user_text, &user);
         check->user = address_bare(&user);
     }
-    (void)hashmap_set(&desk->checks, check_key(&check->number), check);
+    (void)hashmap_set(&context->checks, check_key(&check->number), check);
     if (delay_ms) {
-        wheel_set(loop_wheel(desk->loop), &check->timer, loop_now_ms(desk->loop) + delay_ms);
+        wheel_set(loop_wheel(context->loop), &check->timer,
+                  loop_now_ms(context->loop) + delay_ms);
         return check;
     }
     struct credentials_start *start = mem_zeroed(1, sizeof(*start));
     *start = (struct credentials_start){
-        {.deliver = check_start, .discard = check_start_free}, desk, check->number};
-    loop_later(desk->loop, &start->message);
+        {.deliver = check_start, .discard = check_start_free}, context, check->number};
+    loop_later(context->loop, &start->message);
     return check;
 }

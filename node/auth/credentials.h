@@ -5,7 +5,7 @@
  * An unknown user, and one whose password is in an LDAP directory, gets a fake SCRAM verifier
  * that is the same on every node (fake_verifier.h).
  *
- * Threads: `struct credentials` is one per node, for any thread. A credentials_desk is the
+ * Threads: `struct credentials` is one per node, for any thread. A credentials_context is the
  * context of one worker; call its functions on that worker's loop. */
 #pragma once
 
@@ -16,7 +16,7 @@
 struct auth_service;
 struct credentials;
 struct credentials_check;
-struct credentials_desk;
+struct credentials_context;
 struct auth_penalty;
 struct loop;
 struct pool;
@@ -35,22 +35,23 @@ void credentials_free(struct credentials *c);
 struct auth_penalty *credentials_throttle(struct credentials *c);
 
 /* On the loop, or before it runs. */
-struct credentials_desk *credentials_desk_new(struct credentials *c, struct loop *loop);
+struct credentials_context *credentials_context_new(struct credentials *c, struct loop *loop);
 
-struct auth_service *credentials_auth(struct credentials_desk *desk);
+struct auth_service *credentials_auth(struct credentials_context *context);
 
 /* Call after the loop has ended, since answers may arrive until then. Accepts NULL. */
-void credentials_desk_free(struct credentials_desk *desk);
+void credentials_context_free(struct credentials_context *context);
 
 /* Fills in which mechanisms offer->domain has. */
-void credentials_offer(const struct credentials_desk *desk, struct sasl_exchange_offer *offer);
+void credentials_offer(const struct credentials_context *context,
+                       struct sasl_exchange_offer *offer);
 
 /* The exchange has advanced: serve or send its action `next`. The check is now invalid. */
 typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *arg);
 
 /* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
  * least delay_ms (auth_penalty.h). x is borrowed until the answer or a cancel. */
-struct credentials_check *credentials_serve(struct credentials_desk *desk,
+struct credentials_check *credentials_serve(struct credentials_context *context,
                                             struct sasl_exchange *x,
                                             enum sasl_exchange_action need, uint64_t delay_ms,
                                             credentials_answered_fn answered, void *arg);

@@ -32,7 +32,7 @@ struct token_call {
     struct proposal proposal; /* must stay first */
     struct readindex_read read;
     struct message later; /* a verdict that needs nothing else */
-    struct fast_token *desk;
+    struct fast_token *tokens;
     struct token_call *next, *former;
     void *arg;
     bool is_cancelled;
@@ -61,10 +61,10 @@ struct fast_token {
 
 struct fast_token *fast_token_new(struct replica *replica, struct loop *loop)
 {
-    struct fast_token *desk = mem_zeroed(1, sizeof(*desk));
-    desk->replica = replica;
-    desk->loop = loop;
-    return desk;
+    struct fast_token *tokens = mem_zeroed(1, sizeof(*tokens));
+    tokens->replica = replica;
+    tokens->loop = loop;
+    return tokens;
 }
 
 static void token_call_release(struct token_call *call)
@@ -80,35 +80,35 @@ static void token_call_free(struct token_call *call)
     if (call->former)
         call->former->next = call->next;
     else
-        call->desk->first = call->next;
+        call->tokens->first = call->next;
     if (call->next)
         call->next->former = call->former;
     token_call_release(call);
 }
 
-void fast_token_free(struct fast_token *desk)
+void fast_token_free(struct fast_token *tokens)
 {
-    if (!desk)
+    if (!tokens)
         return;
-    while (desk->first) {
-        struct token_call *call = desk->first;
-        desk->first = call->next;
+    while (tokens->first) {
+        struct token_call *call = tokens->first;
+        tokens->first = call->next;
         token_call_release(call);
     }
-    free(desk);
+    free(tokens);
 }
 
-static struct token_call *token_call_new(struct fast_token *desk, struct span user,
+static struct token_call *token_call_new(struct fast_token *tokens, struct span user,
                                          struct span agent, void *arg)
 {
     struct token_call *call = mem_zeroed(1, sizeof(*call));
-    *call = (struct token_call){.desk = desk, .next = desk->first, .arg = arg};
-    call->proposal.home = desk->loop;
+    *call = (struct token_call){.tokens = tokens, .next = tokens->first, .arg = arg};
+    call->proposal.home = tokens->loop;
     call->user = mem_text(user.ptr, user.size);
     user_agent_key(user, agent, call->agent);
-    if (desk->first)
-        desk->first->former = call;
-    desk->first = call;
+    if (tokens->first)
+        tokens->first->former = call;
+    tokens->first = call;
     return call;
 }
 
@@ -125,37 +125,37 @@ static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
 
 /* ---- What the store says ---------------------------------------------------------------- */
 
-static uint64_t fast_token_days(const struct fast_token *desk)
+static uint64_t fast_token_days(const struct fast_token *tokens)
 {
     Store__SettingRow *row = NULL;
     uint64_t days = TOKEN_DAYS;
-    if (read_setting(replica_view(desk->replica), "auth.token_days", &row) == 1) {
+    if (read_setting(replica_view(tokens->replica), "auth.token_days", &row) == 1) {
         days = strtoull(row->value, NULL, 10);
         store__setting_row__free_unpacked(row, NULL);
     }
     return days;
 }
 
-bool fast_token_is_open(const struct fast_token *desk)
+bool fast_token_is_open(const struct fast_token *tokens)
 {
-    return fast_token_days(desk) > 0;
+    return fast_token_days(tokens) > 0;
 }
 
-uint64_t fast_token_credentials(const struct fast_token *desk, struct span user)
+uint64_t fast_token_credentials(const struct fast_token *tokens, struct span user)
 {
     Store__UserRow *row = NULL;
-    if (read_user(replica_view(desk->replica), user, &row) != 1)
+    if (read_user(replica_view(tokens->replica), user, &row) != 1)
         return 0;
     const uint64_t index = row->credentials_index;
     store__user_row__free_unpacked(row, NULL);
     return index;
 }
 
-bool fast_token_is_renewable(const struct fast_token *desk, struct span user)
+bool fast_token_is_renewable(const struct fast_token *tokens, struct span user)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct auth_account account;
-    return auth_account_find(replica_view(desk->replica), AUTH_ACCOUNT_ADDRESS, user, &arena,
+    return auth_account_find(replica_view(tokens->replica), AUTH_ACCOUNT_ADDRESS, user, &arena,
                              &account) == 1 &&
            !account.uses_ldap;
 }
@@ -193,7 +193,7 @@ static void token_decide(struct token_call *call, enum sasl_exchange_verdict ver
 {
     call->verdict = verdict;
     call->later = (struct message){.deliver = token_later_ran, .discard = token_later_dropped};
-    loop_later(call->desk->loop, &call->later);
+    loop_later(call->tokens->loop, &call->later);
 }
 
 /* The store takes no note of the use, for want of a leader perhaps. That a new token was used
@@ -230,7 +230,7 @@ static void token_propose_use(struct token_call *call, uint64_t index)
     command.token_use = &use;
     call->proposal.answered = token_used;
     proposal_fill(&call->proposal, &command);
-    if (replica_propose(call->desk->replica, &call->proposal) < 0)
+    if (replica_propose(call->tokens->replica, &call->proposal) < 0)
         token_decide(call, token_unnoted(call));
 }
 
@@ -279,9 +279,9 @@ static void token_caught_up(struct readindex_read *read, void *owner)
 
 static void token_catch_up(struct token_call *call)
 {
-    call->read.home = call->desk->loop;
+    call->read.home = call->tokens->loop;
     call->read.ready = token_caught_up;
-    if (replica_read(call->desk->replica, &call->read) < 0)
+    if (replica_read(call->tokens->replica, &call->read) < 0)
         token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
 }
 
@@ -290,7 +290,7 @@ static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct auth_account account;
-    const int rc = auth_account_find(replica_view(call->desk->replica), AUTH_ACCOUNT_ADDRESS,
+    const int rc = auth_account_find(replica_view(call->tokens->replica), AUTH_ACCOUNT_ADDRESS,
                                      span_text(call->user), &arena, &account);
     if (rc < 1)
         return rc < 0 ? SASL_EXCHANGE_UNAVAILABLE : SASL_EXCHANGE_WRONG;
@@ -303,7 +303,7 @@ static void token_look(struct token_call *call)
 {
     Store__TokenRow *row = NULL;
     const enum sasl_exchange_verdict account = token_look_at_user(call);
-    const int rc = read_token(replica_view(call->desk->replica), span_text(call->user),
+    const int rc = read_token(replica_view(call->tokens->replica), span_text(call->user),
                               span_of(call->agent, sizeof(call->agent)), &row);
     if (rc < 0 || account == SASL_EXCHANGE_UNAVAILABLE)
         token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
@@ -319,18 +319,18 @@ static void token_look(struct token_call *call)
         store__token_row__free_unpacked(row, NULL);
 }
 
-struct token_call *fast_token_check(struct fast_token *desk, struct sasl_exchange *x,
+struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_exchange *x,
                                     const struct fast_token_use *use,
                                     fast_token_checked_fn checked, void *arg)
 {
     assert(x->state == SASL_EXCHANGE_AWAITS_ANSWER && x->asked == SASL_EXCHANGE_NEED_TOKEN);
-    struct token_call *call = token_call_new(desk, use->user, use->agent, arg);
+    struct token_call *call = token_call_new(tokens, use->user, use->agent, arg);
     call->exchange = x;
     call->question = x->question;
     call->checked = checked;
     call->count = use->count;
     call->is_invalidated = use->is_invalidated;
-    if (use->agent.size && fast_token_is_open(desk))
+    if (use->agent.size && fast_token_is_open(tokens))
         token_look(call);
     else
         token_decide(call, SASL_EXCHANGE_WRONG);
@@ -358,18 +358,18 @@ static void token_not_put(struct message *message, void *owner)
     token_put(&call->proposal, owner);
 }
 
-struct token_call *fast_token_issue(struct fast_token *desk, struct span user,
+struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
                                     struct span agent, enum hashed_token_kind kind,
                                     uint64_t credentials, fast_token_issued_fn issued,
                                     void *arg)
 {
-    struct token_call *call = token_call_new(desk, user, agent, arg);
+    struct token_call *call = token_call_new(tokens, user, agent, arg);
     uint8_t random[HASHED_TOKEN_RANDOM_SIZE];
     entropy_fill(random, sizeof(random));
     hashed_token_make(random, call->grant.text, call->key);
     OPENSSL_cleanse(random, sizeof(random));
-    call->grant.expires_us = monoclock_wall_us() + (fast_token_is_renewable(desk, user)
-                                                        ? fast_token_days(desk) * TOKEN_DAY_US
+    call->grant.expires_us = monoclock_wall_us() + (fast_token_is_renewable(tokens, user)
+                                                        ? fast_token_days(tokens) * TOKEN_DAY_US
                                                         : TOKEN_LDAP_US);
     call->issued = issued;
 
@@ -386,10 +386,10 @@ struct token_call *fast_token_issue(struct fast_token *desk, struct span user,
     command.token_put = &put;
     call->proposal.answered = token_put;
     proposal_fill(&call->proposal, &command);
-    if (replica_propose(desk->replica, &call->proposal) < 0) {
+    if (replica_propose(tokens->replica, &call->proposal) < 0) {
         call->later =
             (struct message){.deliver = token_not_put, .discard = token_later_dropped};
-        loop_later(desk->loop, &call->later);
+        loop_later(tokens->loop, &call->later);
     }
     return call;
 }

@@ -35,16 +35,16 @@ bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us
 struct fast_token *fast_token_new(struct replica *replica, struct loop *loop);
 
 /* Call after the loop has ended. Accepts NULL. */
-void fast_token_free(struct fast_token *desk);
+void fast_token_free(struct fast_token *tokens);
 
 /* Whether tokens are enabled: auth.token_days is not 0. */
-bool fast_token_is_open(const struct fast_token *desk);
+bool fast_token_is_open(const struct fast_token *tokens);
 
 /* The current version of a user's credentials; 0 if there is no such user. user: bare JID. */
-uint64_t fast_token_credentials(const struct fast_token *desk, struct span user);
+uint64_t fast_token_credentials(const struct fast_token *tokens, struct span user);
 
 /* Whether a token login may renew the token of this user (bare JID). */
-bool fast_token_is_renewable(const struct fast_token *desk, struct span user);
+bool fast_token_is_renewable(const struct fast_token *tokens, struct span user);
 
 /* The parameters that the client sent with its proof. */
 struct fast_token_use {
@@ -59,7 +59,7 @@ typedef void (*fast_token_checked_fn)(enum sasl_exchange_action next, bool is_ol
 
 /* Serves the NEED_TOKEN action that the exchange has just returned. x is borrowed until the
  * answer or a cancel. */
-struct token_call *fast_token_check(struct fast_token *desk, struct sasl_exchange *x,
+struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_exchange *x,
                                     const struct fast_token_use *use,
                                     fast_token_checked_fn checked, void *arg);
 
@@ -73,7 +73,7 @@ typedef void (*fast_token_issued_fn)(const struct fast_token_grant *grant, void 
 
 /* Issues a token. credentials: their version when the user authenticated; if it has changed
  * since, no token is issued. */
-struct token_call *fast_token_issue(struct fast_token *desk, struct span user,
+struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
                                     struct span agent, enum hashed_token_kind kind,
                                     uint64_t credentials, fast_token_issued_fn issued,
                                     void *arg);

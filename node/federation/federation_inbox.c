@@ -24,8 +24,8 @@ enum receipt_state {
     RECEIPT_DONE
 };
 
-struct federation_work {
-    struct federation_work *next;
+struct federation_op {
+    struct federation_op *next;
     struct federation_inbox *inbox;
     Peering__Item *item;
     size_t slot, size;
@@ -66,30 +66,30 @@ static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item
 
 static void receipt_retry(struct wheel_timer *timer, void *arg);
 
-static void receipt_settle(struct federation_work *work)
+static void receipt_settle(struct federation_op *op)
 {
-    work->state = RECEIPT_DONE;
-    work->inbox->busy[work->slot]--;
+    op->state = RECEIPT_DONE;
+    op->inbox->busy[op->slot]--;
 }
 
 static void receipt_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct federation_work *work = arg;
-    struct federation_inbox *inbox = work->inbox;
+    struct federation_op *op = arg;
+    struct federation_inbox *inbox = op->inbox;
     struct federation_context *c = inbox->context;
-    const Peering__Item *item = work->item;
+    const Peering__Item *item = op->item;
     const uint64_t now_ms = loop_now_ms(c->loop);
 
-    if (rc < 0 && !c->is_closing && now_ms - work->received_ms < c->settings.expiry_ms) {
-        work->state = RECEIPT_FAILED;
+    if (rc < 0 && !c->is_closing && now_ms - op->received_ms < c->settings.expiry_ms) {
+        op->state = RECEIPT_FAILED;
         inbox->retry.expired = receipt_retry;
         inbox->retry.arg = inbox;
         if (!wheel_is_set(&inbox->retry))
             wheel_set(loop_wheel(c->loop), &inbox->retry, now_ms + RECEIPT_RETRY_MS);
     } else {
-        receipt_settle(work);
+        receipt_settle(op);
     }
-    if (rc < 0 && work->state == RECEIPT_DONE)
+    if (rc < 0 && op->state == RECEIPT_DONE)
         log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
     if (rc == 0 && result->index > inbox->last_index)
         inbox->last_index = result->index;
@@ -102,21 +102,21 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
     federation_context_release(c);
 }
 
-static void receipt_propose(struct federation_work *work)
+static void receipt_propose(struct federation_op *op)
 {
-    struct federation_context *c = work->inbox->context;
+    struct federation_context *c = op->inbox->context;
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
 
-    peering_context_limits(c->worker, work->item, secret, &limits);
+    peering_context_limits(c->worker, op->item, secret, &limits);
     limits.is_approved = limits.may_create = false; /* these are for the enterprise's users */
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
-    change.item = work->item;
+    change.item = op->item;
     change.limits = &limits;
-    work->state = RECEIPT_PROPOSED;
+    op->state = RECEIPT_PROPOSED;
     federation_context_hold(c);
-    federation_context_propose(c, &change, receipt_answered, work);
+    federation_context_propose(c, &change, receipt_answered, op);
 }
 
 static void receipt_retry(struct wheel_timer *timer, void *arg)
@@ -124,9 +124,9 @@ static void receipt_retry(struct wheel_timer *timer, void *arg)
     struct federation_inbox *inbox = arg;
     (void)timer;
 
-    for (struct federation_work *work = inbox->first; work != inbox->next; work = work->next)
-        if (work->state == RECEIPT_FAILED)
-            receipt_propose(work);
+    for (struct federation_op *op = inbox->first; op != inbox->next; op = op->next)
+        if (op->state == RECEIPT_FAILED)
+            receipt_propose(op);
     receipt_advance(inbox);
     federation_inbox_flush(inbox);
 }
@@ -134,37 +134,37 @@ static void receipt_retry(struct wheel_timer *timer, void *arg)
 /* ---- Order ------------------------------------------------------------------------------ */
 
 /* Returns false if the work has to wait. */
-static bool receipt_start(struct federation_inbox *inbox, struct federation_work *work)
+static bool receipt_start(struct federation_inbox *inbox, struct federation_op *op)
 {
-    if (work->is_durable && (inbox->deferred[work->slot] || wheel_is_set(&inbox->retry)))
+    if (op->is_durable && (inbox->deferred[op->slot] || wheel_is_set(&inbox->retry)))
         return false;
-    if (work->is_durable) {
+    if (op->is_durable) {
         federation_inbox_flush(inbox);
-        inbox->busy[work->slot]++;
-        receipt_propose(work);
-    } else if (inbox->busy[work->slot] || inbox->deferred[work->slot]) {
-        work->state = RECEIPT_DEFERRED;
-        inbox->deferred[work->slot]++;
+        inbox->busy[op->slot]++;
+        receipt_propose(op);
+    } else if (inbox->busy[op->slot] || inbox->deferred[op->slot]) {
+        op->state = RECEIPT_DEFERRED;
+        inbox->deferred[op->slot]++;
     } else {
-        work->state = RECEIPT_DONE;
-        receipt_dispatch(inbox, work->item);
+        op->state = RECEIPT_DONE;
+        receipt_dispatch(inbox, op->item);
     }
     return true;
 }
 
 static void receipt_complete(struct federation_inbox *inbox)
 {
-    struct federation_work *work = inbox->first;
+    struct federation_op *op = inbox->first;
 
-    inbox->first = work->next;
+    inbox->first = op->next;
     inbox->count--;
-    inbox->size -= work->size;
-    if (work->state == RECEIPT_DEFERRED) {
-        inbox->deferred[work->slot]--;
-        receipt_dispatch(inbox, work->item);
+    inbox->size -= op->size;
+    if (op->state == RECEIPT_DEFERRED) {
+        inbox->deferred[op->slot]--;
+        receipt_dispatch(inbox, op->item);
     }
-    peering__item__free_unpacked(work->item, NULL);
-    free(work);
+    peering__item__free_unpacked(op->item, NULL);
+    free(op);
 }
 
 static void receipt_advance(struct federation_inbox *inbox)
@@ -194,21 +194,21 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
         return;
     }
     rpc_message_pack(&item->base, &packed);
-    struct federation_work *work = mem_zeroed(1, sizeof(*work));
-    *work = (struct federation_work){
+    struct federation_op *op = mem_zeroed(1, sizeof(*op));
+    *op = (struct federation_op){
         .inbox = inbox,
         .item = peering__item__unpack(NULL, packed.size, (const uint8_t *)packed.data),
         .slot = hashmap_hash(sender) % FEDERATION_INBOX_SLOTS,
         .size = packed.size,
         .received_ms = loop_now_ms(inbox->context->loop),
         .is_durable = is_durable};
-    if (!work->item)
+    if (!op->item)
         abort(); /* out of memory */
-    *(inbox->first ? &inbox->last->next : &inbox->first) = work;
-    inbox->last = work;
-    inbox->next = inbox->next ? inbox->next : work;
+    *(inbox->first ? &inbox->last->next : &inbox->first) = op;
+    inbox->last = op;
+    inbox->next = inbox->next ? inbox->next : op;
     inbox->count++;
-    inbox->size += work->size;
+    inbox->size += op->size;
     receipt_advance(inbox);
 }
 
@@ -226,10 +226,10 @@ void federation_inbox_stop(struct federation_inbox *inbox)
     size_t dropped = 0;
 
     wheel_cancel(loop_wheel(inbox->context->loop), &inbox->retry);
-    for (struct federation_work *work = inbox->first; work; work = work->next) {
-        if (work->state != RECEIPT_FAILED)
+    for (struct federation_op *op = inbox->first; op; op = op->next) {
+        if (op->state != RECEIPT_FAILED)
             continue;
-        receipt_settle(work);
+        receipt_settle(op);
         dropped++;
     }
     if (dropped)

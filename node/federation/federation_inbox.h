@@ -18,15 +18,15 @@ enum {
     FEDERATION_INBOX_SIZE_MAX = 16 << 20,
 };
 
-struct federation_work;
+struct federation_op;
 
 /* Ready when context, resumed and arg are set. */
 struct federation_inbox {
     struct federation_context *context;
     void (*resumed)(void *arg); /* it was full, and is half empty now */
     void *arg;
-    struct federation_work *first, *last;
-    struct federation_work *next; /* the first that is new */
+    struct federation_op *first, *last;
+    struct federation_op *next; /* the first that is new */
     size_t count, size;
     uint32_t busy[FEDERATION_INBOX_SLOTS], deferred[FEDERATION_INBOX_SLOTS];
     uint64_t last_index;  /* of the log entry that was answered last */

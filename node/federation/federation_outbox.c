@@ -264,8 +264,8 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
 
 static void sender_start(struct federation_outbox *o)
 {
-    static const struct gate_front front = {.packet = sender_packet,
-                                            .presence = sender_presence};
+    static const struct gate_frontend frontend = {.packet = sender_packet,
+                                                  .presence = sender_presence};
     struct federation_context *c = o->owner.context;
     char key[IM_PEER_KEY_SIZE];
 
@@ -276,7 +276,7 @@ static void sender_start(struct federation_outbox *o)
     o->owner.has_changed = true;
     o->flush = (struct wheel_timer){.expired = sender_flush, .arg = o};
     o->position = o->read_at = 0;
-    o->gate = remote_domain_open(c->worker, im_peer_key(ROUTING_FEDERATION, key), &front, o);
+    o->gate = remote_domain_open(c->worker, im_peer_key(ROUTING_FEDERATION, key), &frontend, o);
     sender_read_queue(o);
     remote_snapshot_start(c->worker, ROUTING_FEDERATION, 0);
 }

@@ -11,7 +11,7 @@
 #include "proto/xmpp/muc/muc_presence.h"
 #include "replication/read/read_room.h"
 
-static struct span guest_id(const struct federation_input *in)
+static struct span remote_occupant_id(const struct federation_input *in)
 {
     unsigned char *hash = arena_zeroed(in->arena, SHA256_DIGEST_LENGTH);
 
@@ -20,22 +20,24 @@ static struct span guest_id(const struct federation_input *in)
 }
 
 /* The sender's nick in the room; SPAN_NONE if it is no occupant. */
-static struct span guest_nick(const struct federation_input *in)
+static struct span remote_occupant_nick(const struct federation_input *in)
 {
     Store__RoomOccupantRow *row = NULL;
 
-    if (read_room_occupant(in->context->view, address_bare(&in->to), guest_id(in), &row) != 1)
+    if (read_room_occupant(in->context->view, address_bare(&in->to), remote_occupant_id(in),
+                           &row) != 1)
         return SPAN_NONE;
     const struct span nick = arena_copy(in->arena, span_text(row->nick));
     store__room_occupant_row__free_unpacked(row, NULL);
     return nick;
 }
 
-static void guest_submit(const struct federation_input *in, Peering__RoomRequest *request,
-                         Peering__RoomRequest__Kind kind)
+static void remote_occupant_submit(const struct federation_input *in,
+                                   Peering__RoomRequest *request,
+                                   Peering__RoomRequest__Kind kind)
 {
     Peering__Item item = PEERING__ITEM__INIT;
-    const struct span id = guest_id(in);
+    const struct span id = remote_occupant_id(in);
 
     request->kind = kind;
     request->room = federation_input_text(in, address_bare(&in->to));
@@ -47,7 +49,7 @@ static void guest_submit(const struct federation_input *in, Peering__RoomRequest
 }
 
 /* The payload without what only a room may say. */
-static ProtobufCBinaryData guest_content(const struct federation_input *in)
+static ProtobufCBinaryData remote_occupant_content(const struct federation_input *in)
 {
     (void)muc_presence_strip(in->stanza.node);
     return federation_input_content(in, in->stanza.node);
@@ -55,7 +57,7 @@ static ProtobufCBinaryData guest_content(const struct federation_input *in)
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
-static void guest_enter(const struct federation_input *in)
+static void remote_occupant_enter(const struct federation_input *in)
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
     Store__RoomHistory history = STORE__ROOM_HISTORY__INIT;
@@ -78,21 +80,21 @@ static void guest_enter(const struct federation_input *in)
     request.password = federation_input_text(in, join.password);
     request.is_joining = join.is_joining;
     request.history = &history;
-    request.body = guest_content(in);
-    guest_submit(in, &request, PEERING__ROOM_REQUEST__KIND__ENTER);
+    request.body = remote_occupant_content(in);
+    remote_occupant_submit(in, &request, PEERING__ROOM_REQUEST__KIND__ENTER);
 }
 
-static void guest_leave(const struct federation_input *in)
+static void remote_occupant_leave(const struct federation_input *in)
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
 
     if (in->stanza.type == STANZA_UNAVAILABLE)
-        request.body = guest_content(in);
-    guest_submit(in, &request, PEERING__ROOM_REQUEST__KIND__LEAVE);
+        request.body = remote_occupant_content(in);
+    remote_occupant_submit(in, &request, PEERING__ROOM_REQUEST__KIND__LEAVE);
 }
 
 /* XEP-0045, 18.1.2: an occupant that its server cannot reach is removed. */
-static void guest_bounced(const struct federation_input *in)
+static void remote_occupant_bounced(const struct federation_input *in)
 {
     const struct xml_node *error = xml_node_child(in->stanza.node, "error", XMPP_NS_CLIENT);
 
@@ -104,8 +106,8 @@ static void guest_bounced(const struct federation_input *in)
     case STANZA_ERROR_REMOTE_SERVER_NOT_FOUND:
     case STANZA_ERROR_REMOTE_SERVER_TIMEOUT:
     case STANZA_ERROR_SERVICE_UNAVAILABLE:
-        if (guest_nick(in).size)
-            guest_leave(in);
+        if (remote_occupant_nick(in).size)
+            remote_occupant_leave(in);
         break;
     default:
         break;
@@ -114,17 +116,17 @@ static void guest_bounced(const struct federation_input *in)
 
 /* ---- Messages --------------------------------------------------------------------------- */
 
-static void guest_send(const struct federation_input *in, Peering__Stanza *stanza,
-                       Store__RoomMessage about)
+static void remote_occupant_send(const struct federation_input *in, Peering__Stanza *stanza,
+                                 Store__RoomMessage about)
 {
     Peering__RoomRequest request = PEERING__ROOM_REQUEST__INIT;
 
     stanza->occupant = &about;
     request.stanza = stanza;
-    guest_submit(in, &request, PEERING__ROOM_REQUEST__KIND__MESSAGE);
+    remote_occupant_submit(in, &request, PEERING__ROOM_REQUEST__KIND__MESSAGE);
 }
 
-static void guest_say(const struct federation_input *in, bool is_subject)
+static void remote_occupant_say(const struct federation_input *in, bool is_subject)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     struct stanza like_chat = in->stanza;
@@ -137,12 +139,13 @@ static void guest_say(const struct federation_input *in, bool is_subject)
     Peering__Stanza stanza = federation_input_stanza(
         in, (struct packet){.class = is_kept ? PACKET_KEEP : PACKET_QUEUE, .is_private = true});
     about.is_subject = is_subject;
-    guest_send(in, &stanza, about);
+    remote_occupant_send(in, &stanza, about);
 }
 
 /* A message that the room writes on the sender's behalf. */
-static void guest_relay(const struct federation_input *in, const struct xml_node *content,
-                        struct span to, Store__RoomRole only_role)
+static void remote_occupant_relay(const struct federation_input *in,
+                                  const struct xml_node *content, struct span to,
+                                  Store__RoomRole only_role)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     Peering__Stanza stanza =
@@ -153,10 +156,11 @@ static void guest_relay(const struct federation_input *in, const struct xml_node
     stanza.to = federation_input_text(in, to);
     stanza.body = federation_input_content(in, content);
     about.only_role = only_role;
-    guest_send(in, &stanza, about);
+    remote_occupant_send(in, &stanza, about);
 }
 
-static void guest_invite(const struct federation_input *in, const struct muc_message *m)
+static void remote_occupant_invite(const struct federation_input *in,
+                                   const struct muc_message *m)
 {
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
     const struct span room = address_bare(&in->to), user = address_bare(&in->from);
@@ -166,19 +170,19 @@ static void guest_invite(const struct federation_input *in, const struct muc_mes
         federation_input_refuse(in, STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
-    if (guest_nick(in).size)
+    if (remote_occupant_nick(in).size)
         (void)read_room(in->context->view, room, &row);
     if (m->kind == MUC_MESSAGE_INVITE)
-        muc_message_add_invite(in->arena, n, room, user, m->people,
+        muc_message_add_invite(in->arena, n, room, user, m->users,
                                row && row->config ? span_text(row->config->password)
                                                   : SPAN_NONE);
     else
-        muc_message_add_decline(in->arena, n, user, m->people->reason);
-    guest_relay(in, n, address_bare(&m->people->address), STORE__ROOM_ROLE__ROLE_NONE);
+        muc_message_add_decline(in->arena, n, user, m->users->reason);
+    remote_occupant_relay(in, n, address_bare(&m->users->address), STORE__ROOM_ROLE__ROLE_NONE);
     store__room_row__free_unpacked(row, NULL);
 }
 
-static void guest_to_room(const struct federation_input *in)
+static void remote_occupant_to_room(const struct federation_input *in)
 {
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     struct muc_message m;
@@ -186,13 +190,13 @@ static void guest_to_room(const struct federation_input *in)
     if (muc_message_parse(&in->stanza, in->arena, &m, &condition) < 0) {
         federation_input_refuse(in, condition);
     } else if (m.kind == MUC_MESSAGE_TALK || m.kind == MUC_MESSAGE_SUBJECT) {
-        guest_say(in, m.kind == MUC_MESSAGE_SUBJECT);
+        remote_occupant_say(in, m.kind == MUC_MESSAGE_SUBJECT);
     } else if (m.kind == MUC_MESSAGE_INVITE || m.kind == MUC_MESSAGE_DECLINE) {
-        guest_invite(in, &m);
+        remote_occupant_invite(in, &m);
     } else if (m.kind == MUC_MESSAGE_ASK_VOICE) {
         struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
-        muc_message_add_voice(in->arena, n, guest_nick(in), in->stanza.from);
-        guest_relay(in, n, address_bare(&in->to), STORE__ROOM_ROLE__ROLE_MODERATOR);
+        muc_message_add_voice(in->arena, n, remote_occupant_nick(in), in->stanza.from);
+        remote_occupant_relay(in, n, address_bare(&in->to), STORE__ROOM_ROLE__ROLE_MODERATOR);
     } else if (m.kind == MUC_MESSAGE_GRANT_VOICE) { /* muc#admin works */
         federation_input_refuse(in, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     }
@@ -200,7 +204,7 @@ static void guest_to_room(const struct federation_input *in)
 
 /* ---- IQs -------------------------------------------------------------------------------- */
 
-static void guest_pass(const struct federation_input *in, Peering__Stanza *stanza)
+static void remote_occupant_pass(const struct federation_input *in, Peering__Stanza *stanza)
 {
     Peering__Item item = PEERING__ITEM__INIT;
 
@@ -209,9 +213,10 @@ static void guest_pass(const struct federation_input *in, Peering__Stanza *stanz
     federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
 }
 
-static void guest_iq_to_occupant(const struct federation_input *in, Peering__Stanza *stanza)
+static void remote_occupant_iq_to_occupant(const struct federation_input *in,
+                                           Peering__Stanza *stanza)
 {
-    const struct span nick = guest_nick(in);
+    const struct span nick = remote_occupant_nick(in);
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     Store__RoomOccupantRow *target = NULL;
 
@@ -228,20 +233,20 @@ static void guest_iq_to_occupant(const struct federation_input *in, Peering__Sta
         stanza->occupant = &about;
         stanza->origin_id = stanza->to;
         stanza->to = federation_input_text(in, span_text(target->address));
-        guest_pass(in, stanza);
+        remote_occupant_pass(in, stanza);
         stanza->occupant = NULL;
         store__room_occupant_row__free_unpacked(target, NULL);
     }
 }
 
-static void guest_iq(const struct federation_input *in)
+static void remote_occupant_iq(const struct federation_input *in)
 {
     Peering__Stanza stanza = federation_input_stanza(in, (struct packet){.class = PACKET_PASS});
 
     if (address_is_bare(&in->to))
-        guest_pass(in, &stanza);
+        remote_occupant_pass(in, &stanza);
     else
-        guest_iq_to_occupant(in, &stanza);
+        remote_occupant_iq_to_occupant(in, &stanza);
 }
 
 void federation_room_input_take(const struct federation_input *in)
@@ -249,21 +254,21 @@ void federation_room_input_take(const struct federation_input *in)
     const enum stanza_type type = in->stanza.type;
 
     if (in->stanza.kind == STANZA_IQ)
-        guest_iq(in);
+        remote_occupant_iq(in);
     else if (span_is_none(in->to.local) || address_is_bare(&in->from))
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (type == STANZA_ERROR)
-        guest_bounced(in);
+        remote_occupant_bounced(in);
     else if (type == STANZA_AVAILABLE)
-        guest_enter(in);
+        remote_occupant_enter(in);
     else if (type == STANZA_UNAVAILABLE)
-        guest_leave(in);
+        remote_occupant_leave(in);
     else if (in->stanza.kind == STANZA_PRESENCE)
         federation_input_refuse(in, STANZA_ERROR_NOT_ALLOWED);
     else if (address_is_bare(&in->to))
-        guest_to_room(in);
+        remote_occupant_to_room(in);
     else if (type == STANZA_GROUPCHAT) /* XEP-0045, 7.5 */
         federation_input_refuse(in, STANZA_ERROR_BAD_REQUEST);
     else
-        guest_say(in, false);
+        remote_occupant_say(in, false);
 }

@@ -143,7 +143,7 @@ static void federation_stream_received(struct span bytes, void *arg)
     if (s->events->idle)
         s->events->idle(s);
     const uint64_t wait_ms =
-        token_bucket_charge(&s->allowance, rate, burst, bytes.size, loop_now_ms(loop));
+        token_bucket_charge(&s->bucket, rate, burst, bytes.size, loop_now_ms(loop));
     if (wait_ms == 0 || !federation_stream_is_open(s))
         return;
     bytestream_pause(s->socket);
@@ -219,7 +219,7 @@ int federation_stream_open(struct federation_stream *s, struct federation_contex
         .events = events,
         .deadline = {.expired = federation_stream_timed_out, .arg = s},
         .throttle = {.expired = federation_stream_unthrottle, .arg = s},
-        .allowance = {.left = (int64_t)context->settings.rate, .at_ms = now_ms}};
+        .bucket = {.left = (int64_t)context->settings.rate, .at_ms = now_ms}};
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &wait_ms, sizeof(wait_ms));
@@ -227,7 +227,7 @@ int federation_stream_open(struct federation_stream *s, struct federation_contex
     if (rc < 0)
         return rc;
     entropy_fill(&salt, sizeof(salt));
-    s->reader = xml_reader_new(&xml_reader_limits_stranger, salt);
+    s->reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt);
     bytestream_set_output_max(s->socket, FEDERATION_OUTPUT_MAX);
     wheel_set(loop_wheel(context->loop), &s->deadline,
               now_ms + FEDERATION_STREAM_NEGOTIATION_MS);

@@ -33,7 +33,7 @@ struct federation_stream {
     struct bytestream *socket; /* NULL while there is none */
     struct xml_reader *reader;
     struct wheel_timer deadline, throttle;
-    struct token_bucket allowance;
+    struct token_bucket bucket;
     struct strbuf why; /* the first reason for its end; empty for an orderly one */
     bool has_sent_header, is_restarting, is_held;
 };

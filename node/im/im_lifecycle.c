@@ -27,8 +27,8 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
     sendmarks_open(&w->marks, w);
     progress_open(&w->progress, w);
-    live_send_open(&w->outlet, w);
-    live_receive_open(&w->inlet, w);
+    live_send_open(&w->live_send, w);
+    live_receive_open(&w->live_receive, w);
     trace_open(&w->trace);
     const int rc = feed_open(&w->feed, w);
     if (rc < 0) {
@@ -68,7 +68,7 @@ static void im_worker_closed(struct message *m, void *owner)
     wheel_cancel(loop_wheel(w->loop), &w->outbox_timer);
     actor_msg_flush(w);
     session_mirror_done(w);
-    w->slimming = NULL;
+    w->evicting = NULL;
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);)
         user_free(value);
     hashmap_done(&w->users);
@@ -81,8 +81,8 @@ static void im_worker_closed(struct message *m, void *owner)
     remote_presence_done(w);
     remote_peer_done(w);
     room_catchup_log_done(&w->absences);
-    live_send_done(&w->outlet);
-    live_receive_done(&w->inlet);
+    live_send_done(&w->live_send);
+    live_receive_done(&w->live_receive);
     trace_done(w);
     spool_backlog_done(&w->backlog);
     free(w->outboxes);

@@ -29,8 +29,8 @@ enum {
 enum inbound_state { INBOUND_NEW, INBOUND_PROPOSED, INBOUND_DEFERRED, INBOUND_DONE };
 
 /* An item, or the end of a frame, in the frame's arena. */
-struct inbound_work {
-    struct inbound_work *next;
+struct inbound_op {
+    struct inbound_op *next;
     struct peering_inbound *stream;
     Peering__Item *item;         /* NULL: the end of a frame */
     struct inbound_frame *frame; /* of an end */
@@ -49,9 +49,9 @@ struct peering_inbound {
     struct peering_context *context;
     struct rpc_call *call; /* NULL: the stream has ended */
     uint64_t peer;
-    struct inbound_work *first, *last;
-    struct inbound_work *next; /* the first that is new */
-    size_t count, size;        /* not acknowledged */
+    struct inbound_op *first, *last;
+    struct inbound_op *next; /* the first that is new */
+    size_t count, size;      /* not acknowledged */
     size_t proposals;
     uint64_t proposed, last_index; /* a position; the log index of the last answer */
     uint64_t snapshot;
@@ -121,13 +121,13 @@ static void inbound_dispatch_transient(struct peering_inbound *s, Peering__Item 
 
 static void inbound_answered(int rc, const Store__Result *result, void *arg)
 {
-    struct inbound_work *work = arg;
-    struct peering_inbound *s = work->stream;
-    const Peering__Item *item = work->item;
+    struct inbound_op *op = arg;
+    struct peering_inbound *s = op->stream;
+    const Peering__Item *item = op->item;
 
     s->proposals--;
-    s->busy[work->slot]--;
-    work->state = INBOUND_DONE;
+    s->busy[op->slot]--;
+    op->state = INBOUND_DONE;
     if (rc < 0 || result->outcome == STORE__RESULT__OUTCOME__GAP ||
         result->outcome == STORE__RESULT__OUTCOME__STALE ||
         result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
@@ -145,46 +145,46 @@ static void inbound_answered(int rc, const Store__Result *result, void *arg)
     inbound_advance(s);
 }
 
-static void inbound_propose(struct peering_inbound *s, struct inbound_work *work)
+static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
 {
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
 
-    peering_context_limits(s->context->worker, work->item, secret, &limits);
+    peering_context_limits(s->context->worker, op->item, secret, &limits);
     change.step = STORE__PEER_CHANGE__STEP__RECEIVE;
     change.peer_id = s->peer;
     change.previous = s->proposed;
-    change.position = s->proposed = work->item->position;
-    change.item = work->is_valid ? work->item : NULL;
+    change.position = s->proposed = op->item->position;
+    change.item = op->is_valid ? op->item : NULL;
     change.limits = &limits;
     s->proposals++;
-    s->busy[work->slot]++;
-    work->state = INBOUND_PROPOSED;
-    peering_context_propose(s->context, &change, inbound_answered, work);
+    s->busy[op->slot]++;
+    op->state = INBOUND_PROPOSED;
+    peering_context_propose(s->context, &change, inbound_answered, op);
 }
 
 /* ---- Order ------------------------------------------------------------------------------ */
 
 /* Returns false if the work has to wait. */
-static bool inbound_start(struct peering_inbound *s, struct inbound_work *work)
+static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
 {
-    if (work->item && work->item->position) {
-        if (s->deferred[work->slot] || s->proposals == INBOUND_PROPOSALS_MAX)
+    if (op->item && op->item->position) {
+        if (s->deferred[op->slot] || s->proposals == INBOUND_PROPOSALS_MAX)
             return false;
         inbound_spread(s, NULL);
-        inbound_propose(s, work);
+        inbound_propose(s, op);
         return true;
     }
-    work->state = INBOUND_DONE;
-    if (!work->item || !work->is_valid)
+    op->state = INBOUND_DONE;
+    if (!op->item || !op->is_valid)
         return true;
     /* The directory entry of an unknown sender may be among the items before it. */
-    if (s->busy[work->slot] || s->deferred[work->slot] || !inbound_is_own(s, work->item)) {
-        work->state = INBOUND_DEFERRED;
-        s->deferred[work->slot]++;
+    if (s->busy[op->slot] || s->deferred[op->slot] || !inbound_is_own(s, op->item)) {
+        op->state = INBOUND_DEFERRED;
+        s->deferred[op->slot]++;
     } else {
-        inbound_dispatch_transient(s, work->item);
+        inbound_dispatch_transient(s, op->item);
     }
     return true;
 }
@@ -192,20 +192,20 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_work *work)
 /* Everything before the first work has taken effect. */
 static void inbound_complete(struct peering_inbound *s)
 {
-    const struct inbound_work *work = s->first;
-    struct inbound_frame *frame = work->frame;
+    const struct inbound_op *op = s->first;
+    struct inbound_frame *frame = op->frame;
 
-    s->first = work->next;
+    s->first = op->next;
     s->count--;
-    if (work->state == INBOUND_DEFERRED && s->call) {
-        s->deferred[work->slot]--;
-        if (inbound_is_own(s, work->item))
-            inbound_dispatch_transient(s, work->item);
+    if (op->state == INBOUND_DEFERRED && s->call) {
+        s->deferred[op->slot]--;
+        if (inbound_is_own(s, op->item))
+            inbound_dispatch_transient(s, op->item);
         else
             inbound_refuse(s, INBOUND_NOT_HOME);
     }
-    if (work->item && work->item->position > s->ack.position)
-        s->ack.position = work->item->position;
+    if (op->item && op->item->position > s->ack.position)
+        s->ack.position = op->item->position;
     if (!frame)
         return;
     const Peering__Frame *beat = frame->frame;
@@ -253,22 +253,21 @@ static void inbound_advance(struct peering_inbound *s)
 static void inbound_append(struct peering_inbound *s, struct inbound_frame *frame,
                            Peering__Item *item)
 {
-    struct inbound_work *work = arena_zeroed(&frame->arena, sizeof(*work));
+    struct inbound_op *op = arena_zeroed(&frame->arena, sizeof(*op));
     const char *fault = item ? peering_item_fault(item) : NULL;
 
-    *work = (struct inbound_work){
+    *op = (struct inbound_op){
         .stream = s, .item = item, .frame = item ? NULL : frame, .is_valid = !fault};
     if (fault)
         inbound_refuse(s, fault);
     else if (item)
-        work->slot =
-            hashmap_hash(im_bare(span_text(peering_item_sender(item)))) % INBOUND_SLOTS;
+        op->slot = hashmap_hash(im_bare(span_text(peering_item_sender(item)))) % INBOUND_SLOTS;
     if (s->first)
-        s->last->next = work;
+        s->last->next = op;
     else
-        s->first = work;
-    s->last = work;
-    s->next = s->next ? s->next : work;
+        s->first = op;
+    s->last = op;
+    s->next = s->next ? s->next : op;
     s->count++;
 }
 

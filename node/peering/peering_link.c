@@ -209,8 +209,8 @@ static void peering_link_close_gate(struct peering_link *l)
 
 static void peering_link_acked(struct span packed, void *arg)
 {
-    static const struct gate_front front = {.packet = peering_link_packet,
-                                            .presence = peering_link_presence};
+    static const struct gate_frontend frontend = {.packet = peering_link_packet,
+                                                  .presence = peering_link_presence};
     CLEANUP(arena_done) struct arena arena = {0};
     struct peering_link *l = arg;
     ProtobufCMessage *message = NULL;
@@ -235,7 +235,7 @@ static void peering_link_acked(struct span packed, void *arg)
         l->failures = 0;
     if (!l->gate) {
         l->gate = remote_domain_open(l->context->worker, im_peer_key(l->outbound.peer, key),
-                                     &front, l);
+                                     &frontend, l);
         remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
         peering_link_beat(l);
     }

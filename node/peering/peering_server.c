@@ -326,7 +326,7 @@ static void peering_accepted(int fd, const struct sockaddr_storage *address, voi
     c->deadline = (struct wheel_timer){.expired = peering_conn_overdue, .arg = c};
     peering_conn_extend(c);
     peering_context_hold(s->context);
-    peering_limit_conns(s, 0, PEERING_SERVER_GUESTS_MAX);
+    peering_limit_conns(s, 0, PEERING_SERVER_UNAUTHENTICATED_MAX);
     if (!s->tls || bytestream_start_tls(c->io.stream, s->tls) < 0)
         bytestream_abort(c->io.stream);
 }

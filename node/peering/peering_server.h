@@ -12,8 +12,8 @@
 struct peering_server;
 
 enum {
-    PEERING_SERVER_GUESTS_MAX = 64,  /* connections; the oldest makes room */
-    PEERING_SERVER_PER_PEER_MAX = 8, /* likewise; each carries one Deliver stream */
+    PEERING_SERVER_UNAUTHENTICATED_MAX = 64, /* connections; the oldest makes room */
+    PEERING_SERVER_PER_PEER_MAX = 8,         /* likewise; each carries one Deliver stream */
     PEERING_SERVER_SILENT_MS = 30000,
 };
 

@@ -13,25 +13,26 @@
 #include "node/im/remote/remote_command.h"
 
 enum {
-    OUTLET_BACKOFF_MIN_MS = 1000,
-    OUTLET_BACKOFF_MAX_MS = 5 * 60 * 1000,
-    OUTLET_WAIT_MAX_S = 3600, /* of a Retry-After header */
+    PUSH_CHANNEL_BACKOFF_MIN_MS = 1000,
+    PUSH_CHANNEL_BACKOFF_MAX_MS = 5 * 60 * 1000,
+    PUSH_CHANNEL_WAIT_MAX_S = 3600, /* of a Retry-After header */
 };
 
 uint64_t push_channel_next_backoff(uint64_t backoff_ms)
 {
     if (backoff_ms == 0)
-        return OUTLET_BACKOFF_MIN_MS;
-    return 2 * backoff_ms < OUTLET_BACKOFF_MAX_MS ? 2 * backoff_ms : OUTLET_BACKOFF_MAX_MS;
+        return PUSH_CHANNEL_BACKOFF_MIN_MS;
+    return 2 * backoff_ms < PUSH_CHANNEL_BACKOFF_MAX_MS ? 2 * backoff_ms
+                                                        : PUSH_CHANNEL_BACKOFF_MAX_MS;
 }
 
-static void outlet_reported(int rc, const Store__Result *result, void *arg)
+static void push_channel_reported(int rc, const Store__Result *result, void *arg)
 {
     (void)rc, (void)result;
     ((struct push_channel *)arg)->is_reporting = false;
 }
 
-static void outlet_report(struct push_channel *c, const char *error)
+static void push_channel_report(struct push_channel *c, const char *error)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -56,15 +57,15 @@ static void outlet_report(struct push_channel *c, const char *error)
     utf8_repair(status.error);
     (void)object_batch_put(&batch, &kinds_push_status, &status, OBJECT_BATCH_PUT);
     c->is_reporting = true;
-    remote_command_propose(c->worker, object_batch_command(&batch), outlet_reported, c);
+    remote_command_propose(c->worker, object_batch_command(&batch), push_channel_reported, c);
 }
 
 /* Requests that fail together count as one failure. */
-static void outlet_back_off(struct push_channel *c, uint32_t wait_s)
+static void push_channel_back_off(struct push_channel *c, uint32_t wait_s)
 {
     const uint64_t now_ms = im_worker_now_ms(c->worker);
     const uint64_t asked_ms =
-        (wait_s < OUTLET_WAIT_MAX_S ? wait_s : OUTLET_WAIT_MAX_S) * 1000ULL;
+        (wait_s < PUSH_CHANNEL_WAIT_MAX_S ? wait_s : PUSH_CHANNEL_WAIT_MAX_S) * 1000ULL;
     uint16_t jitter = 0;
 
     entropy_fill(&jitter, sizeof(jitter));
@@ -83,15 +84,16 @@ void push_channel_note(struct push_channel *c, const struct push_provider_result
         c->expires_ms = 0;
     if (result->verdict == PUSH_PROVIDER_RETRY_APP ||
         result->verdict == PUSH_PROVIDER_RENEW_BEARER)
-        outlet_back_off(c, result->wait_s);
+        push_channel_back_off(c, result->wait_s);
     else
         c->backoff_ms = 0;
     if (result->verdict != PUSH_PROVIDER_DEAD_TOKEN &&
         result->verdict != PUSH_PROVIDER_RETRY_DEVICE)
-        outlet_report(c, result->error);
+        push_channel_report(c, result->error);
 }
 
-static void outlet_keep_bearer(struct push_channel *c, const char *bearer, uint64_t valid_ms)
+static void push_channel_keep_bearer(struct push_channel *c, const char *bearer,
+                                     uint64_t valid_ms)
 {
     strbuf_wipe(&c->bearer);
     strbuf_add_text(&c->bearer, bearer);
@@ -99,7 +101,7 @@ static void outlet_keep_bearer(struct push_channel *c, const char *bearer, uint6
     c->expires_ms = c->bearer_ms + valid_ms;
 }
 
-static void outlet_logged_in(const struct webclient_response *response, void *arg)
+static void push_channel_logged_in(const struct webclient_response *response, void *arg)
 {
     enum { USED_MS_PER_S = 900 }; /* renewed after nine tenths of its life */
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -110,33 +112,34 @@ static void outlet_logged_in(const struct webclient_response *response, void *ar
         return;
     const struct push_provider_result result = push_provider_read_login(response, &arena);
     if (result.bearer)
-        outlet_keep_bearer(c, result.bearer, (uint64_t)result.valid_s * USED_MS_PER_S);
+        push_channel_keep_bearer(c, result.bearer, (uint64_t)result.valid_s * USED_MS_PER_S);
     else
         push_channel_note(c, &result, 0);
     c->changed(c);
 }
 
-static void outlet_unblocked(struct wheel_timer *timer, void *arg)
+static void push_channel_unblocked(struct wheel_timer *timer, void *arg)
 {
     struct push_channel *c = arg;
     (void)timer;
     c->changed(c);
 }
 
-static void outlet_log_in(struct push_channel *c, const Presenced__Admin__V1__PushApp *app)
+static void push_channel_log_in(struct push_channel *c,
+                                const Presenced__Admin__V1__PushApp *app)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct webclient_request request;
     const char *bearer = push_provider_log_in(app, wallclock_us() / 1000000, &arena, &request);
 
     if (bearer) {
-        outlet_keep_bearer(c, bearer, PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
+        push_channel_keep_bearer(c, bearer, PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
     } else if (request.url) {
         c->is_logging_in = true;
-        webclient_send(c->client, &request, outlet_logged_in, c);
+        webclient_send(c->client, &request, push_channel_logged_in, c);
     } else {
-        outlet_report(c, "the key cannot sign");
-        outlet_back_off(c, 0);
+        push_channel_report(c, "the key cannot sign");
+        push_channel_back_off(c, 0);
     }
 }
 
@@ -151,14 +154,14 @@ const char *push_channel_acquire(struct push_channel *c,
         c->expires_ms = c->blocked_ms = c->backoff_ms = 0;
     c->version = app->version;
     if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
-        outlet_log_in(c, app);
+        push_channel_log_in(c, app);
     if (now_ms < c->blocked_ms) { /* looks every second, for a change of the app */
-        c->timer.expired = outlet_unblocked;
+        c->timer.expired = push_channel_unblocked;
         c->timer.arg = c;
         wheel_set(loop_wheel(c->worker->loop), &c->timer,
-                  c->blocked_ms < now_ms + OUTLET_BACKOFF_MIN_MS
+                  c->blocked_ms < now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS
                       ? c->blocked_ms
-                      : now_ms + OUTLET_BACKOFF_MIN_MS);
+                      : now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS);
     }
     return now_ms >= c->blocked_ms && now_ms < c->expires_ms ? c->bearer.data : NULL;
 }

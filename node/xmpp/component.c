@@ -47,11 +47,11 @@ struct component {
     struct component *next;
     struct bytestream *stream; /* NULL once it is closed */
     struct xml_reader *reader;
-    struct stream_channel *line; /* from the proof to the end */
+    struct stream_channel *channel; /* from the proof to the end */
     char id[2 * COMPONENT_ID_SIZE + 1], proof[COMPONENT_PROOF_SIZE];
     char *domain; /* NULL until its header has named it */
     struct wheel_timer patience, later;
-    struct token_bucket allowance;
+    struct token_bucket bucket;
     struct xml_reader_event held; /* waits for room */
     bool has_header, is_held, is_paused, is_ahead;
     void (*ended)(void *arg);
@@ -82,11 +82,11 @@ static void component_free(struct component *c)
 static void component_closed(int rc, void *arg)
 {
     struct component *c = arg;
-    if (c->line)
+    if (c->channel)
         log_info("component: disconnected", LOG_STR("domain", c->domain), LOG_RC(rc));
     c->stream = NULL;
-    if (c->line)
-        stream_channel_gone(c->line, true);
+    if (c->channel)
+        stream_channel_gone(c->channel, true);
     else
         component_free(c);
 }
@@ -153,7 +153,7 @@ static void component_shut(void *arg, struct span last)
 static void component_released(void *arg)
 {
     struct component *c = arg;
-    c->line = NULL;
+    c->channel = NULL;
     component_free(c);
 }
 
@@ -209,7 +209,7 @@ static void component_apply_limits(struct component *c)
     const struct c2s_limits *limits = &c->service->limits;
     struct xml_reader_limits reader = xml_reader_limits_standard;
     reader.element_size = limits->stanza_max;
-    if (c->line) /* it has proved who it is */
+    if (c->channel) /* it has proved who it is */
         xml_reader_set_limits(c->reader, &reader);
     if (c->stream)
         bytestream_set_output_max(c->stream, COMPONENT_UNREAD_FACTOR * limits->unread_max);
@@ -227,15 +227,15 @@ static void component_prove(struct component *c, const struct xml_reader_event *
         component_end(c, STREAM_ERROR_NOT_AUTHORIZED, NULL);
         return;
     }
-    struct stream_channel *line = stream_channel_new(s->config.loop, &component_lower, c,
-                                                     im_loop_of(s->config.im, domain));
+    struct stream_channel *channel = stream_channel_new(s->config.loop, &component_lower, c,
+                                                        im_loop_of(s->config.im, domain));
     bytestream_write(c->stream, SPAN("<handshake/>"));
-    if (component_session_start(s->config.im, line, domain) < 0) {
-        stream_channel_free(line);
+    if (component_session_start(s->config.im, channel, domain) < 0) {
+        stream_channel_free(channel);
         component_end(c, STREAM_ERROR_RESOURCE_CONSTRAINT, NULL);
         return;
     }
-    c->line = line;
+    c->channel = channel;
     wheel_cancel(loop_wheel(s->config.loop), &c->patience);
     component_apply_limits(c);
     log_info("component: connected", LOG_STR("domain", c->domain));
@@ -246,7 +246,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
 static void component_hand_up(struct component *c, const struct xml_reader_event *event)
 {
     struct loop *loop = c->service->config.loop;
-    c->is_held = stream_channel_stanza(c->line, event->arena, event->node) < 0;
+    c->is_held = stream_channel_stanza(c->channel, event->arena, event->node) < 0;
     if (!c->is_held)
         return;
     c->held = *event;
@@ -265,7 +265,7 @@ static void component_read_on(struct component *c)
         } else if (event.kind == XML_READER_CLOSED) {
             bytestream_write(c->stream, SPAN("</stream:stream>"));
             bytestream_close(c->stream);
-        } else if (c->line) {
+        } else if (c->channel) {
             component_hand_up(c, &event);
         } else {
             component_prove(c, &event);
@@ -282,7 +282,7 @@ static void component_received(struct span bytes, void *arg)
     xml_reader_feed(c->reader, bytes);
     component_read_on(c);
     const uint64_t wait_ms =
-        token_bucket_charge(&c->allowance, rate, COMPONENT_BURST_S * rate, bytes.size, now_ms);
+        token_bucket_charge(&c->bucket, rate, COMPONENT_BURST_S * rate, bytes.size, now_ms);
     if (wait_ms == 0 || !c->stream || bytestream_is_closing(c->stream))
         return;
     c->is_ahead = true;
@@ -321,11 +321,11 @@ void component_open(struct component_service *s, int fd, void (*ended)(void *arg
     *c = (struct component){
         .service = s,
         .next = s->first,
-        .reader = xml_reader_new(&xml_reader_limits_stranger, salt),
+        .reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt),
         .patience = {.expired = component_lost_patience, .arg = c},
         .later = {.expired = component_later, .arg = c},
-        .allowance = {.left = (int64_t)COMPONENT_BURST_S * s->limits.component_rate,
-                      .at_ms = loop_now_ms(s->config.loop)},
+        .bucket = {.left = (int64_t)COMPONENT_BURST_S * s->limits.component_rate,
+                   .at_ms = loop_now_ms(s->config.loop)},
         .ended = ended,
         .ended_arg = arg};
     s->first = c;

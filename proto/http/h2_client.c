@@ -208,22 +208,22 @@ struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_f
     return r;
 }
 
-static void h2_client_go_on(struct h2_request *r)
+static void h2_client_continue(struct h2_request *r)
 {
-    h2_transfer_go_on(&r->body, r->client->session, r->id);
+    h2_transfer_continue(&r->body, r->client->session, r->id);
     h2_client_wrote(r->client);
 }
 
 void h2_client_send(struct h2_request *r, struct span bytes)
 {
     h2_transfer_add(&r->body, bytes);
-    h2_client_go_on(r);
+    h2_client_continue(r);
 }
 
 void h2_client_finish(struct h2_request *r)
 {
     h2_transfer_end(&r->body, NULL, 0);
-    h2_client_go_on(r);
+    h2_client_continue(r);
 }
 
 size_t h2_client_queued(const struct h2_request *r)

@@ -96,9 +96,9 @@ static void h2_head_only(struct http_exchange *x, int status,
     h2_respond(h2_stream_of(x), status, fields, count);
 }
 
-static void h2_go_on(struct h2_stream *t)
+static void h2_continue(struct h2_stream *t)
 {
-    h2_transfer_go_on(&t->output, t->session->session, t->id);
+    h2_transfer_continue(&t->output, t->session->session, t->id);
     h2_session_wrote(t->session);
 }
 
@@ -106,7 +106,7 @@ static void h2_body(struct http_exchange *x, struct span bytes)
 {
     struct h2_stream *t = h2_stream_of(x);
     h2_transfer_add(&t->output, bytes);
-    h2_go_on(t);
+    h2_continue(t);
 }
 
 static void h2_end(struct http_exchange *x, const struct httpmsg_field *trailers, size_t count)
@@ -114,7 +114,7 @@ static void h2_end(struct http_exchange *x, const struct httpmsg_field *trailers
     struct h2_stream *t = h2_stream_of(x);
     h2_transfer_end(&t->output, trailers, count);
     t->is_ended = true;
-    h2_go_on(t);
+    h2_continue(t);
 }
 
 static void h2_reset(struct http_exchange *x)

@@ -97,7 +97,7 @@ void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers
     t->is_ended = true;
 }
 
-void h2_transfer_go_on(struct h2_transfer *t, nghttp2_session *session, int32_t id)
+void h2_transfer_continue(struct h2_transfer *t, nghttp2_session *session, int32_t id)
 {
     if (!t->is_deferred)
         return;

@@ -34,7 +34,7 @@ void h2_transfer_add(struct h2_transfer *t, struct span bytes);
 void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers, size_t count);
 
 /* Tells nghttp2 that there is more, if it waits. */
-void h2_transfer_go_on(struct h2_transfer *t, nghttp2_session *session, int32_t id);
+void h2_transfer_continue(struct h2_transfer *t, nghttp2_session *session, int32_t id);
 
 static inline size_t h2_transfer_queued(const struct h2_transfer *t)
 {

@@ -214,7 +214,7 @@ static void call_hand_over(struct rpc_call *call, const ProtobufCMessage *reques
         call->method->handle(call, request);
 }
 
-void rpc_call_go_on(struct rpc_call *call)
+void rpc_call_continue(struct rpc_call *call)
 {
     if (call->exchange)
         call->method->handle(call, call->request);

@@ -41,8 +41,8 @@ struct rpc_host {
     /* The caller lacks the method's role, so no handler runs. May be NULL. */
     void (*refused)(const struct rpc_method *method, const struct rpc_caller *caller,
                     enum rpc_status status, const char *message, void *arg);
-    /* Returns true to delay a call before its handler runs; rpc_call_go_on() then resumes it.
-     * Not called for client streams. May be NULL. */
+    /* Returns true to delay a call before its handler runs; rpc_call_continue() then resumes
+     * it. Not called for client streams. May be NULL. */
     bool (*holds)(struct rpc_call *call, void *arg);
     void *arg;
 };
@@ -71,7 +71,7 @@ void rpc_call_begin(const struct rpc_host *host, const struct rpc_caller *caller
                     struct http_exchange *x);
 
 /* Resumes a call that the host delayed. */
-void rpc_call_go_on(struct rpc_call *call);
+void rpc_call_continue(struct rpc_call *call);
 
 /* From httpmsg_events.opened: starts a client-streaming call and returns true. For other calls
  * it returns false, and rpc_call_begin() follows when the request is complete. */

@@ -17,7 +17,7 @@
         .attribute_count = 128, .node_count = (nodes)                                          \
     }
 const struct xml_reader_limits xml_reader_limits_standard = READER_LIMITS(16384);
-const struct xml_reader_limits xml_reader_limits_stranger = READER_LIMITS(128);
+const struct xml_reader_limits xml_reader_limits_unauthenticated = READER_LIMITS(128);
 
 enum {
     READER_KEPT = 4096,       /* a larger buffer is freed as soon as it is empty */

@@ -34,7 +34,7 @@ struct xml_reader_limits {
 extern const struct xml_reader_limits xml_reader_limits_standard;
 /* The same for unauthenticated clients, with 128 nodes: 9 bytes of input can take 300 bytes of
  * memory. SASL2 needs 20 nodes. */
-extern const struct xml_reader_limits xml_reader_limits_stranger;
+extern const struct xml_reader_limits xml_reader_limits_unauthenticated;
 
 enum xml_reader_kind {
     XML_READER_OPENED,  /* node: the root, without children */

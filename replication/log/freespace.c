@@ -7,7 +7,7 @@
 #include "base/sys/faults.h"
 #include "base/util/err.h"
 
-#define FLOOR_SIZE UINT64_C(1000000000)
+#define RESERVE_MIN_SIZE UINT64_C(1000000000)
 
 int freespace_read(const char *path, struct freespace *ret_space)
 {
@@ -24,7 +24,7 @@ int freespace_read(const char *path, struct freespace *ret_space)
 uint64_t freespace_default_min(uint64_t size)
 {
     const uint64_t share = size / 20;
-    return share > FLOOR_SIZE ? share : FLOOR_SIZE;
+    return share > RESERVE_MIN_SIZE ? share : RESERVE_MIN_SIZE;
 }
 
 int freespace_check(const char *path, uint64_t min, struct atomic_cell *free,

@@ -122,7 +122,7 @@ int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
                   : rc;
 }
 
-int raftdb_condemn(struct raftdb *db, uint64_t index)
+int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
@@ -221,7 +221,7 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
 
 /* ---- Boot ----------------------------------------------------------------------------- */
 
-static int raftdb_check_condemned(const struct raftdb *db, struct strbuf *why)
+static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
@@ -327,7 +327,7 @@ int raftdb_load(struct raftdb *db,
                 struct raftdb_boot *ret_boot, struct strbuf *why)
 {
     struct raftdb_boot boot = {.first_index = 1};
-    int rc = raftdb_check_condemned(db, why);
+    int rc = raftdb_check_diverged(db, why);
     if (rc == 0)
         rc = raftdb_load_meta(db, &boot, why);
     if (rc < 0)
@@ -466,7 +466,8 @@ int raftdb_found(struct raftdb *db, uint64_t term, struct span membership)
     return rc;
 }
 
-int raftdb_refound(struct raftdb *db, uint64_t term, const struct logrecord_snapshot *snapshot)
+int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
+                              const struct logrecord_snapshot *snapshot)
 {
     const struct logrecord_vote vote = {.term = term > snapshot->term ? term : snapshot->term};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();

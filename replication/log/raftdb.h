@@ -42,7 +42,8 @@ int raftdb_found(struct raftdb *db, uint64_t term, struct span membership);
 
 /* The same for a cluster restored from a staged state: the empty log starts after this
  * snapshot. */
-int raftdb_refound(struct raftdb *db, uint64_t term, const struct logrecord_snapshot *snapshot);
+int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
+                              const struct logrecord_snapshot *snapshot);
 
 struct raftdb_boot {
     struct logrecord_vote vote;
@@ -69,7 +70,7 @@ int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
 int raftdb_clear_aside(struct raftdb *db);
 
 /* Records that the state diverged at this entry; raftdb_load() fails from then on. Synced. */
-int raftdb_condemn(struct raftdb *db, uint64_t index);
+int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 #define RAFTDB_LOST UINT64_MAX /* as index: the cluster was recovered without this node */
 
 /* Reads one entry into buffer, which the payload points to. ERR_CORRUPT when it is not

@@ -28,7 +28,7 @@ enum {
 /* Of RocksDB's threads, those of all databases of the process: they do not hold up what people
  * wait for. Flushes must not starve when the processors are full, for then nothing can be
  * applied any more; to put tables together has time. */
-enum { FLUSHES_STANDBACK = 4, COMPACTIONS_STANDBACK = 15 };
+enum { FLUSHES_NICENESS = 4, COMPACTIONS_NICENESS = 15 };
 
 static void rocks_start_flushes(void *env)
 {
@@ -45,8 +45,8 @@ static void rocks_start_threads(void)
 {
     static bool has_flushes, has_compactions;
     rocksdb_env_t *env = rocksdb_create_default_env();
-    thread_nice_start(&has_flushes, FLUSHES_STANDBACK, rocks_start_flushes, env);
-    thread_nice_start(&has_compactions, COMPACTIONS_STANDBACK, rocks_start_compactions, env);
+    thread_nice_start(&has_flushes, FLUSHES_NICENESS, rocks_start_flushes, env);
+    thread_nice_start(&has_compactions, COMPACTIONS_NICENESS, rocks_start_compactions, env);
     rocksdb_env_destroy(env);
 }
 

@@ -72,7 +72,7 @@ static int finish_arrival(struct checkpoint_install *t)
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct checkpoint_install_result *result = mem_zeroed(1, sizeof(*result));
     result->message = (struct message){.deliver = result_came, .discard = result_discarded};
-    result->take = t->founding.size > 0 ? t->config.refounded : t->config.fetched;
+    result->take = t->founding.size > 0 ? t->config.restored : t->config.fetched;
     int rc = checkpoint_receive_finish(t->arrival, &result->base, &why);
     result->about = checkpoint_receive_take_checkpoint(t->arrival);
     if (rc == 0)

@@ -3,7 +3,7 @@
  * state. The caller submits one piece and is told which comes next:
  *
  *   manifest -> chunk -> ... -> chunk -> opened, checked -> replicator_fetched()
- *                                     a backup: restored -> replicator_refound()
+ *                                     a backup: restored -> replicator_bootstrap_restored()
  *
  * Threads: files are accessed only on the pool's thread; pieces arrive through replica_take(),
  * from one caller at a time. */
@@ -51,7 +51,7 @@ struct checkpoint_install_config {
     struct pool *pool; /* of one thread */
     /* Called on the loop; the callee takes ownership. */
     void (*fetched)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
-    void (*refounded)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
+    void (*restored)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
 };
 
 struct checkpoint_install *

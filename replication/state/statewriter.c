@@ -13,7 +13,7 @@
 
 /* Of the writing thread: it must not hold up what people wait for, where all share a core, nor
  * starve when that core is full. */
-enum { WRITER_STANDBACK = 4 };
+enum { WRITER_NICENESS = 4 };
 enum { WRITER_BUSY_LOOKS = 10 }; /* between two flushes under load, at most */
 
 struct statewriter {
@@ -96,7 +96,7 @@ static void flush_due(struct message *self, void *owner)
 {
     (void)owner;
     struct statewriter_job *job = (struct statewriter_job *)self;
-    thread_nice_thread(WRITER_STANDBACK);
+    thread_nice_thread(WRITER_NICENESS);
     if (job->flush)
         statedb_flush_write(job->flush);
     if (job->copy_path)

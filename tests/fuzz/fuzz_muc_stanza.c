@@ -22,7 +22,7 @@ static void check_presence(struct arena *arena, const struct stanza *s)
     assert(muc_presence_strip(s->node) == 0);
 }
 
-static void check_invite(struct arena *arena, const struct muc_message_person *person)
+static void check_invite(struct arena *arena, const struct muc_message_user *person)
 {
     struct stanza s;
     enum stanza_error_condition condition;
@@ -35,8 +35,8 @@ static void check_invite(struct arena *arena, const struct muc_message_person *p
     assert(stanza_parse(n, &s, &condition) == 0 &&
            muc_message_parse(&s, arena, &again, &condition) == 0);
     assert(again.person_count == 1 &&
-           span_equal(address_full(&again.people[0].address), address_full(&person->address)) &&
-           span_equal(again.people[0].thread, person->thread));
+           span_equal(address_full(&again.users[0].address), address_full(&person->address)) &&
+           span_equal(again.users[0].thread, person->thread));
 }
 
 static void check_message(struct arena *arena, const struct stanza *s)
@@ -50,9 +50,9 @@ static void check_message(struct arena *arena, const struct stanza *s)
     }
     const bool has_nick =
         m.kind == MUC_MESSAGE_GRANT_VOICE || m.kind == MUC_MESSAGE_REFUSE_VOICE;
-    assert(m.person_count <= MUC_MESSAGE_PEOPLE_MAX && has_nick == (m.nick.size > 0));
+    assert(m.person_count <= MUC_MESSAGE_USERS_MAX && has_nick == (m.nick.size > 0));
     for (size_t i = 0; m.kind == MUC_MESSAGE_INVITE && i < m.person_count; i++)
-        check_invite(arena, &m.people[i]);
+        check_invite(arena, &m.users[i]);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)

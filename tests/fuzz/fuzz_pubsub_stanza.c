@@ -97,12 +97,12 @@ static void check_admin(struct arena *arena, const struct xml_node *n, bool is_s
 
 static void check_caps(struct arena *arena, const struct xml_node *n)
 {
-    struct strbuf wishes = {0};
+    struct strbuf options = {0};
     struct caps caps = {.hash = SPAN("sha-1"), .ver = SPAN("")};
     assert(!caps_verify(n, &caps, arena));
-    caps_wishes(n, &wishes);
-    assert(wishes.size == 0 || wishes.data[wishes.size - 1] == '\0');
-    strbuf_done(&wishes);
+    caps_interests(n, &options);
+    assert(options.size == 0 || options.data[options.size - 1] == '\0');
+    strbuf_done(&options);
     if (caps_find(n, &caps))
         assert(caps.ver.size > 0 && caps_question(arena, &caps, SPAN("d"), SPAN("a@d/r")));
 }

@@ -29,6 +29,6 @@ void sim_fetch_start(struct sim_fetch *f, struct replicator *replicator,
                      struct statedb *statedb);
 void sim_fetch_crash(struct sim_fetch *f);
 
-/* For replicator_world.fetch. */
+/* For replicator_io.fetch. */
 void sim_fetch_want(struct sim_fetch *f, uint64_t index, size_t from);
 void sim_fetch_received(struct sim_fetch *f, size_t from, struct span message);

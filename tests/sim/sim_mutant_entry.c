@@ -26,22 +26,22 @@ static void answer_surely(struct proposal *p, void *arg)
  * ld names them. */
 
 int __real_replicator_new(const struct replica_config *config,
-                          const struct replicator_world *world, uint64_t boot_id,
+                          const struct replicator_io *world, uint64_t boot_id,
                           struct raftdb *raftdb, struct statedb *statedb,
                           struct replicator_shared *shared, struct replicator **ret_replicator,
                           struct strbuf *why);
 int __wrap_replicator_new(const struct replica_config *config,
-                          const struct replicator_world *world, uint64_t boot_id,
+                          const struct replicator_io *world, uint64_t boot_id,
                           struct raftdb *raftdb, struct statedb *statedb,
                           struct replicator_shared *shared, struct replicator **ret_replicator,
                           struct strbuf *why);
 int __wrap_replicator_new(const struct replica_config *config,
-                          const struct replicator_world *world, uint64_t boot_id,
+                          const struct replicator_io *world, uint64_t boot_id,
                           struct raftdb *raftdb, struct statedb *statedb,
                           struct replicator_shared *shared, struct replicator **ret_replicator,
                           struct strbuf *why)
 {
-    struct replicator_world changed = *world;
+    struct replicator_io changed = *world;
     answer = world->answer;
     if (sim_mutant_is(SIM_MUTANT_SURE_REFUSAL))
         changed.answer = answer_surely;

@@ -51,12 +51,12 @@ static struct imworld world;
 static struct xmpp_metrics metrics;
 static struct pool *pool;
 static struct credentials *credentials;
-static struct credentials_desk *desk;
+static struct credentials_context *worker_credentials;
 static struct fast_token *tokens;
-static struct auth_penalty *guessing;
-static struct redirect signpost; /* of no nodes, until a test has some */
-static struct redirect_guard detour;
-static struct register_limit newcomers;
+static struct auth_penalty *penalty;
+static struct redirect redirect; /* of no nodes, until a test has some */
+static struct redirect_guard redirect_guard;
+static struct register_limit register_limit;
 static struct testcert certificate;
 static struct tlsctx *tls, *listener_tls[C2S_LISTENER_COUNT];
 static struct bosh_shared *bosh_shared;
@@ -122,9 +122,9 @@ static inline int c2s_setup(void **state)
     set_password("alice@" IMWORLD_DOMAIN, "secret");
     assert_int_equal(pool_new(1, 8, &pool), 0);
     assert_int_equal(credentials_new(world.replica, pool, &credentials), 0);
-    desk = credentials_desk_new(credentials, world.loops[0]);
+    worker_credentials = credentials_context_new(credentials, world.loops[0]);
     tokens = fast_token_new(world.replica, world.loops[0]);
-    guessing = auth_penalty_new();
+    penalty = auth_penalty_new();
     testcert_make(&certificate, IMWORLD_DOMAIN, 3600);
     const struct tlsctx_config config = {.cert_file = certificate.cert_file,
                                          .key_file = certificate.key_file,
@@ -143,15 +143,15 @@ static inline int c2s_setup(void **state)
                                    .left = c2s_test_ended,
                                    .web_port = 5443,
                                    .sign_in = {.loop = world.loops[0],
-                                               .desk = desk,
+                                               .credentials = worker_credentials,
                                                .tokens = tokens,
-                                               .guessing = guessing,
+                                               .penalty = penalty,
                                                .metrics = &metrics},
-                                   .signpost = &signpost,
-                                   .detour = &detour,
-                                   .newcomers = &newcomers,
+                                   .redirect = &redirect,
+                                   .redirect_guard = &redirect_guard,
+                                   .register_limit = &register_limit,
                                    .limits = limits};
-    signpost = (struct redirect){.count = 0};
+    redirect = (struct redirect){.count = 0};
     service = c2s_service_open(&c2s);
     listener_kind = C2S_LISTENER_STARTTLS;
     is_closed = false;
@@ -170,8 +170,8 @@ static inline int c2s_teardown(void **state)
     c2s_service_close(service, c2s_test_closed, NULL);
     IMWORLD_UNTIL(&world, is_closed);
     imworld_remove(&world);
-    auth_penalty_free(guessing);
-    credentials_desk_free(desk);
+    auth_penalty_free(penalty);
+    credentials_context_free(worker_credentials);
     fast_token_free(tokens);
     credentials_free(credentials);
     pool_free(pool);

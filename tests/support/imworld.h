@@ -415,7 +415,7 @@ static inline void imclient_start_bind(struct imclient *c, struct imworld *w, co
     c->is_bound = false;
     session_bind(
         im_worker_of(w->im, span_text(c->user)),
-        &(struct session_wish){.user = span_text(c->user), .resource = span_text(resource)},
+        &(struct session_options){.user = span_text(c->user), .resource = span_text(resource)},
         &imclient_front, c, imclient_bound, &c->request);
 }
 

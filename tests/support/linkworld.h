@@ -83,7 +83,7 @@ static const struct rpc_method linkworld_methods[] = {
      .handle = linkworld_ask},
     {.path = "/t/Join",
      LINKWORLD_TYPES,
-     .role = (enum rpc_role)LINKSERVER_ROLE_GUEST,
+     .role = (enum rpc_role)LINKSERVER_ROLE_JOINER,
      .handle = linkworld_join},
 };
 static const struct rpc_table linkworld_table = {linkworld_methods, 2};

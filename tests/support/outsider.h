@@ -51,10 +51,10 @@ static inline void outsider_replaced(void *arg)
 
 static inline void outsider_open(struct outsider *o, struct imworld *w)
 {
-    static const struct gate_front front = {.packet = outsider_packet,
-                                            .presence = outsider_presence,
-                                            .window = outsider_window,
-                                            .replaced = outsider_replaced};
+    static const struct gate_frontend front = {.packet = outsider_packet,
+                                               .presence = outsider_presence,
+                                               .window = outsider_window,
+                                               .replaced = outsider_replaced};
     *o = (struct outsider){.w = w};
     strbuf_add_byte(&o->heard, '\n');
     o->gate = remote_domain_open(im_worker_of(w->im, SPAN(GATE)), SPAN(GATE), &front, o);

@@ -197,24 +197,24 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
     struct node *n = &w->nodes[id - 1];
     struct strbuf why = {0};
     char log_path[PATH_SIZE + 16], state_path[PATH_SIZE + 16];
-    const struct replicator_world world = {.now_ms = w_now_ms,
-                                           .now_us = w_now_us,
-                                           .turn = w_turn,
-                                           .wake = w_wake,
-                                           .append = w_append,
-                                           .flush = w_flush,
-                                           .fetch = w_fetch,
-                                           .retire = w_retire,
-                                           .outrun = w_outrun,
-                                           .send = w_send,
-                                           .check_space = w_check_space,
-                                           .answer = w_answer,
-                                           .answer_read = w_answer_read,
-                                           .applied = w_applied,
-                                           .changed = w_changed,
-                                           .failed = w_failed,
-                                           .closed = w_closed,
-                                           .arg = n};
+    const struct replicator_io world = {.now_ms = w_now_ms,
+                                        .now_us = w_now_us,
+                                        .turn = w_turn,
+                                        .wake = w_wake,
+                                        .append = w_append,
+                                        .flush = w_flush,
+                                        .fetch = w_fetch,
+                                        .retire = w_retire,
+                                        .outrun = w_outrun,
+                                        .send = w_send,
+                                        .check_space = w_check_space,
+                                        .answer = w_answer,
+                                        .answer_read = w_answer_read,
+                                        .applied = w_applied,
+                                        .changed = w_changed,
+                                        .failed = w_failed,
+                                        .closed = w_closed,
+                                        .arg = n};
     *n = (struct node){.world = w, .id = id, .wake_ms = UINT64_MAX};
     const struct tempdir dir = w->dir; /* the node lies in the same world */
     (void)snprintf(n->dir, sizeof(n->dir), "%s/n%d", dir.path, (int)id);

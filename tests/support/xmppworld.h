@@ -16,7 +16,7 @@ static struct pool *xmppclient_pool; /* a test that changes passwords makes one 
 
 struct xmppclient {
     struct imworld *w;
-    struct stream_channel *line;
+    struct stream_channel *channel;
     char user[64];
     struct strbuf wire; /* all that was written, stanzas behind each other */
     size_t read;        /* bytes of it that the test has looked at */
@@ -70,7 +70,7 @@ static inline void xmppclient_released(void *arg)
 {
     struct xmppclient *c = arg;
     c->is_released = true;
-    c->line = NULL;
+    c->channel = NULL;
 }
 
 static const struct stream_channel_lower xmppclient_lower = {.answered = xmppclient_answered,
@@ -93,15 +93,15 @@ static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, cons
                                                .tls = SPAN("TLSv1.3"),
                                                .metrics = &metrics,
                                                .pool = xmppclient_pool};
-    c->line =
+    c->channel =
         stream_channel_new(w->loops[0], &xmppclient_lower, c, im_loop_of(w->im, client.user));
-    assert_int_equal(xmpp_session_start(w->im, c->line, &client), 0);
+    assert_int_equal(xmpp_session_start(w->im, c->channel, &client), 0);
 }
 
 static inline void xmppclient_bind(struct xmppclient *c, const char *resource)
 {
     const unsigned before = c->answer_count;
-    stream_channel_bind(c->line, span_text(resource), 0);
+    stream_channel_bind(c->channel, span_text(resource), 0);
     IMWORLD_UNTIL(c->w, c->answer_count > before);
 }
 
@@ -110,10 +110,10 @@ static inline void xmppclient_send(struct xmppclient *c, const char *text)
 {
     struct arena arena = {0};
     struct xml_node *node = xml_text_parse(&arena, text);
-    int rc = stream_channel_stanza(c->line, &arena, node);
+    int rc = stream_channel_stanza(c->channel, &arena, node);
     while (rc == ERR_FULL) {
         imworld_turn(c->w);
-        rc = stream_channel_stanza(c->line, &arena, node);
+        rc = stream_channel_stanza(c->channel, &arena, node);
     }
     assert_int_equal(rc, 0);
 }
@@ -167,8 +167,8 @@ static inline void xmppclient_sign_in(struct xmppclient *c, struct imworld *w, c
 /* The socket is gone. */
 static inline void xmppclient_leave(struct xmppclient *c, bool is_orderly)
 {
-    if (c->line) {
-        stream_channel_gone(c->line, is_orderly);
+    if (c->channel) {
+        stream_channel_gone(c->channel, is_orderly);
         IMWORLD_UNTIL(c->w, c->is_released);
     }
 }

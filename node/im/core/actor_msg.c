@@ -205,13 +205,13 @@ bool actor_msg_flush(struct im_worker *from)
 
 void actor_msg_fan_open(struct actor_msg_fan *fan)
 {
-    fan->notes =
+    fan->msgs =
         (struct actor_msg **)mem_zeroed(fan->from->im->config.worker_count, sizeof(void *));
 }
 
 void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user)
 {
-    struct actor_msg **at = &fan->notes[im_worker_for(fan->from->im, user)->index];
+    struct actor_msg **at = &fan->msgs[im_worker_for(fan->from->im, user)->index];
     if (!*at) {
         *at = actor_msg_new(fan->kind);
         (*at)->presence = fan->presence ? presence_ref(fan->presence) : NULL;
@@ -226,8 +226,8 @@ void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user)
 void actor_msg_fan_close(struct actor_msg_fan *fan)
 {
     for (unsigned i = 0; i < fan->from->im->config.worker_count; i++)
-        if (fan->notes[i])
-            actor_msg_send(fan->from, fan->notes[i]);
-    free(fan->notes);
-    fan->notes = NULL;
+        if (fan->msgs[i])
+            actor_msg_send(fan->from, fan->msgs[i]);
+    free(fan->msgs);
+    fan->msgs = NULL;
 }

@@ -80,7 +80,7 @@ struct actor_msg_fan {
     struct packet *packet;     /* borrowed, or NULL */
     uint64_t after_index, since_ms;
     bool is_directed;
-    struct actor_msg **notes; /* indexed by worker */
+    struct actor_msg **msgs; /* indexed by worker */
 };
 void actor_msg_fan_open(struct actor_msg_fan *fan);
 void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user);

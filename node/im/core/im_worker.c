@@ -44,9 +44,9 @@ void im_worker_load_settings(struct im_worker *w)
 
 struct im_worker_nodes {
     uint64_t self;
-    bool has_other;  /* that serves users, up or not */
-    bool has_refuge; /* another one serves them now */
-    bool is_sent_away;
+    bool has_other;           /* that serves users, up or not */
+    bool has_failover_target; /* another one serves them now */
+    bool is_drained;
     size_t up_count; /* of the others */
 };
 
@@ -57,12 +57,13 @@ static bool im_worker_look_at_node(const Store__NodeRow *row, void *arg)
     if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL)
         return true;
     if (row->node_id == nodes->self) {
-        nodes->is_sent_away = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
+        nodes->is_drained = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
         return true;
     }
     nodes->has_other = true;
     nodes->up_count += !row->is_down;
-    nodes->has_refuge = nodes->has_refuge || (!row->is_down && failover_is_serving(state));
+    nodes->has_failover_target =
+        nodes->has_failover_target || (!row->is_down && failover_is_serving(state));
     return true;
 }
 
@@ -75,7 +76,7 @@ void im_worker_load_nodes(struct im_worker *w)
     w->is_alone = !nodes.has_other;
     uint32_t level = 0;
     w->has_spool = config->spool && read_node_level(im_view(w->im), &level) == 0 && level >= 1;
-    drain_follow(&w->drain, nodes.is_sent_away && nodes.has_refuge);
+    drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);
 }
@@ -95,27 +96,28 @@ void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change
     metric_add(w->gauges[which], change);
 }
 
-static void im_worker_slim(struct message *m, void *owner)
+static void im_worker_evict(struct message *m, void *owner)
 {
     (void)owner;
-    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, slim));
-    w->is_slim_asked = false;
-    user_slim(w);
+    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, evict));
+    w->is_evict_asked = false;
+    user_evict(w);
 }
 
-static void im_worker_slim_discard(struct message *m)
+static void im_worker_evict_discard(struct message *m)
 {
-    ((struct im_worker *)((char *)m - offsetof(struct im_worker, slim)))->is_slim_asked = false;
+    ((struct im_worker *)((char *)m - offsetof(struct im_worker, evict)))->is_evict_asked =
+        false;
 }
 
-void im_worker_slim_later(struct im_worker *w)
+void im_worker_evict_later(struct im_worker *w)
 {
-    if (w->is_slim_asked)
+    if (w->is_evict_asked)
         return;
-    w->is_slim_asked = true;
-    w->slim.deliver = im_worker_slim;
-    w->slim.discard = im_worker_slim_discard;
-    loop_at_turn_end(w->loop, &w->slim);
+    w->is_evict_asked = true;
+    w->evict.deliver = im_worker_evict;
+    w->evict.discard = im_worker_evict_discard;
+    loop_at_turn_end(w->loop, &w->evict);
 }
 
 void im_worker_settled(struct im_worker *w)
@@ -130,7 +132,7 @@ bool im_worker_reaches(const struct im_worker *w, struct span address)
 {
     const struct span domain = routing_domain(address);
     return routing_serves(im_view(w->im), im_domain(w->im), domain) == 1 ||
-           hashmap_find(&w->abroad, domain) || im_peer_of(w->im, address);
+           hashmap_find(&w->remote_domains, domain) || im_peer_of(w->im, address);
 }
 
 bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch)
@@ -138,9 +140,10 @@ bool im_worker_has_peer(const struct im_worker *w, uint64_t node, uint64_t epoch
     const struct im_config *config = &w->im->config;
     if (node == config->node_id)
         return epoch == config->node_epoch;
-    for (size_t i = 0; i < w->inlet.peer_count; i++)
-        if (w->inlet.peers[i].node == node)
-            return w->inlet.peers[i].lost_ms == 0 && w->inlet.peers[i].epoch == epoch;
+    for (size_t i = 0; i < w->live_receive.peer_count; i++)
+        if (w->live_receive.peers[i].node == node)
+            return w->live_receive.peers[i].lost_ms == 0 &&
+                   w->live_receive.peers[i].epoch == epoch;
     return false;
 }
 
@@ -149,8 +152,8 @@ uint64_t im_worker_peer_lost_ms(const struct im_worker *w, uint64_t node, uint64
     const struct im_config *config = &w->im->config;
     if (node == config->node_id)
         return epoch < config->node_epoch ? 1 : 0;
-    for (size_t i = 0; i < w->inlet.peer_count; i++) {
-        const struct live_receive_peer *peer = &w->inlet.peers[i];
+    for (size_t i = 0; i < w->live_receive.peer_count; i++) {
+        const struct live_receive_peer *peer = &w->live_receive.peers[i];
         if (peer->node == node)
             return epoch < peer->epoch ? peer->former_lost_ms : peer->lost_ms;
     }

@@ -52,8 +52,8 @@ struct im_worker {
     struct hashmap sessions; /* id to struct session, while it can be resumed */
     struct hashmap copies;   /* id to struct live_session: mirrors of other nodes' sessions */
     struct hashmap gates;    /* domain to struct gate_place (remote_domain.h) */
-    struct hashmap abroad;   /* reachable remote domains (remote_presence.h) */
-    struct hashmap peers;    /* peer cluster id to its presence (remote_peer.h) */
+    struct hashmap remote_domains; /* reachable remote domains (remote_presence.h) */
+    struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
     struct feed feed;
     struct sendmarks marks;
     struct progress progress;
@@ -61,12 +61,12 @@ struct im_worker {
     struct degraded_mode outage;
     struct spool_backlog backlog;
     struct drain drain;
-    struct live_send outlet;
-    struct live_receive inlet;
+    struct live_send live_send;
+    struct live_receive live_receive;
     struct session *leaving; /* ended sessions whose input is not all in the log yet */
     size_t peer_count;       /* nodes that receive this worker's notes */
-    struct user *slimming;   /* users with caches to evict, linked by slim_next */
-    struct message slim;
+    struct user *evicting;   /* users with caches to evict, linked by evict_next */
+    struct message evict;
     struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
     size_t pending; /* proposals in flight, and objects that wait for them */
@@ -79,7 +79,7 @@ struct im_worker {
     struct publication_store publications;
     struct presentity_queue presentities;
     struct hub_link *hubs;
-    bool is_open, is_closing, is_closed, is_slim_asked;
+    bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */
     bool is_alone;             /* no other node of the cluster serves users */
@@ -90,8 +90,8 @@ struct im_worker {
 
 /* Call when a pending operation finishes; this may complete the shutdown. */
 void im_worker_settled(struct im_worker *w);
-/* Schedules user_slim() for the end of the loop iteration. */
-void im_worker_slim_later(struct im_worker *w);
+/* Schedules user_evict() for the end of the loop iteration. */
+void im_worker_evict_later(struct im_worker *w);
 void im_worker_load_settings(struct im_worker *w);
 void im_worker_load_nodes(struct im_worker *w); /* updates is_alone, has_spool and drain */
 uint64_t im_worker_now_ms(const struct im_worker *w);

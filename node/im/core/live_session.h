@@ -86,7 +86,7 @@ void live_session_direct(struct live_session *l, struct span to, bool is_availab
  * unavailable presence. */
 void live_session_inherit(struct live_session *l, struct live_session *former);
 /* lifetime of inherited presence if the client sends none (M14) */
-enum { LIVE_SESSION_HEIR_MS = 30000 };
+enum { LIVE_SESSION_SUCCESSOR_MS = 30000 };
 
 /* ---- Wire format (presenced.live.v1) --------------------------------------------------- */
 

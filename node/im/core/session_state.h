@@ -31,13 +31,13 @@ struct session {
     struct session *leaving_next, **leaving_where; /* in the worker's list of ended sessions */
     struct live_session live;                      /* the part that other nodes mirror */
 
-    const struct frontend *front; /* NULL while detached */
+    const struct frontend *frontend; /* NULL while detached */
     void *arg;
-    uint64_t front_ms; /* loop time when this front end attached */
+    uint64_t attached_ms; /* loop time when this front end attached */
 
     /* From the client. */
     struct inbound_seq inbound;
-    struct pending_op *works, *works_tail; /* pending operations, ordered by n */
+    struct pending_op *ops, *ops_tail; /* pending operations, ordered by n */
     struct order_barrier_log said;
     uint64_t safe_told;
     uint64_t safe_local;     /* acknowledged without a quorum (degraded_send.h) */
@@ -64,9 +64,9 @@ struct session {
 
     struct wheel_timer timer;       /* resume window, or grace period of a replaced resource */
     struct session_request *resume; /* waits until all input has taken effect */
-    struct message doom;            /* scheduled close, after the current callback */
-    struct proposal farewell;       /* its SessionEnd */
-    struct wheel_timer farewell_retry;
+    struct message close_later;     /* scheduled close, after the current callback */
+    struct proposal teardown;       /* its SessionEnd */
+    struct wheel_timer teardown_retry;
     enum session_end end;
     unsigned claim_count; /* claims in flight; not freed until they finish */
 
@@ -77,10 +77,10 @@ struct session {
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
     bool is_ending;   /* no further input or output */
-    bool is_doomed;
+    bool is_close_scheduled;
     bool is_orderly; /* closed by its client, so the last count is final */
     bool is_fenced;  /* the store rejects its commands */
     bool is_dropped; /* ending, and input not in the log is discarded: see session_input_drop()
                       */
-    bool is_farewell_sent;
+    bool is_teardown_sent;
 };

@@ -122,12 +122,12 @@ static void user_load_for_turn(struct user *u)
     const int rc = user_load(u);
     if (rc < 0)
         log_error("im: roster cannot be read", LOG_SPAN("user", user_name(u)), LOG_RC(rc));
-    if (u->is_slimming)
+    if (u->is_evicting)
         return;
-    u->is_slimming = true;
-    u->slim_next = w->slimming;
-    w->slimming = u;
-    im_worker_slim_later(w);
+    u->is_evicting = true;
+    u->evict_next = w->evicting;
+    w->evicting = u;
+    im_worker_evict_later(w);
 }
 
 static void user_unload(struct user *u)
@@ -137,12 +137,12 @@ static void user_unload(struct user *u)
     u->is_loaded = false;
 }
 
-void user_slim(struct im_worker *w)
+void user_evict(struct im_worker *w)
 {
-    while (w->slimming) {
-        struct user *u = w->slimming;
-        w->slimming = u->slim_next;
-        u->is_slimming = false;
+    while (w->evicting) {
+        struct user *u = w->evicting;
+        w->evicting = u->evict_next;
+        u->is_evicting = false;
         if (!u->sessions && !u->requests)
             user_unload(u);
         user_release(u);
@@ -235,8 +235,8 @@ bool user_blocks(struct user *u, struct span address)
 
 static bool user_is_needed(const struct user *u)
 {
-    return u->sessions || u->lives || u->published || u->requests || u->pending ||
-           u->is_slimming;
+    return u->sessions || u->live_sessions || u->published || u->requests || u->pending ||
+           u->is_evicting;
 }
 
 static void user_reap(struct message *m, void *owner)
@@ -310,7 +310,7 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
 
 void user_release(struct user *u)
 {
-    if (u->is_loaded && !u->sessions && !u->requests && !u->is_slimming)
+    if (u->is_loaded && !u->sessions && !u->requests && !u->is_evicting)
         user_unload(u);
     if (u->is_reaping || user_is_needed(u))
         return;
@@ -320,8 +320,8 @@ void user_release(struct user *u)
 
 static void user_forget_remote(struct user *u)
 {
-    hashmap_done(&u->seen_abroad);
-    u->seen_abroad = (struct hashmap){0};
+    hashmap_done(&u->seen_remote);
+    u->seen_remote = (struct hashmap){0};
 }
 
 void user_free(struct user *u)
@@ -340,13 +340,13 @@ void user_free(struct user *u)
 
 void user_add_live(struct user *u, struct live_session *l)
 {
-    l->next = u->lives;
-    u->lives = l;
+    l->next = u->live_sessions;
+    u->live_sessions = l;
 }
 
 void user_remove_live(struct user *u, struct live_session *l)
 {
-    struct live_session **link = &u->lives;
+    struct live_session **link = &u->live_sessions;
     while (*link != l)
         link = &(*link)->next;
     *link = l->next;
@@ -356,7 +356,7 @@ void user_remove_live(struct user *u, struct live_session *l)
 struct live_session *user_live(const struct user *u, struct span resource)
 {
     struct live_session *found = NULL;
-    for (struct live_session *l = u->lives; l; l = l->next)
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
         if (span_equal(l->resource, resource) && (!found || found->is_replaced))
             found = l;
     return found;

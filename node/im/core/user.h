@@ -43,18 +43,18 @@ struct user {
     char *name;               /* bare JID */
     struct session *sessions; /* served here */
     size_t session_count;
-    struct live_session *lives;      /* records of all its sessions in the cluster */
-    struct live_session *published;  /* the resource that shows its publications, or NULL */
-    struct hashmap roster;           /* contact to struct user_contact */
-    struct hashmap blocks;           /* set of blocked JIDs */
-    struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */
-    struct hashmap rows;             /* index, 8 bytes, to struct user_row */
-    struct hashmap seen_abroad; /* remote full JIDs that local clients see: remote_presence.h */
+    struct live_session *live_sessions; /* records of all its sessions in the cluster */
+    struct live_session *published;     /* the resource that shows its publications, or NULL */
+    struct hashmap roster;              /* contact to struct user_contact */
+    struct hashmap blocks;              /* set of blocked JIDs */
+    struct subscribers *subscribers;    /* while the roster is not loaded; may be NULL */
+    struct hashmap rows;                /* index, 8 bytes, to struct user_row */
+    struct hashmap seen_remote; /* remote full JIDs that local clients see: remote_presence.h */
     struct session_request *requests; /* binds and resumes in progress */
     size_t pending;                   /* outstanding answers that need this struct */
     struct message reap;
-    struct user *slim_next; /* in the worker's cache eviction list */
-    bool is_reaping, is_loaded, is_slimming;
+    struct user *evict_next; /* in the worker's cache eviction list */
+    bool is_reaping, is_loaded, is_evicting;
     uint64_t changed_index; /* log index of the last roster or block list change seen here */
 };
 
@@ -74,7 +74,7 @@ void user_release(struct user *u);
 /* Call at worker shutdown. */
 void user_free(struct user *u);
 /* Evicts caches that no local session needs. */
-void user_slim(struct im_worker *w);
+void user_evict(struct im_worker *w);
 
 struct span user_name(const struct user *u);
 void user_add_session(struct user *u, struct session *s);

@@ -290,8 +290,8 @@ static void hub_link_attach_run(struct hub_link_call *call)
     struct im_worker *w = link->worker;
     link->next = w->hubs;
     w->hubs = link;
-    for (size_t i = 0; i < w->inlet.peer_count && hub_link_is_relay(w); i++) {
-        const struct live_receive_peer *peer = &w->inlet.peers[i];
+    for (size_t i = 0; i < w->live_receive.peer_count && hub_link_is_relay(w); i++) {
+        const struct live_receive_peer *peer = &w->live_receive.peers[i];
         if (peer->lost_ms == 0)
             hub_link_emit_peer(link, (struct record_peers_node){peer->node, peer->epoch, true});
     }

@@ -165,25 +165,25 @@ static void hub_receiver_bound(void *arg, int rc, struct session *session)
 static void hub_receiver_start_run(struct hub_link_call *call)
 {
     /* Roster and block list pushes go only to sessions that ask for them. */
-    static const struct frontend front = {.describe = hub_receiver_describe,
-                                          .render_packet = hub_receiver_render_packet,
-                                          .render_presence = hub_receiver_render_presence,
-                                          .render_bounce = hub_receiver_render_bounce,
-                                          .write = hub_receiver_write,
-                                          .safe_moved = hub_receiver_safe_moved,
-                                          .window = hub_receiver_window,
-                                          .ended = hub_receiver_session_ended};
+    static const struct frontend frontend = {.describe = hub_receiver_describe,
+                                             .render_packet = hub_receiver_render_packet,
+                                             .render_presence = hub_receiver_render_presence,
+                                             .render_bounce = hub_receiver_render_bounce,
+                                             .write = hub_receiver_write,
+                                             .safe_moved = hub_receiver_safe_moved,
+                                             .window = hub_receiver_window,
+                                             .ended = hub_receiver_session_ended};
     const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
-    struct session_wish wish = {.user = span_text(c->text)};
-    wish.resource = span_text(wish.user.ptr + wish.user.size + 1);
-    const struct span address = span_text(wish.resource.ptr + wish.resource.size + 1);
+    struct session_options options = {.user = span_text(c->text)};
+    options.resource = span_text(options.user.ptr + options.user.size + 1);
+    const struct span address = span_text(options.resource.ptr + options.resource.size + 1);
     struct hub_receiver_session *s = mem_zeroed(1, sizeof(*s));
     *s = (struct hub_receiver_session){.link = call->link,
                                        .id = c->id,
                                        .protocol = c->protocol,
                                        .address = mem_text(address.ptr, address.size)};
     hashmap_set(&s->link->receivers, hub_receiver_key(&s->id), s);
-    session_bind(s->link->worker, &wish, &front, s, hub_receiver_bound, &s->request);
+    session_bind(s->link->worker, &options, &frontend, s, hub_receiver_bound, &s->request);
 }
 
 static void hub_receiver_confirm_run(struct hub_link_call *call)

@@ -37,7 +37,7 @@ static void hub_send_finish(struct hub_send_call *c, int rc, const char *reason)
 static int hub_send_outcome(struct im_worker *w, const struct packet *p)
 {
     const struct user *u = p ? user_find(w, im_bare(p->to)) : NULL;
-    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
         if (live_session_takes_messages(l))
             return HUB_SEND_DELIVERED;
     return HUB_SEND_STORED;

@@ -55,7 +55,7 @@ static void announcement_greet_with(struct session *s, Store__Announce__Kind kin
 void announcement_greet(struct session *s)
 {
     Store__UserRow *row = NULL;
-    for (const struct live_session *l = s->user->lives; l; l = l->next)
+    for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
         if (l != &s->live && l->is_available)
             return;
     if (read_user(im_view(s->worker->im), user_name(s->user), &row) != 1)

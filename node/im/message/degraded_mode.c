@@ -22,7 +22,7 @@ static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct 
         each(value);
 }
 
-static void degraded_mode_go_on(struct session *s)
+static void degraded_mode_continue(struct session *s)
 {
     session_input_pump(s);
     session_input_moved(s);
@@ -61,7 +61,7 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
         o->since_ms = 0;
         o->is_on = o->is_total = o->is_lasting = o->has_stalled = false;
         if (is_over)
-            degraded_mode_each_session(w, degraded_mode_go_on);
+            degraded_mode_each_session(w, degraded_mode_continue);
         return;
     }
     if (o->since_ms == 0)

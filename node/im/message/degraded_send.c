@@ -16,47 +16,47 @@
 enum { DEGRADED_SEND_AGAIN_MS = 1000 };
 
 /* The log will refuse the others. */
-static bool degraded_send_may_send(const struct pending_op *work)
+static bool degraded_send_may_send(const struct pending_op *op)
 {
-    const struct session *s = work->session;
-    return im_is_local(s->worker->im, work->target) && span_is_none(work->packet->room) &&
-           !user_blocks(s->user, work->packet->to) &&
-           !span_equal(work->target, s->live.bare); /* notes to oneself can wait */
+    const struct session *s = op->session;
+    return im_is_local(s->worker->im, op->target) && span_is_none(op->packet->room) &&
+           !user_blocks(s->user, op->packet->to) &&
+           !span_equal(op->target, s->live.bare); /* notes to oneself can wait */
 }
 
-static void degraded_send_send(struct pending_op *work)
+static void degraded_send_send(struct pending_op *op)
 {
-    struct session *s = work->session;
-    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
-    const struct pending_op *former = work->previous;
-    while (former && !(former->packet && span_equal(former->target, work->target)))
+    struct session *s = op->session;
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
+    const struct pending_op *former = op->previous;
+    while (former && !(former->packet && span_equal(former->target, op->target)))
         former = former->previous;
-    actor_msg_add_user(note, work->target);
-    note->packet = packet_new(work->packet);
-    note->packet->former_n = former ? former->n : 0;
-    note->packet->bound_index = s->live.epoch ? s->live.bound_index : 0;
-    note->after_index = s->live.last_put;
-    actor_msg_send(s->worker, note);
+    actor_msg_add_user(msg, op->target);
+    msg->packet = packet_new(op->packet);
+    msg->packet->former_n = former ? former->n : 0;
+    msg->packet->bound_index = s->live.epoch ? s->live.bound_index : 0;
+    msg->after_index = s->live.last_put;
+    actor_msg_send(s->worker, msg);
 }
 
 static void degraded_send_early_copies(struct session *s)
 {
     const uint64_t now_ms = im_worker_now_ms(s->worker);
-    for (struct pending_op *work = s->works; work; work = work->next) {
-        if (!work->packet || work->is_early_taken || work->is_spooling ||
-            now_ms < work->early_ms || !degraded_send_may_send(work))
+    for (struct pending_op *op = s->ops; op; op = op->next) {
+        if (!op->packet || op->is_early_taken || op->is_spooling || now_ms < op->early_ms ||
+            !degraded_send_may_send(op))
             continue;
-        work->early_ms =
+        op->early_ms =
             now_ms + DEGRADED_SEND_AGAIN_MS; /* nobody may have been there to take it */
-        degraded_send_send(work);
+        degraded_send_send(op);
     }
 }
 
 /* ---- To the spool ----------------------------------------------------------------------- */
 
-static bool degraded_send_is_spoolable(const struct pending_op *work)
+static bool degraded_send_is_spoolable(const struct pending_op *op)
 {
-    return work->packet && span_is_none(work->packet->room);
+    return op->packet && span_is_none(op->packet->room);
 }
 
 bool degraded_send_is_acknowledged(const struct session *s)
@@ -66,59 +66,60 @@ bool degraded_send_is_acknowledged(const struct session *s)
 }
 
 /* Completes a work that will not be proposed, or whose proposal nobody waits for any more. */
-static void degraded_send_complete(struct pending_op *work)
+static void degraded_send_complete(struct pending_op *op)
 {
-    struct session *s = work->session;
-    const uint64_t n = work->n;
+    struct session *s = op->session;
+    const uint64_t n = op->n;
     inbound_seq_finish(&s->inbound, n);
-    session_input_settle(work);
+    session_input_settle(op);
 }
 
-static void degraded_send_bounce(struct pending_op *work, const char *reason)
+static void degraded_send_bounce(struct pending_op *op, const char *reason)
 {
-    struct session *s = work->session;
-    if (work->packet->kind != PACKET_FAULT) /* nothing answers an error */
-        session_output_bounce(s, work->packet, reason, 0);
-    inbound_seq_note_refusal(&s->inbound, work->n);
+    struct session *s = op->session;
+    if (op->packet->kind != PACKET_FAULT) /* nothing answers an error */
+        session_output_bounce(s, op->packet, reason, 0);
+    inbound_seq_note_refusal(&s->inbound, op->n);
 }
 
 static void degraded_send_spooled(void *arg, const char *refusal, uint64_t sequence)
 {
-    struct pending_op *work = arg;
-    struct session *s = work->session;
+    struct pending_op *op = arg;
+    struct session *s = op->session;
 
     if (refusal)
-        degraded_send_bounce(work, refusal);
+        degraded_send_bounce(op, refusal);
     if (sequence)
         s->spool_sequence = sequence;
-    if (sequence && !span_equal(work->target, s->live.bare)) {
-        struct packet *carbon = packet_new(work->packet);
+    if (sequence && !span_equal(op->target, s->live.bare)) {
+        struct packet *carbon = packet_new(op->packet);
         carbon->n = 0; /* not an early copy: no stored carbon follows */
         delivery_carbons(s->user, session_info_id(s), carbon);
         packet_unref(carbon);
     }
-    degraded_send_complete(work);
-    session_input_go_on(s);
+    degraded_send_complete(op);
+    session_input_continue(s);
 }
 
-static void degraded_send_spool(struct pending_op *work)
+static void degraded_send_spool(struct pending_op *op)
 {
-    struct session *s = work->session;
+    struct session *s = op->session;
     const bool may_move = s->is_resumable && !s->worker->outage.is_total;
     const struct spool_send_options options = {
         .session_epoch = may_move ? s->live.epoch : 0,
-        .was_proposed = work->epoch != 0,
-        .may_be_resent = s->may_resend && s->outbound.has_acks &&
-                         im_worker_now_ms(s->worker) - s->front_ms < DEGRADED_SEND_RESEND_MS};
-    const char *refusal = spool_send_refusal(s->worker, work->packet);
+        .was_proposed = op->epoch != 0,
+        .may_be_resent =
+            s->may_resend && s->outbound.has_acks &&
+            im_worker_now_ms(s->worker) - s->attached_ms < DEGRADED_SEND_RESEND_MS};
+    const char *refusal = spool_send_refusal(s->worker, op->packet);
 
     if (refusal) {
-        degraded_send_bounce(work, refusal);
-        degraded_send_complete(work);
+        degraded_send_bounce(op, refusal);
+        degraded_send_complete(op);
         return;
     }
-    work->is_spooling = true;
-    spool_send_message(s->worker, work->packet, options, degraded_send_spooled, work);
+    op->is_spooling = true;
+    spool_send_message(s->worker, op->packet, options, degraded_send_spooled, op);
 }
 
 bool degraded_send_awaits_commit(const struct session *s)
@@ -133,14 +134,14 @@ bool degraded_send_awaits_commit(const struct session *s)
     return !status.is_needed;
 }
 
-bool degraded_send_holds(const struct pending_op *work)
+bool degraded_send_holds(const struct pending_op *op)
 {
-    const struct session *s = work->session;
+    const struct session *s = op->session;
     const struct spool *spool = s->worker->im->config.spool;
 
-    if (!spool || !degraded_send_is_spoolable(work))
+    if (!spool || !degraded_send_is_spoolable(op))
         return degraded_send_awaits_commit(s);
-    for (const struct pending_op *at = s->works; at != work; at = at->next)
+    for (const struct pending_op *at = s->ops; at != op; at = at->next)
         if (at->is_spooling)
             return true;
     return s->spool_sequence > spool_committed(spool);
@@ -149,38 +150,38 @@ bool degraded_send_holds(const struct pending_op *work)
 /* ---- Refusals --------------------------------------------------------------------------- */
 
 /* A proposal in flight may still be committed, so its error is a timeout. */
-static void degraded_send_refuse(struct pending_op *work)
+static void degraded_send_refuse(struct pending_op *op)
 {
-    if (work->packet) {
-        degraded_send_bounce(work,
-                             work->is_flying ? "remote-server-timeout" : "resource-constraint");
+    if (op->packet) {
+        degraded_send_bounce(op,
+                             op->is_flying ? "remote-server-timeout" : "resource-constraint");
     } else {
-        inbound_seq_note_refusal(&work->session->inbound, work->n);
-        session_input_refuse(work, work->is_flying ? ERR_UNKNOWN : ERR_NOT_LEADER);
+        inbound_seq_note_refusal(&op->session->inbound, op->n);
+        session_input_refuse(op, op->is_flying ? ERR_UNKNOWN : ERR_NOT_LEADER);
     }
-    degraded_send_complete(work);
+    degraded_send_complete(op);
 }
 
 /* Whether this message or an earlier one of its session has an unanswered proposal. */
-static bool degraded_send_is_in_flight(const struct pending_op *work)
+static bool degraded_send_is_in_flight(const struct pending_op *op)
 {
-    for (; work; work = work->previous)
-        if (work->is_flying && !work->is_withdrawn && degraded_send_is_spoolable(work))
+    for (; op; op = op->previous)
+        if (op->is_flying && !op->is_withdrawn && degraded_send_is_spoolable(op))
             return true;
     return false;
 }
 
-static bool degraded_send_must_divert(const struct pending_op *work, bool is_spool_required)
+static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool_required)
 {
-    const struct im_worker *w = work->session->worker;
+    const struct im_worker *w = op->session->worker;
 
-    if (work->is_withdrawn || (!work->packet && !work->command))
+    if (op->is_withdrawn || (!op->packet && !op->command))
         return false;
-    if (degraded_send_is_spoolable(work))
-        return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(work));
-    if (work->is_flying)
+    if (degraded_send_is_spoolable(op))
+        return is_spool_required && (w->outage.is_on || !degraded_send_is_in_flight(op));
+    if (op->is_flying)
         return w->has_spool && w->outage.is_lasting;
-    return w->outage.is_on && (work->packet || !pending_op_waits(work));
+    return w->outage.is_on && (op->packet || !pending_op_waits(op));
 }
 
 void degraded_send_divert(struct session *s)
@@ -195,18 +196,18 @@ void degraded_send_divert(struct session *s)
         return;
     s->is_diverting = true;
     /* Completing a work may free others, so the search starts anew each time. */
-    for (struct pending_op *work = s->works; work;) {
-        if (!degraded_send_must_divert(work, is_spool_required)) {
-            work = work->next;
+    for (struct pending_op *op = s->ops; op;) {
+        if (!degraded_send_must_divert(op, is_spool_required)) {
+            op = op->next;
             continue;
         }
-        work->is_withdrawn = true;
-        inbound_seq_withdraw(&s->inbound, work->n);
-        if (degraded_send_is_spoolable(work))
-            degraded_send_spool(work);
+        op->is_withdrawn = true;
+        inbound_seq_withdraw(&s->inbound, op->n);
+        if (degraded_send_is_spoolable(op))
+            degraded_send_spool(op);
         else
-            degraded_send_refuse(work);
-        work = s->works;
+            degraded_send_refuse(op);
+        op = s->ops;
     }
     s->is_diverting = false;
 }
@@ -225,12 +226,12 @@ void degraded_send_session(struct session *s)
 
 void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_mark *by)
 {
-    struct pending_op *work = s->works;
-    while (work && !(work->packet && work->n == n))
-        work = work->next;
-    if (!work)
+    struct pending_op *op = s->ops;
+    while (op && !(op->packet && op->n == n))
+        op = op->next;
+    if (!op)
         return;
-    work->is_early_taken = true;
-    if (by->seq && work->taker_count < PENDING_OP_TAKERS_MAX)
-        work->takers[work->taker_count++] = *by;
+    op->is_early_taken = true;
+    if (by->seq && op->taker_count < PENDING_OP_TAKERS_MAX)
+        op->takers[op->taker_count++] = *by;
 }

@@ -21,7 +21,7 @@ void degraded_send_divert(struct session *s);
  * next messages would overtake them. Always false in a pair, which acknowledges them early. */
 bool degraded_send_awaits_commit(const struct session *s);
 /* Whether a stanza must wait until the session's spooled messages are committed. */
-bool degraded_send_holds(const struct pending_op *work);
+bool degraded_send_holds(const struct pending_op *op);
 /* Whether the session's count may be acknowledged before the log has it, because no other node
  * can resume the session with a lower one. */
 bool degraded_send_is_acknowledged(const struct session *s);

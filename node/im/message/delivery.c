@@ -132,15 +132,15 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
 {
     static const enum packet_wrap wraps[] = {
         [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
-    struct live_session *lives[PLACES_MAX];
+    struct live_session *live_sessions[PLACES_MAX];
     struct delivery_place places[PLACES_MAX] = {0};
     enum delivery_share shares[PLACES_MAX];
     const struct span resource = im_resource(p->to);
     size_t count = 0;
-    for (struct live_session *l = u->lives; l && count < PLACES_MAX; l = l->next) {
+    for (struct live_session *l = u->live_sessions; l && count < PLACES_MAX; l = l->next) {
         if (!delivery_is_candidate(u->worker, l, p))
             continue;
-        lives[count] = l;
+        live_sessions[count] = l;
         places[count++] = (struct delivery_place){
             .is_addressed = !span_is_none(resource) && span_equal(resource, l->resource),
             .is_available = l->is_available || l->is_receiver,
@@ -150,15 +150,17 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
     }
     enum delivery_end end = delivery_choose(p, places, count, shares);
     for (size_t i = 0; i < count; i++) {
-        struct session *s = lives[i]->session;
+        struct session *s = live_sessions[i]->session;
         if (shares[i] == DELIVERY_SKIP || (job->only && s != job->only))
             continue;
         if (s || !job->is_row)
-            trace_add(u->worker, delivery_trace(shares[i], p, s), p, lives[i]->resource);
+            trace_add(u->worker, delivery_trace(shares[i], p, s), p,
+                      live_sessions[i]->resource);
         if (job->is_row && s)
             session_output_packet(s, p, wraps[shares[i]], job->is_delayed, true);
         else if (!job->is_row &&
-                 !delivery_pass(u->worker, lives[i], p, wraps[shares[i]], job->after_index) &&
+                 !delivery_pass(u->worker, live_sessions[i], p, wraps[shares[i]],
+                                job->after_index) &&
                  packet_is_request(p))
             end = DELIVERY_BOUNCE;
     }
@@ -255,7 +257,7 @@ void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
 {
     if (!p->is_carbon_sent || p->is_private)
         return;
-    for (struct live_session *l = u->lives; l; l = l->next) {
+    for (struct live_session *l = u->live_sessions; l; l = l->next) {
         if (!l->has_carbons || span_equal(span_of(l->id, SESSION_ID_SIZE), sender_id))
             continue;
         if (p->index == 0)

@@ -37,7 +37,7 @@ static bool inbox_is_held(const struct session *wants, uint64_t index)
     if (!user_row(wants->user, index))
         return false;
     for (const struct session *s = wants->user->sessions; s; s = s->next)
-        if ((s == wants || s->front) && !s->is_ending &&
+        if ((s == wants || s->frontend) && !s->is_ending &&
             outbound_queue_has_message(&s->outbound, index))
             return true;
     return false;
@@ -93,11 +93,11 @@ static bool inbox_spread_row(uint64_t index, const Store__InboxRow *row, void *a
 void inbox_spread(struct user *u)
 {
     struct inbox_walk walk = {u, NULL, u->worker->feed.position};
-    bool is_anybody_there = false;
+    bool has_recipient = false;
     for (const struct session *s = u->sessions; s; s = s->next)
-        is_anybody_there =
-            is_anybody_there || (live_session_takes_messages(&s->live) && !s->is_ending);
-    if (!is_anybody_there)
+        has_recipient =
+            has_recipient || (live_session_takes_messages(&s->live) && !s->is_ending);
+    if (!has_recipient)
         return;
     const int rc = read_inbox(im_view(u->worker->im), user_name(u), 0, inbox_spread_row, &walk);
     if (rc < 0)

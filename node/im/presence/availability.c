@@ -25,8 +25,8 @@
 static const struct live_session *availability_resources(const struct user *u)
 {
     if (!u->published)
-        return u->lives;
-    u->published->next = u->lives;
+        return u->live_sessions;
+    u->published->next = u->live_sessions;
     return u->published;
 }
 
@@ -78,10 +78,10 @@ static void availability_fan_out(struct span contact, void *arg)
         span_equal(contact, a->live->bare))
         return;
     if (s && hold_queue_is_behind(s, contact)) {
-        struct actor_msg *note = actor_msg_new(ACTOR_MSG_PRESENCE);
-        actor_msg_add_user(note, contact);
-        note->presence = presence_ref(a->fan.presence);
-        hold_queue_put(s, a->n, note);
+        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
+        actor_msg_add_user(msg, contact);
+        msg->presence = presence_ref(a->fan.presence);
+        hold_queue_put(s, a->n, msg);
     } else {
         actor_msg_fan_add(&a->fan, contact);
     }
@@ -127,9 +127,9 @@ static void availability_undirect(struct user *u, struct live_session *l,
 
 /* Another session of the same address that is shown: it is, while the log is yet to say that
  * one of the two has ended. What contacts see is the newer one's. */
-static bool availability_has_heir(const struct user *u, const struct live_session *l)
+static bool availability_has_successor(const struct user *u, const struct live_session *l)
 {
-    for (const struct live_session *other = u->lives; other; other = other->next)
+    for (const struct live_session *other = u->live_sessions; other; other = other->next)
         if (other != l && other->shown && span_equal(other->resource, l->resource) &&
             (live_session_is_newer(other, l) || !l->is_available))
             return true;
@@ -138,15 +138,15 @@ static bool availability_has_heir(const struct user *u, const struct live_sessio
 
 static void availability_hide_others(struct user *u, const struct live_session *l)
 {
-    for (struct live_session *other = u->lives; other; other = other->next)
+    for (struct live_session *other = u->live_sessions; other; other = other->next)
         if (other != l && other->shown && span_equal(other->resource, l->resource))
             other->is_hidden = true;
 }
 
 void availability_reveal(struct user *u)
 {
-    for (struct live_session *l = u->lives; l; l = l->next)
-        if (l->is_hidden && l->shown && !availability_has_heir(u, l)) {
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
+        if (l->is_hidden && l->shown && !availability_has_successor(u, l)) {
             l->is_hidden = false;
             availability_hide_others(u, l);
             availability_broadcast(u, l, 0, l->shown);
@@ -227,7 +227,7 @@ static void availability_arrived(struct session *s)
         s, {.from = s->worker, .kind = ACTOR_MSG_PROBE, .presence = asker}};
     for (const struct live_session *other = availability_resources(s->user); other;
          other = other->next)
-        if (other != &s->live && other->shown && !availability_has_heir(s->user, other))
+        if (other != &s->live && other->shown && !availability_has_successor(s->user, other))
             session_output_presence(s, other->shown);
     actor_msg_fan_open(&arrival.probes);
     read_roster(im_view(s->worker->im), s->live.bare, availability_arrive, &arrival);
@@ -241,7 +241,7 @@ static void availability_show(struct user *u, struct live_session *l, uint64_t n
                               struct presence *shown, const struct presence *left)
 {
     struct presence *former = l->shown;
-    const bool is_hidden = availability_has_heir(u, l);
+    const bool is_hidden = availability_has_successor(u, l);
     l->shown = shown;
     l->changed_ms = im_worker_now_ms(u->worker);
     l->is_hidden = is_hidden;
@@ -352,12 +352,12 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p)
     if (is_available && hashmap_count(&s->live.directed) >= LIVE_SESSION_DIRECTED_MAX)
         return;
     live_session_direct(&s->live, to, is_available);
-    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(note, im_bare(to));
-    note->presence = availability_made(&s->live, p, to);
-    note->is_directed = true;
-    live_send_tell_directed(s, n, note->presence);
-    hold_queue_put(s, n, note);
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(msg, im_bare(to));
+    msg->presence = availability_made(&s->live, p, to);
+    msg->is_directed = true;
+    live_send_tell_directed(s, n, msg->presence);
+    hold_queue_put(s, n, msg);
 }
 
 void availability_gone(struct user *u, struct live_session *l)
@@ -459,8 +459,8 @@ static bool availability_has_news(struct im_worker *w, struct span user, uint64_
 void availability_probed(struct im_worker *w, struct span user, struct span from,
                          uint64_t since_ms)
 {
-    const bool is_abroad = !im_is_local(w->im, from);
-    if (!is_abroad && !availability_has_news(w, user, since_ms))
+    const bool is_remote = !im_is_local(w->im, from);
+    if (!is_remote && !availability_has_news(w, user, since_ms))
         return;
     struct user *u = user_made(w, user);
     const struct availability_question q = {w, u, from};
@@ -469,12 +469,12 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     if (may_see && !user_blocks(u, from)) {
         for (const struct live_session *l = availability_resources(u); l; l = l->next)
             if (l->shown && l->changed_ms >= since_ms &&
-                (since_ms || !span_is(from, l->address)) && !availability_has_heir(u, l))
+                (since_ms || !span_is(from, l->address)) && !availability_has_successor(u, l))
                 availability_send(u, l, from, l->shown, 0, true);
         if (since_ms)
             recent_changes_each_left(&w->recent, user, since_ms, availability_answer_left,
                                      (void *)&q);
-    } else if (is_abroad && !may_see) {
+    } else if (is_remote && !may_see) {
         availability_turn_away(w, user, from);
     }
     user_release(u);
@@ -487,7 +487,7 @@ void availability_granted(struct user *u, struct span contact, uint64_t index)
     if (user_blocks(u, contact))
         return;
     for (const struct live_session *l = availability_resources(u); l; l = l->next)
-        if (l->shown && !availability_has_heir(u, l))
+        if (l->shown && !availability_has_successor(u, l))
             availability_send(u, l, contact, l->shown, index, true);
 }
 
@@ -528,7 +528,7 @@ static void availability_block_one(struct user *u, struct span entry, uint64_t i
     struct span to;
     void *value = NULL;
     user_each_contact(u, availability_hide, &change);
-    for (struct live_session *l = u->lives; l; l = l->next)
+    for (struct live_session *l = u->live_sessions; l; l = l->next)
         for (size_t position = 0; hashmap_next(&l->directed, &position, &to, &value);)
             if ((span_equal(entry, to) || availability_covers(entry, im_bare(to))) &&
                 user_blocks(u, to))

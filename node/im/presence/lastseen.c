@@ -50,7 +50,7 @@ static void lastseen_answer(struct message *m, void *owner)
 
 static bool lastseen_is_there(const struct user *u)
 {
-    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
         if (l->shown)
             return true;
     return false;

@@ -125,7 +125,7 @@ static void pep_notify_drop_waiting(struct pep_notify *e)
 void pep_notify_done(struct pep_notify *e)
 {
     pep_notify_drop_waiting(e);
-    strbuf_done(&e->wishes);
+    strbuf_done(&e->interests);
 }
 
 static bool pep_notify_is_full(const struct pep_notify *e, const struct packet *p)
@@ -163,7 +163,7 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
     if (e->state == PEP_NOTIFY_ASKING)
         pep_notify_wait(e, p);
     else if (e->state == PEP_NOTIFY_ON &&
-             pep_notify_has(strbuf_span(&e->wishes), pep_notify_node(p)))
+             pep_notify_has(strbuf_span(&e->interests), pep_notify_node(p)))
         session_output_event(s, p, is_delayed);
 }
 
@@ -223,7 +223,7 @@ static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row
         (row->options->last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && last->is_subscribed);
 
     if (row->count == 0 || !is_meant || pep_notify_has(last->known, node) ||
-        !pep_notify_has(strbuf_span(&s->eventing.wishes), node) ||
+        !pep_notify_has(strbuf_span(&s->eventing.interests), node) ||
         !pep_notify_may_see(view, last->owner, row->options, session_info_address(s)))
         return true;
     CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
@@ -237,7 +237,7 @@ static void pep_notify_ask_remote(struct session *s, struct span owner, struct s
 {
     CLEANUP(strbuf_done) struct strbuf wanted = {0};
 
-    for (struct span rest = strbuf_span(&s->eventing.wishes); rest.size;) {
+    for (struct span rest = strbuf_span(&s->eventing.interests); rest.size;) {
         const struct span name = span_first(rest, span_index(rest, '\0'));
         if (!pep_notify_has(known, name))
             strbuf_add(&wanted, span_first(rest, name.size + 1));
@@ -288,7 +288,7 @@ static void pep_notify_tell_last(struct session *s, struct span known)
     pep_notify_tell_written(s);
 }
 
-void pep_notify_befriended(struct user *u, struct span contact)
+void pep_notify_subscribed(struct user *u, struct span contact)
 {
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.is_available && s->eventing.state == PEP_NOTIFY_ON)
@@ -308,7 +308,7 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
     if (pubsub_notify_is_for(row))
         return;
     e->told_number = row->item_number;
-    if (!pep_notify_has(strbuf_span(&e->wishes), span_text(row->contact)) ||
+    if (!pep_notify_has(strbuf_span(&e->interests), span_text(row->contact)) ||
         live_session_has_event(&s->live, row->item_number, e->resumed_h) ||
         (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1))
         return;
@@ -354,16 +354,16 @@ void pep_notify_ask(struct session *s)
         s->eventing.state = PEP_NOTIFY_ASKING;
 }
 
-void pep_notify_wish(struct session *s, struct span nodes)
+void pep_notify_set_interests(struct session *s, struct span nodes)
 {
     struct pep_notify *e = &s->eventing;
-    CLEANUP(strbuf_done) struct strbuf known = e->wishes;
+    CLEANUP(strbuf_done) struct strbuf known = e->interests;
     const enum pep_notify_state former = e->state;
 
-    e->wishes = (struct strbuf){0};
+    e->interests = (struct strbuf){0};
     e->state = nodes.size ? PEP_NOTIFY_ON : PEP_NOTIFY_OFF;
     if (nodes.size)
-        strbuf_add(&e->wishes, nodes);
+        strbuf_add(&e->interests, nodes);
     if (former == PEP_NOTIFY_RESUMED) {
         if (nodes.size)
             pep_notify_replay(s);
@@ -376,10 +376,10 @@ void pep_notify_wish(struct session *s, struct span nodes)
     pep_notify_drop_waiting(e);
 }
 
-bool pep_notify_is_wished(const struct session *s, struct span node)
+bool pep_notify_has_interest(const struct session *s, struct span node)
 {
     return s->eventing.state == PEP_NOTIFY_ON &&
-           pep_notify_has(strbuf_span(&s->eventing.wishes), node);
+           pep_notify_has(strbuf_span(&s->eventing.interests), node);
 }
 
 void pep_notify_written(struct session *s, uint64_t event_number, uint64_t seq)
@@ -452,8 +452,8 @@ static void pep_notify_tell_fronts(struct im_worker *w, const Store__FeedRow *ro
     const struct user *u = user_find(w, span_text(row->user));
 
     for (struct session *s = u ? u->sessions : NULL; s; s = s->next)
-        if (s->front && s->front->published)
-            s->front->published(s->arg, span_text(row->contact));
+        if (s->frontend && s->frontend->published)
+            s->frontend->published(s->arg, span_text(row->contact));
 }
 
 void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRow *row)

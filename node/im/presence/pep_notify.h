@@ -42,7 +42,7 @@ enum pep_notify_state {
 /* Per-session state. */
 struct pep_notify {
     enum pep_notify_state state;
-    struct strbuf wishes; /* +notify interests: NUL-terminated node names */
+    struct strbuf interests; /* +notify interests: NUL-terminated node names */
     struct packet **waiting;
     size_t waiting_count, waiting_size;
     uint64_t since_index; /* RESUMED: the client may lack events after this index */
@@ -57,8 +57,8 @@ void pep_notify_done(struct pep_notify *e);
 /* The front end has started to discover the client's interests. */
 void pep_notify_ask(struct session *s);
 /* Sets the client's interests. nodes: NUL-terminated node names; empty for none. */
-void pep_notify_wish(struct session *s, struct span nodes);
-bool pep_notify_is_wished(const struct session *s, struct span node);
+void pep_notify_set_interests(struct session *s, struct span nodes);
+bool pep_notify_has_interest(const struct session *s, struct span node);
 /* The session resumes on this node. bind_index: the log entry that created it. since_ms: see
  * takeover_catch_up(). */
 void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms);
@@ -76,7 +76,7 @@ void pep_notify_received(struct im_worker *w, struct span user, struct packet *p
 void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event *event);
 void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request);
 /* The user has gained a subscription to the contact's presence. */
-void pep_notify_befriended(struct user *u, struct span contact);
+void pep_notify_subscribed(struct user *u, struct span contact);
 
 /* Whether the reader has access to a pubsub node with these options. */
 bool pep_notify_may_see(const struct statedb_view *view, struct span owner,

@@ -41,7 +41,7 @@ static size_t presentity_read_sessions(const struct user *u, struct arena *arena
                                        struct composition_input *ret_inputs)
 {
     size_t count = 0;
-    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next) {
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next) {
         if (!l->shown || l->is_hidden || count == PRESENTITY_SESSIONS_MAX)
             continue;
         presentity_read_session(l, arena, &ret_sessions[count]);

@@ -106,7 +106,7 @@ static void record_table_store(struct record_table *t, struct record *r, struct 
     record_table_wake(t, &r->timer, r->expires_ms);
 }
 
-static void record_table_bury(struct record_table *t, struct record *r)
+static void record_table_add_tombstone(struct record_table *t, struct record *r)
 {
     t->count -= !r->is_removed;
     r->is_removed = true;
@@ -151,7 +151,7 @@ struct record *record_table_put(struct record_table *t, struct span key, struct 
 
 void record_table_remove(struct record_table *t, struct record *r)
 {
-    record_table_bury(t, r);
+    record_table_add_tombstone(t, r);
     record_table_set_value(r, r->key, SPAN_NONE);
     record_table_own(t, r, wallclock_us());
 }
@@ -295,7 +295,7 @@ static void record_table_merge(struct record_table *t, uint64_t from, const Live
             t->config.changed(t->config.arg, r);
         return;
     }
-    record_table_bury(t, r);
+    record_table_add_tombstone(t, r);
     r->expires_ms = r->changed_ms + m->lifetime_ms;
     if (was_present && t->config.removed)
         t->config.removed(t->config.arg, r, false);

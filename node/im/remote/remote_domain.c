@@ -24,7 +24,7 @@ struct gate_place {
     struct {
         uint64_t id, epoch;
     } nodes[REMOTE_DOMAIN_NODES_MAX]; /* that have one; id 0: free */
-    struct remote_input_queue works;  /* from the gate */
+    struct remote_input_queue ops;    /* from the gate */
     struct remote_outbox queue;       /* to it */
     bool is_held;
     bool is_reached; /* some node has a connection */
@@ -34,7 +34,7 @@ struct gate_place {
 struct gate {
     struct im_worker *worker;
     struct gate_place *place;
-    const struct gate_front *front;
+    const struct gate_frontend *frontend;
     void *arg;
 };
 
@@ -71,10 +71,10 @@ static struct gate_place *remote_domain_place(struct im_worker *w, struct span d
     if (!place) {
         place = mem_zeroed(1, sizeof(*place));
         place->domain = mem_text(domain.ptr, domain.size);
-        place->works = (struct remote_input_queue){.worker = w,
-                                                   .pass = remote_domain_pass,
-                                                   .counted = remote_domain_counted,
-                                                   .arg = place};
+        place->ops = (struct remote_input_queue){.worker = w,
+                                                 .pass = remote_domain_pass,
+                                                 .counted = remote_domain_counted,
+                                                 .arg = place};
         remote_outbox_open(&place->queue, w, place->domain);
         place->queue.hand = remote_domain_hand;
         place->queue.arg = place;
@@ -183,7 +183,7 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
     const uint64_t node = may_pass ? remote_domain_node(w, place) : 0;
     const char *reason = n->kind == ACTOR_MSG_BOUNCE ? n->reason : NULL;
     if (place->here && (!may_pass || node == w->im->config.node_id)) {
-        place->here->front->packet(place->here->arg, n->packet, reason);
+        place->here->frontend->packet(place->here->arg, n->packet, reason);
     } else if (node) {
         Live__Gate gate = LIVE__GATE__INIT;
         struct packet_row row;
@@ -207,7 +207,7 @@ static void remote_domain_presence(struct im_worker *w, struct gate_place *place
     const bool is_told = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
     const uint64_t node = may_pass && !is_told ? remote_domain_node(w, place) : 0;
     if (place->here && (node == 0 || node == w->im->config.node_id)) {
-        place->here->front->presence(place->here->arg, p);
+        place->here->frontend->presence(place->here->arg, p);
     } else if (node) {
         Live__Gate gate = LIVE__GATE__INIT;
         Live__Presence presence;
@@ -239,7 +239,7 @@ static void remote_domain_event(const struct gate *gate, struct span to,
 {
     struct packet fields = *event;
     fields.to = to;
-    gate->front->packet(gate->arg, &fields, NULL);
+    gate->frontend->packet(gate->arg, &fields, NULL);
 }
 
 void remote_domain_take(struct im_worker *w, struct span to, const struct actor_msg *n)
@@ -273,7 +273,7 @@ void remote_domain_answer(struct im_worker *w, struct packet *p)
 static void remote_domain_hand(void *arg, const struct packet *p)
 {
     const struct gate *gate = ((const struct gate_place *)arg)->here;
-    gate->front->packet(gate->arg, p, NULL);
+    gate->frontend->packet(gate->arg, p, NULL);
 }
 
 void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row,
@@ -289,7 +289,7 @@ void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow
     if (p)
         remote_outbox_put(&place->queue, p);
     if (asked)
-        place->here->front->presence(place->here->arg, asked);
+        place->here->frontend->presence(place->here->arg, asked);
     packet_unref(p);
     presence_unref(asked);
 }
@@ -353,10 +353,10 @@ void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *n
 static void remote_domain_counted(void *arg)
 {
     struct gate_place *place = arg;
-    const bool is_held = place->works.count >= (place->is_held ? REMOTE_DOMAIN_WORKS_MAX / 2
-                                                               : REMOTE_DOMAIN_WORKS_MAX);
+    const bool is_held = place->ops.count >=
+                         (place->is_held ? REMOTE_DOMAIN_OPS_MAX / 2 : REMOTE_DOMAIN_OPS_MAX);
     if (is_held != place->is_held && place->here)
-        place->here->front->window(place->here->arg, !is_held);
+        place->here->frontend->window(place->here->arg, !is_held);
     place->is_held = is_held;
 }
 
@@ -364,7 +364,7 @@ static void remote_domain_counted(void *arg)
 static void remote_domain_pass(void *arg, struct actor_msg *n)
 {
     const struct gate_place *place = arg;
-    struct im_worker *w = place->works.worker;
+    struct im_worker *w = place->ops.worker;
     Live__Gate gate = LIVE__GATE__INIT;
     Live__Presence presence;
     if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
@@ -381,13 +381,13 @@ void remote_domain_send(struct gate *g, struct packet *p)
     if (!w->is_open || w->is_closing)
         return;
     if (p->class != PACKET_PASS && im_is_local(w->im, p->to)) {
-        remote_input_message(&g->place->works, p);
+        remote_input_message(&g->place->ops, p);
         return;
     }
-    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(note, im_bare(p->to));
-    note->packet = packet_ref(p);
-    remote_input_live(&g->place->works, note);
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(msg, im_bare(p->to));
+    msg->packet = packet_ref(p);
+    remote_input_live(&g->place->ops, msg);
 }
 
 void remote_domain_send_presence(struct gate *g, struct presence *p)
@@ -396,33 +396,33 @@ void remote_domain_send_presence(struct gate *g, struct presence *p)
     if (!w->is_open || w->is_closing)
         return;
     if (presence_is_subscription(p) && im_is_local(w->im, p->to)) {
-        remote_input_subscription(&g->place->works, p);
+        remote_input_subscription(&g->place->ops, p);
         return;
     }
-    struct actor_msg *note =
+    struct actor_msg *msg =
         actor_msg_new(p->kind == PRESENCE_PROBE ? ACTOR_MSG_PROBE : ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(note, im_bare(p->to));
-    note->presence = presence_ref(p);
-    note->is_directed = true;
-    remote_input_live(&g->place->works, note);
+    actor_msg_add_user(msg, im_bare(p->to));
+    msg->presence = presence_ref(p);
+    msg->is_directed = true;
+    remote_input_live(&g->place->ops, msg);
 }
 
 /* ---- Life ------------------------------------------------------------------------------- */
 
 struct gate *remote_domain_open(struct im_worker *w, struct span domain,
-                                const struct gate_front *front, void *arg)
+                                const struct gate_frontend *frontend, void *arg)
 {
     struct gate *g = mem_zeroed(1, sizeof(*g));
     struct gate_place *place = remote_domain_place(w, domain);
     const struct gate *former = place->here;
-    *g = (struct gate){.worker = w, .place = place, .front = front, .arg = arg};
+    *g = (struct gate){.worker = w, .place = place, .frontend = frontend, .arg = arg};
     place->here = g;
-    if (former && former->front->replaced)
-        former->front->replaced(former->arg);
+    if (former && former->frontend->replaced)
+        former->frontend->replaced(former->arg);
     remote_domain_tell_place(w, 0, place);
     remote_domain_changed(w, place, w->im->config.node_id);
     if (place->is_held)
-        front->window(arg, false);
+        frontend->window(arg, false);
     return g;
 }
 

@@ -34,12 +34,12 @@ struct presence;
 
 enum {
     REMOTE_DOMAIN_NODES_MAX = 8, /* nodes with a connection for one domain */
-    REMOTE_DOMAIN_WORKS_MAX =
+    REMOTE_DOMAIN_OPS_MAX =
         256, /* inbound stanzas in progress (remote_input.h); then the gate waits */
 };
 
 /* Callbacks of a gate's protocol side. They must not close the gate reentrantly. */
-struct gate_front {
+struct gate_frontend {
     /* reason: NULL, or why a packet from this gate bounced (frontend.h). */
     void (*packet)(void *arg, const struct packet *p, const char *reason);
     void (*presence)(void *arg, const struct presence *p);
@@ -52,7 +52,7 @@ void remote_domain_each(const struct im *im, bool (*each)(struct span domain, vo
                         void *arg);
 
 struct gate *remote_domain_open(struct im_worker *w, struct span domain,
-                                const struct gate_front *front, void *arg);
+                                const struct gate_frontend *frontend, void *arg);
 void remote_domain_close(struct gate *g);
 
 /* Routes a stanza from the gate; p is borrowed. The sender must be in the gate's domain.

@@ -21,42 +21,42 @@ struct remote_input {
     struct span target;        /* bare address of whom it is for, a part of it */
     struct packet *packet;     /* a message to be kept; or NULL */
     struct presence *presence; /* a subscription; or NULL */
-    struct actor_msg *note;    /* live; or NULL */
-    struct order_barrier_wait passage;
+    struct actor_msg *msg;     /* live; or NULL */
+    struct order_barrier_wait barrier;
     bool is_flying, is_done; /* of what goes into the log: proposed, answered */
 };
 
 static struct remote_input *remote_input_new(struct remote_input_queue *q)
 {
-    struct remote_input *work = mem_zeroed(1, sizeof(*work));
-    work->queue = q;
+    struct remote_input *op = mem_zeroed(1, sizeof(*op));
+    op->queue = q;
     if (q->last)
-        q->last->next = work;
+        q->last->next = op;
     else
-        q->first = work;
-    q->last = work;
+        q->first = op;
+    q->last = op;
     q->count++;
-    return work;
+    return op;
 }
 
-static void remote_input_free(struct remote_input *work)
+static void remote_input_free(struct remote_input *op)
 {
-    struct remote_input_queue *q = work->queue;
+    struct remote_input_queue *q = op->queue;
     struct remote_input *before = NULL;
-    for (struct remote_input *at = q->first; at != work; at = at->next)
+    for (struct remote_input *at = q->first; at != op; at = at->next)
         before = at;
     if (before)
-        before->next = work->next;
+        before->next = op->next;
     else
-        q->first = work->next;
-    if (q->last == work)
+        q->first = op->next;
+    if (q->last == op)
         q->last = before;
     q->count--;
-    order_barrier_forget(&work->passage);
-    packet_unref(work->packet);
-    presence_unref(work->presence);
-    proposal_release(&work->proposal);
-    free(work);
+    order_barrier_forget(&op->barrier);
+    packet_unref(op->packet);
+    presence_unref(op->presence);
+    proposal_release(&op->proposal);
+    free(op);
 }
 
 /* ---- What the log takes ----------------------------------------------------------------- */
@@ -71,17 +71,17 @@ static const char *remote_input_refusal(const struct proposal *p)
                : NULL;
 }
 
-static void remote_input_refuse(struct im_worker *w, const struct remote_input *work,
+static void remote_input_refuse(struct im_worker *w, const struct remote_input *op,
                                 const char *reason)
 {
-    if (work->packet) {
-        delivery_bounce(w, work->packet, reason);
+    if (op->packet) {
+        delivery_bounce(w, op->packet, reason);
         return;
     }
     const struct presence fault = {.kind = PRESENCE_FAULT,
-                                   .from = work->presence->to,
-                                   .to = work->presence->from,
-                                   .id = work->presence->id,
+                                   .from = op->presence->to,
+                                   .to = op->presence->from,
+                                   .id = op->presence->id,
                                    .reason = reason};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(fault.to));
@@ -90,41 +90,41 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
 }
 
 /* It has its effect, or never will. */
-static void remote_input_finish(struct remote_input *work)
+static void remote_input_finish(struct remote_input *op)
 {
-    struct remote_input_queue *q = work->queue;
-    const struct proposal *p = &work->proposal;
+    struct remote_input_queue *q = op->queue;
+    const struct proposal *p = &op->proposal;
     const char *reason = remote_input_refusal(p);
     if (reason && !q->worker->is_closing)
-        remote_input_refuse(q->worker, work, reason);
+        remote_input_refuse(q->worker, op, reason);
     if (p->rc == 0 && p->result->index > q->last_index)
         q->last_index = p->result->index;
-    remote_input_free(work);
+    remote_input_free(op);
 }
 
 static void remote_input_answered(struct proposal *proposal, void *owner);
 static void remote_input_passed(struct order_barrier_wait *wait);
 
 /* What was said live to the same user before it is on its way to him still. */
-static bool remote_input_is_held(struct remote_input *work)
+static bool remote_input_is_held(struct remote_input *op)
 {
-    const struct remote_input_queue *q = work->queue;
-    work->passage.over = remote_input_passed;
-    return !work->is_flying && !work->is_done &&
-           order_barrier_holds(&work->passage, &q->said, q->worker, SPAN_NONE, work->target);
+    const struct remote_input_queue *q = op->queue;
+    op->barrier.over = remote_input_passed;
+    return !op->is_flying && !op->is_done &&
+           order_barrier_holds(&op->barrier, &q->said, q->worker, SPAN_NONE, op->target);
 }
 
-static bool remote_input_propose(struct remote_input *work)
+static bool remote_input_propose(struct remote_input *op)
 {
-    struct im_worker *w = work->queue->worker;
-    work->proposal.home = w->loop;
-    work->proposal.answered = remote_input_answered;
-    const int rc = replica_propose(im_replica(w->im), &work->proposal);
+    struct im_worker *w = op->queue->worker;
+    op->proposal.home = w->loop;
+    op->proposal.answered = remote_input_answered;
+    const int rc = replica_propose(im_replica(w->im), &op->proposal);
     if (rc < 0)
-        work->proposal.rc = rc;
-    work->is_flying = rc == 0;
-    w->pending += work->is_flying;
-    return work->is_flying;
+        op->proposal.rc = rc;
+    op->is_flying = rc == 0;
+    w->pending += op->is_flying;
+    return op->is_flying;
 }
 
 /* For one address what is live goes when nothing is before it, and into the log goes what has
@@ -135,21 +135,21 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
     const struct span target = span_text(text);
     bool is_behind = false;
     struct remote_input *next = NULL;
-    for (struct remote_input *work = q->first; work; work = next) {
-        next = work->next;
-        if (!span_equal(work->target, target))
+    for (struct remote_input *op = q->first; op; op = next) {
+        next = op->next;
+        if (!span_equal(op->target, target))
             continue;
-        if (work->note ? is_behind : !is_behind && remote_input_is_held(work))
+        if (op->msg ? is_behind : !is_behind && remote_input_is_held(op))
             break;
-        if (work->note) {
-            work->note->after_index = q->last_index;
+        if (op->msg) {
+            op->msg->after_index = q->last_index;
             order_barrier_said(&q->said, q->worker, target, false);
-            q->pass(q->arg, STEAL(work->note));
-            remote_input_free(work);
-        } else if (!work->is_done && (work->is_flying || remote_input_propose(work))) {
+            q->pass(q->arg, STEAL(op->msg));
+            remote_input_free(op);
+        } else if (!op->is_done && (op->is_flying || remote_input_propose(op))) {
             is_behind = true;
         } else {
-            remote_input_finish(work);
+            remote_input_finish(op);
         }
     }
     q->counted(q->arg); /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees text */
@@ -157,54 +157,54 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
 
 static void remote_input_passed(struct order_barrier_wait *wait)
 {
-    const struct remote_input *work =
-        (struct remote_input *)((char *)wait - offsetof(struct remote_input, passage));
-    remote_input_advance(work->queue, work->target);
+    const struct remote_input *op =
+        (struct remote_input *)((char *)wait - offsetof(struct remote_input, barrier));
+    remote_input_advance(op->queue, op->target);
 }
 
 static void remote_input_answered(struct proposal *proposal, void *owner)
 {
-    struct remote_input *work = (struct remote_input *)proposal;
-    struct remote_input_queue *q = work->queue;
+    struct remote_input *op = (struct remote_input *)proposal;
+    struct remote_input_queue *q = op->queue;
     struct im_worker *w = q->worker;
     (void)owner;
-    work->is_done = true;
-    remote_input_advance(q, work->target);
+    op->is_done = true;
+    remote_input_advance(q, op->target);
     w->pending--;
     im_worker_settled(w);
 }
 
 void remote_input_message(struct remote_input_queue *q, struct packet *p)
 {
-    struct remote_input *work = remote_input_new(q);
+    struct remote_input *op = remote_input_new(q);
     Store__Command command = STORE__COMMAND__INIT;
     Store__MessagePut put;
-    work->packet = packet_ref(p);
+    op->packet = packet_ref(p);
     im_command_borrow_put(q->worker, p, &put);
     command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
     command.message_put = &put;
-    proposal_fill(&work->proposal, &command);
-    work->target = im_bare(work->packet->to);
-    remote_input_advance(q, work->target);
+    proposal_fill(&op->proposal, &command);
+    op->target = im_bare(op->packet->to);
+    remote_input_advance(q, op->target);
 }
 
 void remote_input_subscription(struct remote_input_queue *q, const struct presence *p)
 {
-    struct remote_input *work = remote_input_new(q);
+    struct remote_input *op = remote_input_new(q);
     Store__Command *command = im_command_subscribe(q->worker, im_bare(p->from), p);
-    work->presence = presence_new(p);
-    proposal_fill(&work->proposal, command);
+    op->presence = presence_new(p);
+    proposal_fill(&op->proposal, command);
     store__command__free_unpacked(command, NULL);
-    work->target = im_bare(work->presence->to);
-    remote_input_advance(q, work->target);
+    op->target = im_bare(op->presence->to);
+    remote_input_advance(q, op->target);
 }
 
 /* ---- What is live ----------------------------------------------------------------------- */
 
 void remote_input_live(struct remote_input_queue *q, struct actor_msg *n)
 {
-    struct remote_input *work = remote_input_new(q);
-    work->note = n;
-    work->target = actor_msg_user(n);
-    remote_input_advance(q, work->target);
+    struct remote_input *op = remote_input_new(q);
+    op->msg = n;
+    op->target = actor_msg_user(n);
+    remote_input_advance(q, op->target);
 }

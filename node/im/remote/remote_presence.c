@@ -19,21 +19,21 @@ void remote_presence_seen(struct user *u, const struct presence *p)
     if (im_peer_of(u->worker->im, p->from)) /* remote_peer.h keeps those */
         return;
     if (p->kind == PRESENCE_UNAVAILABLE)
-        hashmap_remove(&u->seen_abroad, p->from);
+        hashmap_remove(&u->seen_remote, p->from);
     else if (p->kind == PRESENCE_AVAILABLE &&
-             hashmap_count(&u->seen_abroad) < REMOTE_PRESENCE_SEEN_MAX)
-        hashmap_set(&u->seen_abroad, p->from, u);
+             hashmap_count(&u->seen_remote) < REMOTE_PRESENCE_SEEN_MAX)
+        hashmap_set(&u->seen_remote, p->from, u);
 }
 
 /* Whoever was seen at the domain has left, as far as anybody here can know. */
 static void remote_presence_part(struct user *u, struct span domain)
 {
-    struct hashmap seen = u->seen_abroad;
+    struct hashmap seen = u->seen_remote;
     struct span address;
-    u->seen_abroad = (struct hashmap){0};
+    u->seen_remote = (struct hashmap){0};
     for (size_t position = 0; hashmap_next(&seen, &position, &address, NULL);) {
         if (!span_equal(routing_domain(address), domain)) {
-            hashmap_set(&u->seen_abroad, address, u);
+            hashmap_set(&u->seen_remote, address, u);
             continue;
         }
         const struct presence gone = {
@@ -89,9 +89,9 @@ static void remote_presence_hear(struct remote_presence_news *news)
     const struct span domain = span_text(news->domain);
     void *value = NULL;
     if (news->is_reached)
-        hashmap_set(&w->abroad, domain, w);
+        hashmap_set(&w->remote_domains, domain, w);
     else
-        hashmap_remove(&w->abroad, domain);
+        hashmap_remove(&w->remote_domains, domain);
     for (size_t position = 0; hashmap_next(&w->users, &position, NULL, &value);) {
         struct remote_presence_meeting meeting = {news, value};
         if (!meeting.user->sessions)
@@ -135,5 +135,5 @@ void remote_presence_tell(struct im *im, struct span domain, uint64_t node, bool
 
 void remote_presence_done(struct im_worker *w)
 {
-    hashmap_done(&w->abroad);
+    hashmap_done(&w->remote_domains);
 }

@@ -96,7 +96,7 @@ static void room_catchup_tell_departure(struct session *s, const Store__FeedRow 
 /* Departures after a log index. newcomer: from its room alone, those before it came in; NULL:
  * all others. */
 static void room_catchup_departures(struct session *s, uint64_t after,
-                                    const struct occupancy *newcomer)
+                                    const struct occupancy *joined)
 {
     const struct room_catchup_log *log = &s->worker->absences;
     for (size_t i = log->forgotten_count; i < log->count; i++) {
@@ -109,7 +109,7 @@ static void room_catchup_departures(struct session *s, uint64_t after,
             continue;
         const struct occupancy *at = occupancy_find(s, span_text(row->user));
         const bool is_former = at && d->index <= at->entered;
-        if (newcomer ? is_former && at == newcomer : !is_former)
+        if (joined ? is_former && at == joined : !is_former)
             room_catchup_tell_departure(s, row);
         store__feed_row__free_unpacked(row, NULL);
     }

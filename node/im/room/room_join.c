@@ -92,7 +92,7 @@ static bool room_join_message(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-static void room_join_history(const struct occupancy *at, const Store__RoomHistory *wish,
+static void room_join_history(const struct occupancy *at, const Store__RoomHistory *wanted,
                               const struct takeover_sent *sent)
 {
     const uint32_t most = at->session->worker->settings.history_max;
@@ -100,12 +100,12 @@ static void room_join_history(const struct occupancy *at, const Store__RoomHisto
     struct read_archive_query query = {
         .with = SPAN_NONE, .before = at->entered, .max = most, .is_backwards = true};
     bool is_complete = false;
-    if (wish && wish->has_messages_max && wish->messages_max < most)
-        query.max = wish->messages_max;
-    if (wish && wish->has_size_max && wish->size_max < history.size_max)
-        history.size_max = wish->size_max;
-    if (wish)
-        query.start_us = wish->since_us;
+    if (wanted && wanted->has_messages_max && wanted->messages_max < most)
+        query.max = wanted->messages_max;
+    if (wanted && wanted->has_size_max && wanted->size_max < history.size_max)
+        history.size_max = wanted->size_max;
+    if (wanted)
+        query.start_us = wanted->since_us;
     if (query.max == 0 || history.size_max == 0)
         return;
     history.packets = (struct packet **)mem_zeroed(query.max, sizeof(void *));

@@ -134,10 +134,10 @@ static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
     fields.room = im_bare(q->packet->to);
     fields.nick = q->nick;
     fields.origin_id = q->packet->to;
-    struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(note, im_bare(fields.to));
-    note->packet = packet_new(&fields);
-    hold_queue_put(q->session, q->n, note);
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(msg, im_bare(fields.to));
+    msg->packet = packet_new(&fields);
+    hold_queue_put(q->session, q->n, msg);
     q->count++;
     return !packet_is_request(q->packet);
 }
@@ -167,11 +167,10 @@ struct span rooms_nick(const struct session *s, struct span room)
 
 bool rooms_has_any(const struct session *s)
 {
-    const struct pending_op *work = s->works;
-    while (work &&
-           !(work->command && work->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
-        work = work->next;
-    return s->attendances || work;
+    const struct pending_op *op = s->ops;
+    while (op && !(op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
+        op = op->next;
+    return s->attendances || op;
 }
 
 const Store__RoomRow *rooms_row(const struct im_worker *w, struct span room,

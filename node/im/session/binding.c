@@ -54,8 +54,8 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->live.last_put = row->claim_index; /* nothing of it is shown before the claim */
     s->live.bound_us = wallclock_us();
     s->live.bound_index = row->claim_index;
-    s->front = r->front;
-    s->front_ms = im_worker_now_ms(s->worker);
+    s->frontend = r->frontend;
+    s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
     s->may_resend = degraded_mode_may_resend(&w->outage, s->live.bare);
     return s;
@@ -73,7 +73,8 @@ static void binding_succeed(struct session *s, struct live_session *former)
     if (s->live.shown) {
         s->timer.expired = binding_grace_over;
         s->timer.arg = s;
-        wheel_set(loop_wheel(w->loop), &s->timer, im_worker_now_ms(w) + LIVE_SESSION_HEIR_MS);
+        wheel_set(loop_wheel(w->loop), &s->timer,
+                  im_worker_now_ms(w) + LIVE_SESSION_SUCCESSOR_MS);
     }
 }
 
@@ -123,7 +124,7 @@ static void binding_bound(struct session_request *r)
     binding_add(s);
     if (w->is_closing) {
         /* The worker has ended all others; nobody has heard of this one yet. */
-        s->front = NULL;
+        s->frontend = NULL;
         im_worker_count(w, IM_WORKER_DETACHED, 1);
         session_teardown_end(s, SESSION_END_SHUTDOWN);
         claim_answer_bind(r, ERR_CLOSED, NULL);
@@ -182,7 +183,7 @@ static void binding_confirmed(struct session_request *r)
         session_teardown_settle(s);
 }
 
-static void binding_tired(struct wheel_timer *t, void *arg)
+static void binding_timed_out(struct wheel_timer *t, void *arg)
 {
     struct session_request *r = arg;
     struct im_worker *w = r->worker;
@@ -209,17 +210,17 @@ static void binding_tired(struct wheel_timer *t, void *arg)
 
 /* ---- Bind ----------------------------------------------------------------------------- */
 
-void binding_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct frontend *front, void *arg, session_bound_fn bound,
+void binding_bind(struct im_worker *w, const struct session_options *options,
+                  const struct frontend *frontend, void *arg, session_bound_fn bound,
                   struct session_request **ret_request)
 {
-    struct session_request *r = claim_new(w, wish->user, front, arg);
+    struct session_request *r = claim_new(w, options->user, frontend, arg);
     *ret_request = r;
     r->bound = bound;
     entropy_fill(r->id, sizeof(r->id));
-    r->is_resumable = wish->is_resumable;
-    if (wish->resource.size && !span_is(wish->resource, PRESENTITY_RESOURCE)) {
-        r->resource = mem_text(wish->resource.ptr, wish->resource.size);
+    r->is_resumable = options->is_resumable;
+    if (options->resource.size && !span_is(options->resource, PRESENTITY_RESOURCE)) {
+        r->resource = mem_text(options->resource.ptr, options->resource.size);
     } else {
         unsigned char random[MADE_RESOURCE_SIZE];
         struct strbuf made = {0};
@@ -229,7 +230,7 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
         r->resource = strbuf_steal(&made);
     }
     struct user *u = NULL;
-    r->rc = w->is_open && !w->is_closing ? user_open(w, wish->user, &u) : ERR_CLOSED;
+    r->rc = w->is_open && !w->is_closing ? user_open(w, options->user, &u) : ERR_CLOSED;
     if (r->rc < 0) {
         claim_answer_later(r);
         return;
@@ -242,7 +243,7 @@ void binding_bind(struct im_worker *w, const struct session_wish *wish,
             progress_flush_session(s);
     r->seen_index = w->feed.position;
     r->claimed = binding_bound;
-    r->patience = (struct wheel_timer){.expired = binding_tired, .arg = r};
+    r->patience = (struct wheel_timer){.expired = binding_timed_out, .arg = r};
     wheel_set(loop_wheel(w->loop), &r->patience,
               im_worker_now_ms(w) + (w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS));
     claim_send(r);

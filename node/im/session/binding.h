@@ -15,7 +15,7 @@
 struct user;
 
 /* Implement session_bind() and session_request_cancel(). */
-void binding_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct frontend *front, void *arg, session_bound_fn bound,
+void binding_bind(struct im_worker *w, const struct session_options *options,
+                  const struct frontend *frontend, void *arg, session_bound_fn bound,
                   struct session_request **ret_request);
 void binding_cancel(struct session_request *r);

@@ -23,12 +23,12 @@ enum {
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
-                                  const struct frontend *front, void *arg)
+                                  const struct frontend *frontend, void *arg)
 {
     struct session_request *r = mem_zeroed(1, sizeof(*r));
     r->worker = w;
     r->user_name = mem_text(user.ptr, user.size);
-    r->front = front;
+    r->frontend = frontend;
     r->arg = arg;
     w->pending++;
     return r;
@@ -53,7 +53,7 @@ void claim_free(struct session_request *r)
     }
     wheel_cancel(loop_wheel(w->loop), &r->retry);
     wheel_cancel(loop_wheel(w->loop), &r->patience);
-    live_receive_forget(&w->inlet, &r->echo);
+    live_receive_forget(&w->live_receive, &r->echo);
     proposal_release(&r->proposal);
     takeover_sent_done(&r->sent);
     free(r->user_name);
@@ -132,7 +132,8 @@ static bool claim_may_go_again(const struct proposal *p)
 /* Whether somebody still waits for it. */
 static bool claim_is_wanted(const struct session_request *r)
 {
-    return !r->is_cancelled && (!r->session || (r->session->front && !r->session->is_ending));
+    return !r->is_cancelled &&
+           (!r->session || (r->session->frontend && !r->session->is_ending));
 }
 
 /* A bind that found a newer session of its resource: the client that is there now wins. */
@@ -200,7 +201,7 @@ static size_t claim_detached(const struct session_request *r, ProtobufCBinaryDat
     const struct user *u = user_find(r->worker, span_text(r->user_name));
     size_t count = 0;
     for (struct session *s = u ? u->sessions : NULL; s && count < count_max; s = s->next)
-        if (!s->front)
+        if (!s->frontend)
             ids[count++] = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)s->live.id};
     return count;
 }

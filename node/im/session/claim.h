@@ -30,7 +30,7 @@ struct session_request {
     struct session *session; /* being resumed here, or bound provisionally */
     char id[SESSION_ID_SIZE];
     char *resource;
-    const struct frontend *front;
+    const struct frontend *frontend;
     void *arg;
     session_bound_fn bound;
     session_resumed_fn resumed;
@@ -48,13 +48,13 @@ struct session_request {
     enum session_resumed outcome;
     struct wheel_timer retry;
     bool is_cancelled;
-    bool is_resumable;             /* bind: from session_wish */
+    bool is_resumable;             /* bind: from session_set_interests */
     bool is_claim;                 /* the last proposal was the claim */
     struct readindex_read barrier; /* resume: covers all commits before the request */
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
-                                  const struct frontend *front, void *arg);
+                                  const struct frontend *frontend, void *arg);
 void claim_attach_user(struct session_request *r, struct user *u);
 void claim_free(struct session_request *r);
 

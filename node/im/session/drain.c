@@ -16,9 +16,11 @@ static void drain_later(struct drain *d)
 static bool drain_is_due(const struct drain *d, const struct session *s)
 {
     const uint64_t now_ms = im_worker_now_ms(d->worker);
-    if (!s->front || s->is_ending || s->is_doomed || s->is_resuming || s->claim_count)
+    if (!s->frontend || s->is_ending || s->is_close_scheduled || s->is_resuming ||
+        s->claim_count)
         return false;
-    return s->front_ms < d->since_ms + DRAIN_GRACE_MS || now_ms - s->front_ms > DRAIN_STAY_MS;
+    return s->attached_ms < d->since_ms + DRAIN_GRACE_MS ||
+           now_ms - s->attached_ms > DRAIN_STAY_MS;
 }
 
 static void drain_due(struct wheel_timer *t, void *arg)
@@ -51,14 +53,14 @@ void drain_close(struct drain *d)
         wheel_cancel(loop_wheel(d->worker->loop), &d->timer);
 }
 
-void drain_follow(struct drain *d, bool is_sent_away)
+void drain_follow(struct drain *d, bool is_drained)
 {
-    if (is_sent_away == (d->since_ms != 0))
+    if (is_drained == (d->since_ms != 0))
         return;
     if (d->worker->index == 0)
-        log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_sent_away));
-    d->since_ms = is_sent_away ? im_worker_now_ms(d->worker) : 0;
-    if (is_sent_away)
+        log_info("im: redirecting users to other nodes", LOG_BOOL("away", is_drained));
+    d->since_ms = is_drained ? im_worker_now_ms(d->worker) : 0;
+    if (is_drained)
         drain_later(d);
     else
         drain_close(d);

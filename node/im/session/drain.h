@@ -34,4 +34,4 @@ void drain_open(struct drain *d, struct im_worker *w);
 void drain_close(struct drain *d);
 
 /* Applies the current drain state from the log. */
-void drain_follow(struct drain *d, bool is_sent_away);
+void drain_follow(struct drain *d, bool is_drained);

@@ -43,8 +43,8 @@ void resumption_complete(struct session *s)
         return;
     }
     wheel_cancel(loop_wheel(s->worker->loop), &s->timer);
-    s->front = r->front;
-    s->front_ms = im_worker_now_ms(s->worker);
+    s->frontend = r->frontend;
+    s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
     s->live.has_client = true;
     live_send_tell(s, 0, NULL);
@@ -53,7 +53,7 @@ void resumption_complete(struct session *s)
     s->safe_told = session_info_safe(s);
     outbound_queue_set_active(&s->outbound, true); /* XEP-0352: not restored */
     claim_answer_resume(r, SESSION_RESUMED, s, s->safe_told);
-    if (s->front) {
+    if (s->frontend) {
         outbound_queue_thaw(&s->outbound);
         session_output_pump(s);
         spool_backlog_flush(s->worker, s->live.bare);
@@ -163,7 +163,7 @@ static void resumption_taken_over(struct session_request *r)
     }
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
-    live_receive_hear_of(&w->inlet, id);
+    live_receive_hear_of(&w->live_receive, id);
     struct live_session *copy = session_mirror_take(w, id);
     if (!copy) {
         r->epoch = row->epoch;
@@ -184,9 +184,9 @@ static void resumption_taken_over(struct session_request *r)
 /* The other nodes answer with their mirrors of the user's sessions. */
 static void resumption_ask_peers(struct session_request *r)
 {
-    live_receive_forget(&r->worker->inlet, &r->echo);
+    live_receive_forget(&r->worker->live_receive, &r->echo);
     r->echo.done = NULL;
-    live_receive_ask(&r->worker->inlet, span_text(r->user_name), &r->echo);
+    live_receive_ask(&r->worker->live_receive, span_text(r->user_name), &r->echo);
 }
 
 static void resumption_take_over(struct session_request *r, const Store__SessionRow *row)
@@ -272,17 +272,17 @@ static void resumption_elsewhere(struct session_request *r)
     const int rc = read_session(im_view(w->im), id, &row);
     const bool is_mine = rc == 1 && strcmp(row->user, r->user_name) == 0;
     const bool is_living = is_mine && row->ended_us == 0;
-    const bool may_go_on = is_living && row->is_resumable && copy;
+    const bool may_resume = is_living && row->is_resumable && copy;
     const bool is_overtaken = is_living && r->epoch && r->epoch != row->epoch;
     r->outcome = is_overtaken ? SESSION_RESUME_BUSY : SESSION_RESUME_UNKNOWN;
     if (is_living)
         r->epoch = row->epoch;
-    const bool is_newest = may_go_on && copy->epoch >= row->epoch;
+    const bool is_newest = may_resume && copy->epoch >= row->epoch;
     if (is_overtaken || !is_mine)
         claim_answer_later(r);
     else if (is_living && !is_newest && resumption_may_wait(r))
         (void)0;
-    else if (may_go_on)
+    else if (may_resume)
         resumption_take_over(r, row);
     else
         resumption_end_row(r, row);
@@ -298,8 +298,8 @@ static void resumption_here(struct session_request *r, struct session *s)
     r->resource = mem_text(s->live.resource.ptr, s->live.resource.size);
     if (!r->user)
         claim_attach_user(r, s->user);
-    if (s->front) {
-        const struct frontend *former = s->front;
+    if (s->frontend) {
+        const struct frontend *former = s->frontend;
         void *former_arg = s->arg;
         session_teardown_detach(s);
         former->ended(former_arg, SESSION_END_RESUMED);
@@ -406,10 +406,10 @@ static void resumption_inform(struct session_request *r)
 }
 
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
-                      uint32_t client_h, const struct frontend *front, void *arg,
+                      uint32_t client_h, const struct frontend *frontend, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request)
 {
-    struct session_request *r = claim_new(w, user, front, arg);
+    struct session_request *r = claim_new(w, user, frontend, arg);
     *ret_request = r;
     r->resumed = resumed;
     r->outcome = SESSION_RESUME_UNKNOWN;

@@ -13,7 +13,7 @@
 
 /* Implements session_resume(). */
 void resumption_start(struct im_worker *w, struct span user, struct span session_id,
-                      uint32_t client_h, const struct frontend *front, void *arg,
+                      uint32_t client_h, const struct frontend *frontend, void *arg,
                       session_resumed_fn resumed, struct session_request **ret_request);
 
 /* Answers the resume once the claimed session has no stanza in progress. */

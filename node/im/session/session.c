@@ -22,18 +22,18 @@
 
 /* ---- Life ----------------------------------------------------------------------------- */
 
-void session_bind(struct im_worker *w, const struct session_wish *wish,
-                  const struct frontend *front, void *arg, session_bound_fn bound,
+void session_bind(struct im_worker *w, const struct session_options *options,
+                  const struct frontend *frontend, void *arg, session_bound_fn bound,
                   struct session_request **ret_request)
 {
-    binding_bind(w, wish, front, arg, bound, ret_request);
+    binding_bind(w, options, frontend, arg, bound, ret_request);
 }
 
 void session_resume(struct im_worker *w, struct span user, struct span session_id,
-                    uint32_t client_h, const struct frontend *front, void *arg,
+                    uint32_t client_h, const struct frontend *frontend, void *arg,
                     session_resumed_fn resumed, struct session_request **ret_request)
 {
-    resumption_start(w, user, session_id, client_h, front, arg, resumed, ret_request);
+    resumption_start(w, user, session_id, client_h, frontend, arg, resumed, ret_request);
 }
 
 void session_request_cancel(struct session_request *r)
@@ -333,14 +333,14 @@ void session_want_blocks(struct session *s)
     }
 }
 
-void session_await_wishes(struct session *s)
+void session_await_interests(struct session *s)
 {
     pep_notify_ask(s);
 }
 
-void session_wish(struct session *s, struct span nodes)
+void session_set_interests(struct session *s, struct span nodes)
 {
-    pep_notify_wish(s, nodes);
+    pep_notify_set_interests(s, nodes);
 }
 
 const struct presence *session_shown(const struct session *s)

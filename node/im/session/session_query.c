@@ -29,8 +29,8 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
 {
     const struct session *s = l->session;
     struct frontend_description about = {"", "", "", l->is_available ? "available" : ""};
-    if (s && s->front && s->front->describe)
-        s->front->describe(s->arg, &about);
+    if (s && s->frontend && s->frontend->describe)
+        s->frontend->describe(s->arg, &about);
     if (!about.show[0] && l->is_available) /* the front knows no more of it */
         about.show = "available";
     struct admin_hooks_session row = {
@@ -77,7 +77,7 @@ static void session_query_live(struct admin_hooks_ask *ask, const struct user *u
 static void session_query_count(struct admin_hooks_ask *ask, const struct user *u)
 {
     bool is_online = false, is_active = false;
-    for (const struct live_session *l = u->lives; l; l = l->next) {
+    for (const struct live_session *l = u->live_sessions; l; l = l->next) {
         is_online = is_online || !l->is_replaced;
         is_active = is_active || (!l->is_replaced && l->is_available && l->has_client);
     }
@@ -95,7 +95,7 @@ static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *
     void *value = NULL;
     for (size_t position = 0; w->is_open && hashmap_next(&w->users, &position, NULL, &value);) {
         const struct user *u = value;
-        const struct live_session *next = u->lives;
+        const struct live_session *next = u->live_sessions;
         if (ask->verb == ADMIN_HOOKS_COUNT) {
             session_query_count(ask, u);
             continue;

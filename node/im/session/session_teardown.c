@@ -29,20 +29,20 @@ void session_teardown_free(struct session *s)
 {
     struct im_worker *w = s->worker;
     struct user *u = s->user;
-    assert(!s->works);
+    assert(!s->ops);
     if (s->leaving_where)
         *s->leaving_where = s->leaving_next;
     if (s->leaving_next)
         s->leaving_next->leaving_where = s->leaving_where;
     wheel_cancel(loop_wheel(w->loop), &s->timer);
-    wheel_cancel(loop_wheel(w->loop), &s->farewell_retry);
+    wheel_cancel(loop_wheel(w->loop), &s->teardown_retry);
     fanout_limit_done(s);
     progress_forget(s);
     inbound_seq_done(&s->inbound);
     outbound_queue_done(&s->outbound);
     pep_notify_done(&s->eventing);
     live_session_done(&s->live);
-    proposal_release(&s->farewell);
+    proposal_release(&s->teardown);
     free(s->confirmed);
     free(s);
     w->pending--;
@@ -64,11 +64,11 @@ static void session_teardown_again(struct wheel_timer *t, void *arg)
 static void session_teardown_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct session *s = (struct session *)((char *)p - offsetof(struct session, farewell));
+    struct session *s = (struct session *)((char *)p - offsetof(struct session, teardown));
     /* Nobody leads, and this node is to stop: some day the log ends what is left of it. */
     const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
     if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
-        wheel_set(loop_wheel(s->worker->loop), &s->farewell_retry,
+        wheel_set(loop_wheel(s->worker->loop), &s->teardown_retry,
                   im_worker_now_ms(s->worker) + SESSION_TEARDOWN_RETRY_MS);
         return;
     }
@@ -87,21 +87,21 @@ static void session_teardown_propose(struct session *s)
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_SESSION_END;
     command.session_end = &end;
-    proposal_fill(&s->farewell, &command);
-    s->farewell.home = s->worker->loop;
-    s->farewell.answered = session_teardown_answered;
-    const int rc = replica_propose(im_replica(s->worker->im), &s->farewell);
+    proposal_fill(&s->teardown, &command);
+    s->teardown.home = s->worker->loop;
+    s->teardown.answered = session_teardown_answered;
+    const int rc = replica_propose(im_replica(s->worker->im), &s->teardown);
     if (rc < 0)
         wheel_set(
-            loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->farewell_retry,
+            loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->teardown_retry,
             im_worker_now_ms(s->worker) + (rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS));
 }
 
 void session_teardown_settle(struct session *s)
 {
-    if (!s->is_ending || s->works || s->claim_count || s->is_farewell_sent)
+    if (!s->is_ending || s->ops || s->claim_count || s->is_teardown_sent)
         return;
-    s->is_farewell_sent = true;
+    s->is_teardown_sent = true;
     const bool is_ended = s->end == SESSION_END_REPLACED || s->end == SESSION_END_REMOVED;
     if (!is_ended && !s->is_fenced)
         progress_flush_session(s);
@@ -140,11 +140,11 @@ static bool session_teardown_unload(struct session *s)
 }
 
 /* What the store could not be told by an ended session its successor tells. */
-static void session_teardown_bequeath(struct session *s, struct session *heir)
+static void session_teardown_pass_progress(struct session *s, struct session *successor)
 {
-    for (size_t i = 0; heir && i < s->confirmed_count; i++)
-        progress_confirm(heir, s->confirmed[i] >> 1, false);
-    if (heir)
+    for (size_t i = 0; successor && i < s->confirmed_count; i++)
+        progress_confirm(successor, s->confirmed[i] >> 1, false);
+    if (successor)
         s->confirmed_count = 0;
 }
 
@@ -158,21 +158,21 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     if (w->leaving)
         w->leaving->leaving_where = &s->leaving_next;
     w->leaving = s;
-    if (!s->front)
+    if (!s->frontend)
         im_worker_count(w, IM_WORKER_DETACHED, -1);
     hashmap_remove(&w->sessions, session_info_id(s));
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     s->timer.expired = session_teardown_over;
     s->timer.arg = s;
-    s->farewell_retry.expired = session_teardown_again;
-    s->farewell_retry.arg = s;
-    const struct frontend *front = s->front;
+    s->teardown_retry.expired = session_teardown_again;
+    s->teardown_retry.arg = s;
+    const struct frontend *frontend = s->frontend;
     void *arg = s->arg;
-    s->front = NULL;
+    s->frontend = NULL;
     s->arg = NULL;
     outbound_queue_freeze(&s->outbound);
-    if (front)
-        front->ended(arg, why);
+    if (frontend)
+        frontend->ended(arg, why);
     if (s->resume)
         resumption_failed(s);
     s->is_resuming = false;
@@ -184,15 +184,15 @@ static void session_teardown_leave(struct session *s, enum session_end why)
 
 /* The store takes nothing from it any more: does it go on at another node? That one may have
  * said so before its claim is applied here. */
-static bool session_teardown_goes_on(const struct session *s, enum session_end why)
+static bool session_teardown_is_taken_over(const struct session *s, enum session_end why)
 {
     Store__SessionRow *row = NULL;
     if (!s->is_fenced || read_session(im_view(s->worker->im), session_info_id(s), &row) < 1)
         return false;
-    const bool goes_on =
+    const bool is_taken_over =
         row->ended_us == 0 && (why == SESSION_END_RESUMED || row->epoch > s->live.epoch);
     store__session_row__free_unpacked(row, NULL);
-    return goes_on;
+    return is_taken_over;
 }
 
 void session_teardown_end(struct session *s, enum session_end why)
@@ -200,21 +200,21 @@ void session_teardown_end(struct session *s, enum session_end why)
     if (s->is_ending)
         return;
     struct user *u = s->user;
-    const bool goes_on = session_teardown_goes_on(s, why);
-    if (goes_on)
+    const bool is_taken_over = session_teardown_is_taken_over(s, why);
+    if (is_taken_over)
         session_mirror_keep(s, false);
     if (why == SESSION_END_ELSEWHERE && !s->is_resuming)
         s->confirmed_count = 0; /* they wait for older messages still: the next node tells */
-    session_teardown_leave(s, goes_on ? SESSION_END_RESUMED : why);
+    session_teardown_leave(s, is_taken_over ? SESSION_END_RESUMED : why);
     user_remove_session(u, s);
     const bool is_any_free = session_teardown_unload(s);
     if (s->is_fenced || why == SESSION_END_REPLACED)
-        session_teardown_bequeath(s, u->sessions);
+        session_teardown_pass_progress(s, u->sessions);
     if (why != SESSION_END_ELSEWHERE)
         availability_gone(u, &s->live);
     if (why != SESSION_END_ELSEWHERE && !s->is_fenced)
         live_send_tell(s, 0, NULL);
-    if (is_any_free && goes_on && !s->worker->is_closing)
+    if (is_any_free && is_taken_over && !s->worker->is_closing)
         inbox_route(u);
     else if (is_any_free && !s->worker->is_closing)
         inbox_spread(u);
@@ -247,13 +247,13 @@ void session_teardown_moved(struct session *s)
     session_teardown_end(s, SESSION_END_RESUMED);
 }
 
-void session_teardown_replaced(struct session *s, struct session *heir)
+void session_teardown_replaced(struct session *s, struct session *successor)
 {
     /* Its rows wait for the new session's first presence, not for the others. */
     session_teardown_leave(s, SESSION_END_REPLACED);
     user_remove_session(s->user, s);
     session_teardown_unload(s);
-    session_teardown_bequeath(s, heir);
+    session_teardown_pass_progress(s, successor);
     s->is_fenced = true;
     session_input_drop(s);
     session_teardown_settle(s);
@@ -263,10 +263,10 @@ void session_teardown_close(struct session *s)
 {
     if (s->is_ending)
         return;
-    if (s->front)
+    if (s->frontend)
         im_worker_count(s->worker, IM_WORKER_DETACHED,
                         1); /* session_teardown_leave() counts it out again */
-    s->front = NULL;
+    s->frontend = NULL;
     s->arg = NULL;
     s->is_orderly = true;
     session_teardown_end(s, SESSION_END_CLOSED);
@@ -290,9 +290,9 @@ void session_teardown_wait(struct session *s)
 
 void session_teardown_detach(struct session *s)
 {
-    if (s->is_ending || !s->front)
+    if (s->is_ending || !s->frontend)
         return;
-    s->front = NULL;
+    s->frontend = NULL;
     s->arg = NULL;
     s->live.has_client = false;
     im_worker_count(s->worker, IM_WORKER_DETACHED, 1);
@@ -311,44 +311,44 @@ void session_teardown_detach(struct session *s)
 
 void session_teardown_hand_over(struct session *s)
 {
-    const struct frontend *front = s->front;
+    const struct frontend *frontend = s->frontend;
     void *arg = s->arg;
     if (!session_teardown_may_move(s)) {
         session_teardown_end(s, SESSION_END_SHUTDOWN);
         return;
     }
     session_teardown_detach(s);
-    front->ended(arg, SESSION_END_ELSEWHERE);
+    frontend->ended(arg, SESSION_END_ELSEWHERE);
 }
 
 /* ---- Asked for ------------------------------------------------------------------------ */
 
-static void session_teardown_doomed(struct message *m, void *owner)
+static void session_teardown_close_due(struct message *m, void *owner)
 {
     (void)owner;
-    struct session *s = (struct session *)((char *)m - offsetof(struct session, doom));
-    s->is_doomed = false;
+    struct session *s = (struct session *)((char *)m - offsetof(struct session, close_later));
+    s->is_close_scheduled = false;
     if (s->is_ending)
         session_teardown_settle(s);
     else
         session_teardown_end(s, s->end);
 }
 
-static void session_teardown_doom_discard(struct message *m)
+static void session_teardown_close_discarded(struct message *m)
 {
-    struct session *s = (struct session *)((char *)m - offsetof(struct session, doom));
-    s->is_doomed = false;
+    struct session *s = (struct session *)((char *)m - offsetof(struct session, close_later));
+    s->is_close_scheduled = false;
 }
 
-void session_teardown_doom(struct session *s, enum session_end why)
+void session_teardown_close_later(struct session *s, enum session_end why)
 {
-    if (s->is_ending || s->is_doomed)
+    if (s->is_ending || s->is_close_scheduled)
         return;
-    s->is_doomed = true;
+    s->is_close_scheduled = true;
     s->end = why;
-    s->doom.deliver = session_teardown_doomed;
-    s->doom.discard = session_teardown_doom_discard;
-    loop_later(s->worker->loop, &s->doom);
+    s->close_later.deliver = session_teardown_close_due;
+    s->close_later.discard = session_teardown_close_discarded;
+    loop_later(s->worker->loop, &s->close_later);
 }
 
 void session_teardown_fence(struct session *s)
@@ -357,5 +357,5 @@ void session_teardown_fence(struct session *s)
     if (s->is_ending)
         session_input_drop(s);
     else
-        session_teardown_doom(s, SESSION_END_CLOSED);
+        session_teardown_close_later(s, SESSION_END_CLOSED);
 }

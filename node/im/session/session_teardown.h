@@ -22,7 +22,7 @@ void session_teardown_close(struct session *s);
 void session_teardown_detach(struct session *s);
 
 /* Schedules the session to end after the current callback. */
-void session_teardown_doom(struct session *s, enum session_end why);
+void session_teardown_close_later(struct session *s, enum session_end why);
 /* The store no longer knows the session or rejects its commands. Ends it after the current
  * callback and drops what it has not proposed. */
 void session_teardown_fence(struct session *s);
@@ -36,7 +36,7 @@ void session_teardown_hand_over(struct session *s);
 void session_teardown_moved(struct session *s);
 
 /* A newer session, heir, takes over the resource. */
-void session_teardown_replaced(struct session *s, struct session *heir);
+void session_teardown_replaced(struct session *s, struct session *successor);
 
 /* Continues the teardown once nothing of the session is in flight. */
 void session_teardown_settle(struct session *s);

@@ -62,10 +62,10 @@ static void spool_backlog_send_batch(struct im_worker *w, struct span name,
     size_t size = 0;
 
     /* A batch that starts at the oldest message names no predecessor. */
-    for (struct live_session *l = u && user->unsent == user->head ? u->lives : NULL; l;
+    for (struct live_session *l = u && user->unsent == user->head ? u->live_sessions : NULL; l;
          l = l->next)
         l->spool_previous = 0;
-    if (!u || !u->lives)
+    if (!u || !u->live_sessions)
         user->unsent = NULL;
     user->awaited = 0;
     for (size_t count = 0; count < SPOOL_BACKLOG_BATCH_COUNT && size < SPOOL_BACKLOG_BATCH_SIZE;
@@ -206,7 +206,7 @@ void spool_backlog_resend(struct im_worker *w, uint64_t node, uint64_t epoch)
 
     for (size_t position = 0; hashmap_next(&w->backlog.users, &position, &name, NULL);) {
         const struct user *u = user_find(w, name);
-        const struct live_session *l = u ? u->lives : NULL;
+        const struct live_session *l = u ? u->live_sessions : NULL;
         while (l && (l->node_id != node || l->node_epoch != epoch))
             l = l->next;
         if (l)

@@ -20,9 +20,9 @@ void fanout_limit_add(struct session *s, size_t count)
     const uint64_t now_ms = im_worker_now_ms(w);
     const uint32_t rate = w->settings.reach, burst = FANOUT_LIMIT_BURST_S * rate;
 
-    if (r->allowance.at_ms == 0)
-        r->allowance = (struct token_bucket){.left = burst, .at_ms = now_ms};
-    const uint64_t wait_ms = token_bucket_charge(&r->allowance, rate, burst, count, now_ms);
+    if (r->bucket.at_ms == 0)
+        r->bucket = (struct token_bucket){.left = burst, .at_ms = now_ms};
+    const uint64_t wait_ms = token_bucket_charge(&r->bucket, rate, burst, count, now_ms);
     if (wait_ms == 0)
         return;
     r->timer.expired = fanout_limit_over;

@@ -18,7 +18,7 @@ struct session;
 enum { FANOUT_LIMIT_BURST_S = 4 }; /* burst size, in seconds of the rate */
 
 struct fanout_limit {
-    struct token_bucket allowance;
+    struct token_bucket bucket;
     struct wheel_timer timer; /* armed while the session is throttled */
 };
 

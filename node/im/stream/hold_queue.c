@@ -14,10 +14,10 @@
 
 static struct pending_op *hold_queue_told(const struct session *s, uint64_t n)
 {
-    struct pending_op *work = s->works;
-    while (work && !(work->is_telling && (n == 0 || work->n == n)))
-        work = work->next;
-    return work;
+    struct pending_op *op = s->ops;
+    while (op && !(op->is_telling && (n == 0 || op->n == n)))
+        op = op->next;
+    return op;
 }
 
 void hold_queue_expect(struct session *s, uint64_t n)
@@ -27,10 +27,10 @@ void hold_queue_expect(struct session *s, uint64_t n)
 
 bool hold_queue_told_later(struct session *s, uint64_t n)
 {
-    struct pending_op *work = hold_queue_told(s, n);
-    if (work)
-        pending_op_free(s, work);
-    return work != NULL;
+    struct pending_op *op = hold_queue_told(s, n);
+    if (op)
+        pending_op_free(s, op);
+    return op != NULL;
 }
 
 void hold_queue_heard(struct session *s, uint64_t n)
@@ -38,14 +38,14 @@ void hold_queue_heard(struct session *s, uint64_t n)
     if (!hold_queue_told_later(s, n))
         return;
     pending_op_finish(s, n);
-    session_input_go_on(s);
+    session_input_continue(s);
 }
 
 void hold_queue_stop_telling(struct session *s)
 {
-    for (struct pending_op *work = hold_queue_told(s, 0); work; work = hold_queue_told(s, 0)) {
-        const uint64_t n = work->n;
-        pending_op_free(s, work);
+    for (struct pending_op *op = hold_queue_told(s, 0); op; op = hold_queue_told(s, 0)) {
+        const uint64_t n = op->n;
+        pending_op_free(s, op);
         pending_op_finish(s, n);
     }
 }
@@ -60,123 +60,122 @@ bool hold_queue_is_behind(const struct session *s, struct span bare)
 /* What the session showed was held up so long that its address shows something newer: the same,
  * when it goes on elsewhere, is news to who has not heard it. Who was blocked meanwhile hears
  * nothing; what he is shown when he is let in again is the newest. */
-static bool hold_queue_is_old_news(const struct session *s, const struct actor_msg *note)
+static bool hold_queue_is_old_news(const struct session *s, const struct actor_msg *msg)
 {
-    if (note->kind != ACTOR_MSG_PRESENCE || note->is_directed)
+    if (msg->kind != ACTOR_MSG_PRESENCE || msg->is_directed)
         return false;
-    for (const struct live_session *l = s->user->lives; l; l = l->next)
-        if (l->shown && !l->is_hidden && l->shown != note->presence &&
+    for (const struct live_session *l = s->user->live_sessions; l; l = l->next)
+        if (l->shown && !l->is_hidden && l->shown != msg->presence &&
             span_equal(l->resource, s->live.resource))
             return true;
-    return user_blocks(s->user, actor_msg_user(note));
+    return user_blocks(s->user, actor_msg_user(msg));
 }
 
-void hold_queue_post(struct session *s, struct actor_msg *note)
+void hold_queue_post(struct session *s, struct actor_msg *msg)
 {
-    if (hold_queue_is_old_news(s, note)) {
-        actor_msg_free(note);
+    if (hold_queue_is_old_news(s, msg)) {
+        actor_msg_free(msg);
         return;
     }
-    if (note->after_index < s->live.last_put)
-        note->after_index = s->live.last_put;
-    if (note->kind != ACTOR_MSG_PACKET) {
-        actor_msg_send(s->worker, note);
+    if (msg->after_index < s->live.last_put)
+        msg->after_index = s->live.last_put;
+    if (msg->kind != ACTOR_MSG_PACKET) {
+        actor_msg_send(s->worker, msg);
         return;
     }
-    struct packet *p = packet_ref(note->packet);
+    struct packet *p = packet_ref(msg->packet);
     if (!s->is_ending && packet_is_message(p)) {
         if (s->live.last_put > s->worker->feed.position)
             feed_follow(s->worker, s->live.last_put); /* carbons keep the order, too */
         delivery_carbons(s->user, session_info_id(s), p);
     }
-    order_barrier_said(&s->said, s->worker, actor_msg_user(note), p->is_carbon_sent);
-    const int rc = actor_msg_post(s->worker->im, s->worker, note);
+    order_barrier_said(&s->said, s->worker, actor_msg_user(msg), p->is_carbon_sent);
+    const int rc = actor_msg_post(s->worker->im, s->worker, msg);
     if (rc < 0) {
-        actor_msg_free(note);
+        actor_msg_free(msg);
         delivery_bounce(s->worker, p, "resource-constraint");
     }
     packet_unref(p);
 }
 
-void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *note)
+void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg)
 {
-    const struct span bare = actor_msg_user(note);
+    const struct span bare = actor_msg_user(msg);
     const uint64_t behind = pending_op_barrier(s, bare, 0);
     if (behind == 0) {
-        hold_queue_post(s, note);
+        hold_queue_post(s, msg);
         return;
     }
-    struct pending_op *work = pending_op_new(s, n);
-    work->note = note;
-    work->behind = behind;
-    work->target = bare;
+    struct pending_op *op = pending_op_new(s, n);
+    op->msg = msg;
+    op->behind = behind;
+    op->target = bare;
 }
 
 static void hold_queue_passed(struct order_barrier_wait *wait)
 {
-    session_input_go_on(
-        ((struct pending_op *)((char *)wait - offsetof(struct pending_op, passage)))->session);
+    session_input_continue(
+        ((struct pending_op *)((char *)wait - offsetof(struct pending_op, barrier)))->session);
 }
 
-bool hold_queue_holds(struct pending_op *work)
+bool hold_queue_holds(struct pending_op *op)
 {
-    const struct session *s = work->session;
+    const struct session *s = op->session;
     bool is_behind_one = false;
-    if (!work->packet)
+    if (!op->packet)
         return false;
-    for (const struct pending_op *at = s->works; at != work; at = at->next) {
-        const bool is_to_same = span_equal(at->target, work->target);
-        if (is_to_same && at->note)
+    for (const struct pending_op *at = s->ops; at != op; at = at->next) {
+        const bool is_to_same = span_equal(at->target, op->target);
+        if (is_to_same && at->msg)
             return true;
         is_behind_one = is_behind_one || (is_to_same && at->packet);
     }
     if (is_behind_one) /* it has waited for both */
         return false;
-    work->passage.over = hold_queue_passed;
-    return order_barrier_holds(&work->passage, &s->said, s->worker, s->live.bare, work->target);
+    op->barrier.over = hold_queue_passed;
+    return order_barrier_holds(&op->barrier, &s->said, s->worker, s->live.bare, op->target);
 }
 
 static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)
 {
-    struct pending_op *work = s->works;
-    while (work && !(work->note && work->behind == n))
-        work = work->next;
-    return work;
+    struct pending_op *op = s->ops;
+    while (op && !(op->msg && op->behind == n))
+        op = op->next;
+    return op;
 }
 
 /* Posting may end the session, and with it other works: so each is looked for anew. */
 void hold_queue_release(struct session *s, uint64_t n)
 {
-    for (struct pending_op *work = hold_queue_behind(s, n); work;
-         work = hold_queue_behind(s, n)) {
-        const uint64_t behind = pending_op_barrier(s, work->target, work->n);
+    for (struct pending_op *op = hold_queue_behind(s, n); op; op = hold_queue_behind(s, n)) {
+        const uint64_t behind = pending_op_barrier(s, op->target, op->n);
         if (behind) {
-            work->behind = behind;
+            op->behind = behind;
             continue;
         }
-        struct actor_msg *note = STEAL(work->note);
-        const uint64_t mine = work->n;
-        pending_op_free(s, work);
-        hold_queue_post(s, note);
+        struct actor_msg *msg = STEAL(op->msg);
+        const uint64_t mine = op->n;
+        pending_op_free(s, op);
+        hold_queue_post(s, msg);
         pending_op_finish(s, mine);
     }
 }
 
 static struct pending_op *hold_queue_outdated(const struct session *s, struct span bare)
 {
-    struct pending_op *work = s->works;
-    while (work && !(work->note && work->note->kind == ACTOR_MSG_PRESENCE &&
-                     !work->note->is_directed && span_equal(work->target, bare)))
-        work = work->next;
-    return work;
+    struct pending_op *op = s->ops;
+    while (op && !(op->msg && op->msg->kind == ACTOR_MSG_PRESENCE && !op->msg->is_directed &&
+                   span_equal(op->target, bare)))
+        op = op->next;
+    return op;
 }
 
 void hold_queue_outdate(struct session *s, struct span bare)
 {
-    for (struct pending_op *work = hold_queue_outdated(s, bare); work;
-         work = hold_queue_outdated(s, bare)) {
-        const uint64_t n = work->n;
-        pending_op_free(s, work);
+    for (struct pending_op *op = hold_queue_outdated(s, bare); op;
+         op = hold_queue_outdated(s, bare)) {
+        const uint64_t n = op->n;
+        pending_op_free(s, op);
         pending_op_finish(s, n);
     }
 }

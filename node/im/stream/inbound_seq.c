@@ -77,7 +77,7 @@ static void inbound_seq_effective(struct inbound_seq *in, struct inbound_seq_ent
 {
     assert(e->state != INBOUND_SEQ_EFFECTIVE && e->state != INBOUND_SEQ_FLIGHT);
     e->state = INBOUND_SEQ_EFFECTIVE;
-    e->work = NULL;
+    e->op = NULL;
     in->open_count--;
     inbound_seq_advance(in);
 }
@@ -115,12 +115,12 @@ void inbound_seq_defer(struct inbound_seq *in, uint64_t n)
         e->state = INBOUND_SEQ_DEFERRED;
 }
 
-void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *work)
+void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *op)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
     assert(e && (e->state == INBOUND_SEQ_OPEN || e->state == INBOUND_SEQ_DEFERRED));
     e->state = INBOUND_SEQ_WAITING;
-    e->work = work;
+    e->op = op;
 }
 
 void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, void *arg),
@@ -176,7 +176,7 @@ void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_or
         (struct inbound_seq_origin){.n = e->n,
                                     .prev = in->proposed_n < e->n ? in->proposed_n : e->n - 1,
                                     .safe = inbound_seq_safe_with(in, e->n)};
-    return e->work;
+    return e->op;
 }
 
 bool inbound_seq_is_stuck(const struct inbound_seq *in)
@@ -211,13 +211,13 @@ void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
 void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n)
 {
     struct inbound_seq_entry *e = inbound_seq_find(in, n);
-    assert(e && e->work);
+    assert(e && e->op);
     if (e->state == INBOUND_SEQ_FLIGHT) {
         in->flight_count--;
         in->is_repairing = true;
     }
     e->state = INBOUND_SEQ_OPEN;
-    e->work = NULL;
+    e->op = NULL;
 }
 
 void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
@@ -226,13 +226,13 @@ void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
 }
 
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
-                               bool (*may_wait)(const void *work))
+                               bool (*may_wait)(const void *op))
 {
     uint64_t safe = after > in->safe ? after : in->safe;
     for (size_t i = inbound_seq_search(in, safe + 1); i < in->count; i++) {
         const struct inbound_seq_entry *e = inbound_seq_at(in, i);
         if (e->state != INBOUND_SEQ_EFFECTIVE &&
-            !(e->state == INBOUND_SEQ_WAITING && may_wait(e->work)))
+            !(e->state == INBOUND_SEQ_WAITING && may_wait(e->op)))
             break;
         safe = e->n;
     }

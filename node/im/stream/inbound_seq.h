@@ -44,7 +44,7 @@ struct inbound_seq_entry {
     uint64_t n;
     enum inbound_seq_state state;
     unsigned tries;
-    void *work; /* durable stanzas only; owned by the caller */
+    void *op; /* durable stanzas only; owned by the caller */
 };
 
 struct inbound_seq {
@@ -81,7 +81,7 @@ void inbound_seq_finish(struct inbound_seq *in, uint64_t n);
 /* OPEN to DEFERRED. */
 void inbound_seq_defer(struct inbound_seq *in, uint64_t n);
 /* OPEN or DEFERRED to WAITING. */
-void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *work);
+void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *op);
 /* Makes OPEN and DEFERRED entries EFFECTIVE, because nothing is left to finish them. Skips
  * entries for which is_kept(n, arg) is true. */
 void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, void *arg),
@@ -109,7 +109,7 @@ static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
 /* The highest count, from `after` on, up to which every stanza is effective or is WAITING with
  * a work for which may_wait() is true. */
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
-                               bool (*may_wait)(const void *work));
+                               bool (*may_wait)(const void *op));
 /* Records the answer for an entry in FLIGHT. */
 void inbound_seq_answered(struct inbound_seq *in, uint64_t n, enum inbound_seq_verdict verdict);
 

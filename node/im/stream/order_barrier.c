@@ -106,12 +106,12 @@ static bool order_barrier_is_under_way(struct order_barrier *p)
     if (!w->is_open || p->is_local_only)
         return false;
     if (!im_is_local(w->im, address))
-        return live_send_wait(&w->outlet, remote_domain_where(w, address), p->last_post,
+        return live_send_wait(&w->live_send, remote_domain_where(w, address), p->last_post,
                               &p->wait);
     const struct user *u = user_find(w, address);
-    for (const struct live_session *l = u ? u->lives : NULL; l; l = l->next)
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
         if (!l->session && (l->has_carbons || !p->own) &&
-            live_send_wait(&w->outlet, l->node_id, p->last_post, &p->wait))
+            live_send_wait(&w->live_send, l->node_id, p->last_post, &p->wait))
             return true;
     return false;
 }
@@ -120,7 +120,7 @@ static void order_barrier_came(struct message *m, void *owner)
 {
     (void)owner;
     struct order_barrier *p = (struct order_barrier *)m;
-    p->last_post = p->worker->outlet.post_count;
+    p->last_post = p->worker->live_send.post_count;
     p->wait.taken(&p->wait);
 }
 
@@ -171,7 +171,7 @@ bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_bar
                                 .worker = w,
                                 .to = mem_text(to.ptr, to.size),
                                 .is_local_only = is_local_only,
-                                .last_post = w->outlet.post_count,
+                                .last_post = w->live_send.post_count,
                                 .wait = {.taken = order_barrier_look},
                                 .timer = {.expired = order_barrier_overdue, .arg = p},
                                 .over = order_barrier_over,

@@ -10,69 +10,69 @@
 
 struct pending_op *pending_op_new(struct session *s, uint64_t n)
 {
-    struct pending_op *work = mem_zeroed(1, sizeof(*work));
-    work->session = s;
-    work->worker = s->worker;
-    work->n = n;
-    work->previous = s->works_tail;
-    if (s->works_tail)
-        s->works_tail->next = work;
+    struct pending_op *op = mem_zeroed(1, sizeof(*op));
+    op->session = s;
+    op->worker = s->worker;
+    op->n = n;
+    op->previous = s->ops_tail;
+    if (s->ops_tail)
+        s->ops_tail->next = op;
     else
-        s->works = work;
-    s->works_tail = work;
-    return work;
+        s->ops = op;
+    s->ops_tail = op;
+    return op;
 }
 
-void pending_op_free(struct session *s, struct pending_op *work)
+void pending_op_free(struct session *s, struct pending_op *op)
 {
-    assert((work == s->works) == !work->previous);
-    if (work->previous)
-        work->previous->next = work->next;
+    assert((op == s->ops) == !op->previous);
+    if (op->previous)
+        op->previous->next = op->next;
     else
-        s->works = work->next;
-    if (work->next)
-        work->next->previous = work->previous;
+        s->ops = op->next;
+    if (op->next)
+        op->next->previous = op->previous;
     else
-        s->works_tail = work->previous;
-    order_barrier_forget(&work->passage);
-    const Store__Result *result = work->is_flying ? NULL : work->proposal.result;
-    if (work->command && s->front && s->front->change_finished)
-        s->front->change_finished(s->arg, result ? result->index : 0);
-    if (work->command)
-        store__command__free_unpacked(work->command, NULL);
-    packet_unref(work->packet);
-    presence_unref(work->presence);
-    strbuf_done(&work->ticket);
-    actor_msg_free(work->note);
-    work->session = NULL;
-    if (!work->is_flying)
-        pending_op_free_answered(work);
+        s->ops_tail = op->previous;
+    order_barrier_forget(&op->barrier);
+    const Store__Result *result = op->is_flying ? NULL : op->proposal.result;
+    if (op->command && s->frontend && s->frontend->change_finished)
+        s->frontend->change_finished(s->arg, result ? result->index : 0);
+    if (op->command)
+        store__command__free_unpacked(op->command, NULL);
+    packet_unref(op->packet);
+    presence_unref(op->presence);
+    strbuf_done(&op->ticket);
+    actor_msg_free(op->msg);
+    op->session = NULL;
+    if (!op->is_flying)
+        pending_op_free_answered(op);
 }
 
-void pending_op_free_answered(struct pending_op *work)
+void pending_op_free_answered(struct pending_op *op)
 {
-    proposal_release(&work->proposal);
-    free(work);
+    proposal_release(&op->proposal);
+    free(op);
 }
 
 bool pending_op_is_there(const struct session *s, uint64_t n)
 {
-    for (const struct pending_op *at = s->works; at; at = at->next)
+    for (const struct pending_op *at = s->ops; at; at = at->next)
         if (at->n == n)
             return true;
     return false;
 }
 
-bool pending_op_waits(const struct pending_op *work)
+bool pending_op_waits(const struct pending_op *op)
 {
-    return work->packet ||
-           (work->command && work->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE);
+    return op->packet ||
+           (op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_LEAVE);
 }
 
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before)
 {
     uint64_t n = 0;
-    for (const struct pending_op *at = s->works; at; at = at->next)
+    for (const struct pending_op *at = s->ops; at; at = at->next)
         if (at->packet && span_equal(bare, at->target) && (before == 0 || at->n < before))
             n = at->n;
     return n;
@@ -80,7 +80,7 @@ uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t 
 
 uint64_t pending_op_newest_message(const struct session *s)
 {
-    const struct pending_op *at = s->works_tail;
+    const struct pending_op *at = s->ops_tail;
     while (at && !at->packet)
         at = at->previous;
     return at ? at->n : 0;

@@ -38,10 +38,10 @@ struct pending_op {
     struct presence *presence; /* for a Subscribe */
     session_done_fn done;
     struct strbuf ticket;
-    struct actor_msg *note;
+    struct actor_msg *msg;
     struct span target;                /* bare recipient JID; points into the message or note */
     uint64_t behind;                   /* for a note: n of the message that it waits for */
-    struct order_barrier_wait passage; /* for a message */
+    struct order_barrier_wait barrier; /* for a message */
     bool is_flying;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
     bool is_spooling;  /* the spool is writing it */
@@ -56,13 +56,13 @@ struct pending_op {
 /* Creates a work at the end of the session's list. */
 struct pending_op *pending_op_new(struct session *s, uint64_t n);
 /* For a work in flight, the proposal stays until pending_op_free_answered(). */
-void pending_op_free(struct session *s, struct pending_op *work);
-void pending_op_free_answered(struct pending_op *work);
+void pending_op_free(struct session *s, struct pending_op *op);
+void pending_op_free_answered(struct pending_op *op);
 
 bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for
  * example, cannot be refused. */
-bool pending_op_waits(const struct pending_op *work);
+bool pending_op_waits(const struct pending_op *op);
 /* Marks the stanza effective unless it has works left. n = 0: no stanza. */
 void pending_op_finish(struct session *s, uint64_t n);
 

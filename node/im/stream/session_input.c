@@ -73,20 +73,20 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         return;
     }
     if (p->class == PACKET_PASS) {
-        struct actor_msg *note = actor_msg_new(ACTOR_MSG_PACKET);
-        actor_msg_add_user(note, im_bare(p->to));
-        note->packet = packet_ref(p);
-        hold_queue_put(s, n, note);
+        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
+        actor_msg_add_user(msg, im_bare(p->to));
+        msg->packet = packet_ref(p);
+        hold_queue_put(s, n, msg);
         pending_op_finish(s, n);
         session_input_moved(s);
         return;
     }
     memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
     p->n = n;
-    struct pending_op *work = pending_op_new(s, n);
-    work->packet = packet_ref(p);
-    work->target = im_bare(p->to);
-    inbound_seq_wait(&s->inbound, n, work);
+    struct pending_op *op = pending_op_new(s, n);
+    op->packet = packet_ref(p);
+    op->target = im_bare(p->to);
+    inbound_seq_wait(&s->inbound, n, op);
     session_input_pump(s);
     session_input_moved(s);
 }
@@ -128,31 +128,31 @@ static Store__Origin **session_input_origin(Store__Command *c)
 
 static void session_input_answered(struct proposal *p, void *owner);
 
-void session_input_refuse(struct pending_op *work, int rc)
+void session_input_refuse(struct pending_op *op, int rc)
 {
-    struct session *s = work->session;
-    if (work->packet) {
-        session_output_bounce(s, work->packet, "resource-constraint", 0);
-    } else if (work->presence) {
+    struct session *s = op->session;
+    if (op->packet) {
+        session_output_bounce(s, op->packet, "resource-constraint", 0);
+    } else if (op->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
-                                       .from = work->presence->to,
+                                       .from = op->presence->to,
                                        .to = session_info_address(s),
-                                       .id = work->presence->id,
+                                       .id = op->presence->id,
                                        .reason = "resource-constraint"};
         struct presence *made = presence_new(&fault);
         session_output_presence(s, made);
         presence_unref(made);
-    } else if (work->done && !s->is_ending) {
-        work->done(s, strbuf_span(&work->ticket), rc, NULL);
+    } else if (op->done && !s->is_ending) {
+        op->done(s, strbuf_span(&op->ticket), rc, NULL);
     }
 }
 
-void session_input_settle(struct pending_op *work)
+void session_input_settle(struct pending_op *op)
 {
-    struct session *s = work->session;
-    const uint64_t n = work->n;
-    const bool is_message = work->packet != NULL;
-    pending_op_free(s, work);
+    struct session *s = op->session;
+    const uint64_t n = op->n;
+    const bool is_message = op->packet != NULL;
+    pending_op_free(s, op);
     if (is_message)
         hold_queue_release(s, n);
 }
@@ -164,38 +164,38 @@ static void session_input_note_safe(struct session *s, uint64_t safe)
     s->safe_applied = safe > s->safe_applied ? safe : s->safe_applied;
 }
 
-static void session_input_applied(struct pending_op *work, const Store__Result *result)
+static void session_input_applied(struct pending_op *op, const Store__Result *result)
 {
-    struct session *s = work->session;
-    if (work->packet && result->index > s->live.last_put)
+    struct session *s = op->session;
+    if (op->packet && result->index > s->live.last_put)
         s->live.last_put = result->index;
     if (result->outcome != STORE__RESULT__OUTCOME__DUPLICATE && !result->is_repeated)
-        session_input_note_safe(s, work->safe);
-    if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && work->packet) {
-        session_output_bounce(s, work->packet, "internal-server-error", 0);
-    } else if (work->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        session_input_note_safe(s, op->safe);
+    if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && op->packet) {
+        session_output_bounce(s, op->packet, "internal-server-error", 0);
+    } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         const bool is_blocked = span_is(span_text(result->reason), "blocked-by-sender");
         const struct presence fault = {.kind = PRESENCE_FAULT,
-                                       .from = work->presence->to,
+                                       .from = op->presence->to,
                                        .to = session_info_address(s),
-                                       .id = work->presence->id,
+                                       .id = op->presence->id,
                                        .reason =
                                            is_blocked ? "blocked" : "resource-constraint"};
         struct presence *made = presence_new(&fault);
         if (!span_is(span_text(result->reason), "self"))
             session_output_presence(s, made);
         presence_unref(made);
-    } else if (work->done && !s->is_ending) {
-        work->done(s, strbuf_span(&work->ticket), 0, result);
+    } else if (op->done && !s->is_ending) {
+        op->done(s, strbuf_span(&op->ticket), 0, result);
     }
 }
 
-static enum inbound_seq_verdict session_input_judge(const struct pending_op *work)
+static enum inbound_seq_verdict session_input_judge(const struct pending_op *op)
 {
-    const struct proposal *p = &work->proposal;
+    const struct proposal *p = &op->proposal;
     if (p->rc == ERR_UNKNOWN || p->rc == ERR_CLOSED)
         return INBOUND_SEQ_AGAIN;
-    if (pending_op_waits(work) && (p->rc == ERR_NOT_LEADER || p->rc == ERR_FULL))
+    if (pending_op_waits(op) && (p->rc == ERR_NOT_LEADER || p->rc == ERR_FULL))
         return INBOUND_SEQ_LATER;
     if (p->rc < 0)
         return INBOUND_SEQ_NEVER;
@@ -207,38 +207,38 @@ static enum inbound_seq_verdict session_input_judge(const struct pending_op *wor
 
 /* The store takes nothing more of the session. What our own resume has fenced goes again under
  * the new epoch. */
-static bool session_input_is_shut_out(const struct pending_op *work)
+static bool session_input_is_shut_out(const struct pending_op *op)
 {
-    const struct proposal *p = &work->proposal;
+    const struct proposal *p = &op->proposal;
     return p->rc == ERR_CLOSED ||
            (p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__STALE &&
-            work->epoch == work->session->live.epoch);
+            op->epoch == op->session->live.epoch);
 }
 
 static void session_input_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct pending_op *work = (struct pending_op *)p;
-    struct session *s = work->session;
-    struct im_worker *w = work->worker;
+    struct pending_op *op = (struct pending_op *)p;
+    struct session *s = op->session;
+    struct im_worker *w = op->worker;
     w->pending--;
-    work->is_flying = false;
-    if (work->is_withdrawn) {
+    op->is_flying = false;
+    if (op->is_withdrawn) {
         if (!s)
-            pending_op_free_answered(work);
+            pending_op_free_answered(op);
         im_worker_settled(w);
         return;
     }
-    const enum inbound_seq_verdict verdict = session_input_judge(work);
-    inbound_seq_answered(&s->inbound, work->n, verdict);
+    const enum inbound_seq_verdict verdict = session_input_judge(op);
+    inbound_seq_answered(&s->inbound, op->n, verdict);
     switch (verdict) {
     case INBOUND_SEQ_APPLIED:
-        session_input_applied(work, p->result);
-        session_input_settle(work);
+        session_input_applied(op, p->result);
+        session_input_settle(op);
         break;
     case INBOUND_SEQ_NEVER:
-        session_input_refuse(work, p->rc);
-        session_input_settle(work);
+        session_input_refuse(op, p->rc);
+        session_input_settle(op);
         break;
     case INBOUND_SEQ_LATER:
         if (p->rc == ERR_NOT_LEADER)
@@ -249,7 +249,7 @@ static void session_input_answered(struct proposal *p, void *owner)
             session_input_drop(s); /* its client has no acknowledgement, and sends it again */
         break;
     case INBOUND_SEQ_AGAIN:
-        if (session_input_is_shut_out(work))
+        if (session_input_is_shut_out(op))
             session_teardown_fence(s); /* may free the work */
         else if (s->is_dropped || (s->is_ending && w->is_closing && w->outage.is_on))
             session_input_drop(s); /* nobody will ever say what became of it */
@@ -272,10 +272,10 @@ static void session_input_repair(struct session *s)
 }
 
 /* A message is not copied into a command first: its packet stays until it is committed. */
-static void session_input_fill_message(struct pending_op *work, Store__Origin *origin)
+static void session_input_fill_message(struct pending_op *op, Store__Origin *origin)
 {
-    const struct session *s = work->session;
-    const struct packet *p = work->packet;
+    const struct session *s = op->session;
+    const struct packet *p = op->packet;
     Store__MessagePut put;
     im_command_borrow_put(s->worker, p, &put);
     put.origin = origin;
@@ -283,50 +283,50 @@ static void session_input_fill_message(struct pending_op *work, Store__Origin *o
     if (span_is_none(p->origin_id))
         put.origin_id = put.id;
     Store__SendMark early[PENDING_OP_TAKERS_MAX], *list[PENDING_OP_TAKERS_MAX];
-    for (size_t i = 0; i < work->taker_count; i++) {
+    for (size_t i = 0; i < op->taker_count; i++) {
         store__send_mark__init(&early[i]);
         early[i].session_id =
-            (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)work->takers[i].session_id};
-        early[i].epoch = work->takers[i].epoch;
-        early[i].seq = work->takers[i].seq;
+            (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)op->takers[i].session_id};
+        early[i].epoch = op->takers[i].epoch;
+        early[i].seq = op->takers[i].seq;
         list[i] = &early[i];
     }
     put.room = packet_borrowed(p->room);
     put.is_subject = p->is_subject;
     put.only_role = (Store__RoomRole)p->only_role;
     put.early = list;
-    put.n_early = work->taker_count;
+    put.n_early = op->taker_count;
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
     command.message_put = &put;
-    proposal_fill(&work->proposal, &command);
+    proposal_fill(&op->proposal, &command);
 }
 
-static int session_input_propose(struct pending_op *work,
+static int session_input_propose(struct pending_op *op,
                                  const struct inbound_seq_origin *numbers)
 {
-    const struct session *s = work->session;
+    const struct session *s = op->session;
     const struct im_worker *w = s->worker;
     Store__Origin origin = STORE__ORIGIN__INIT;
     origin.session_id =
         (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)s->live.id};
-    origin.epoch = work->epoch = s->live.epoch;
+    origin.epoch = op->epoch = s->live.epoch;
     origin.n = numbers->n;
     origin.prev = numbers->prev;
-    origin.safe = work->safe = numbers->safe;
-    if (work->packet) {
-        session_input_fill_message(work, &origin);
+    origin.safe = op->safe = numbers->safe;
+    if (op->packet) {
+        session_input_fill_message(op, &origin);
     } else {
-        Store__Origin **place = session_input_origin(work->command);
+        Store__Origin **place = session_input_origin(op->command);
         *place = &origin;
-        proposal_fill(&work->proposal, work->command);
+        proposal_fill(&op->proposal, op->command);
         *place = NULL;
     }
-    if (work->proposal.rc < 0)
-        return work->proposal.rc;
-    work->proposal.home = w->loop;
-    work->proposal.answered = session_input_answered;
-    return replica_propose(im_replica(w->im), &work->proposal);
+    if (op->proposal.rc < 0)
+        return op->proposal.rc;
+    op->proposal.home = w->loop;
+    op->proposal.answered = session_input_answered;
+    return replica_propose(im_replica(w->im), &op->proposal);
 }
 
 void session_input_pump(struct session *s)
@@ -336,10 +336,10 @@ void session_input_pump(struct session *s)
         struct inbound_seq_origin origin;
         if (inbound_seq_wants_repair(&s->inbound))
             session_input_repair(s);
-        struct pending_op *work = inbound_seq_next(&s->inbound, &origin);
-        if (!work || hold_queue_holds(work) || s->worker->outage.is_on)
+        struct pending_op *op = inbound_seq_next(&s->inbound, &origin);
+        if (!op || hold_queue_holds(op) || s->worker->outage.is_on)
             return;
-        if (degraded_send_holds(work) || inbound_seq_hides_refusal(&s->inbound, &origin)) {
+        if (degraded_send_holds(op) || inbound_seq_hides_refusal(&s->inbound, &origin)) {
             degraded_mode_stalled(&s->worker->outage);
             return;
         }
@@ -348,28 +348,28 @@ void session_input_pump(struct session *s)
             session_teardown_fence(s);
             return;
         }
-        const int rc = session_input_propose(work, &origin);
+        const int rc = session_input_propose(op, &origin);
         if (rc == ERR_CLOSED) {
             session_teardown_fence(s);
             return;
         }
-        if (rc == ERR_FULL && pending_op_waits(work)) {
+        if (rc == ERR_FULL && pending_op_waits(op)) {
             degraded_mode_stalled(&s->worker->outage);
             return;
         }
         if (rc < 0) {
-            inbound_seq_refused(&s->inbound, work->n);
-            session_input_refuse(work, rc);
-            session_input_settle(work);
+            inbound_seq_refused(&s->inbound, op->n);
+            session_input_refuse(op, rc);
+            session_input_settle(op);
             continue;
         }
-        inbound_seq_proposed(&s->inbound, work->n);
-        work->is_flying = true;
+        inbound_seq_proposed(&s->inbound, op->n);
+        op->is_flying = true;
         s->worker->pending++;
     }
 }
 
-void session_input_go_on(struct session *s)
+void session_input_continue(struct session *s)
 {
     const struct im_worker *w = s->worker;
     degraded_send_divert(s);
@@ -382,12 +382,12 @@ void session_input_go_on(struct session *s)
 void session_input_command(struct session *s, uint64_t n, Store__Command *command,
                            struct span ticket, session_done_fn done)
 {
-    struct pending_op *work = pending_op_new(s, n);
-    work->command = command;
-    work->done = done;
+    struct pending_op *op = pending_op_new(s, n);
+    op->command = command;
+    op->done = done;
     if (ticket.size)
-        strbuf_add(&work->ticket, ticket);
-    inbound_seq_wait(&s->inbound, n, work);
+        strbuf_add(&op->ticket, ticket);
+    inbound_seq_wait(&s->inbound, n, op);
     session_input_pump(s);
     session_input_moved(s);
 }
@@ -407,10 +407,10 @@ void session_input_subscription(struct session *s, uint64_t n, struct presence *
         session_input_moved(s);
         return;
     }
-    struct pending_op *work = pending_op_new(s, n);
-    work->command = im_command_subscribe(s->worker, s->live.bare, p);
-    work->presence = presence_ref(p);
-    inbound_seq_wait(&s->inbound, n, work);
+    struct pending_op *op = pending_op_new(s, n);
+    op->command = im_command_subscribe(s->worker, s->live.bare, p);
+    op->presence = presence_ref(p);
+    inbound_seq_wait(&s->inbound, n, op);
     session_input_pump(s);
     session_input_moved(s);
 }
@@ -429,7 +429,7 @@ void session_input_abandon(struct session *s)
 
 static bool session_input_is_flying(const struct session *s, uint64_t n)
 {
-    for (const struct pending_op *at = s->works; at; at = at->next)
+    for (const struct pending_op *at = s->ops; at; at = at->next)
         if (at->n == n && (at->is_flying || at->is_spooling))
             return true;
     return false;
@@ -437,24 +437,24 @@ static bool session_input_is_flying(const struct session *s, uint64_t n)
 
 static struct pending_op *session_input_droppable(const struct session *s)
 {
-    struct pending_op *work = s->works;
-    while (work && (work->is_flying || work->is_spooling ||
-                    (work->note && session_input_is_flying(s, work->behind))))
-        work = work->next;
-    return work;
+    struct pending_op *op = s->ops;
+    while (op && (op->is_flying || op->is_spooling ||
+                  (op->msg && session_input_is_flying(s, op->behind))))
+        op = op->next;
+    return op;
 }
 
 void session_input_drop(struct session *s)
 {
     s->is_dropped = true;
-    for (struct pending_op *work = session_input_droppable(s); work;
-         work = session_input_droppable(s)) {
-        struct actor_msg *note = STEAL(work->note);
-        pending_op_free(s, work);
-        if (note && note->kind == ACTOR_MSG_PACKET)
-            actor_msg_free(note); /* like the message before it: the client says both again */
-        else if (note)
-            hold_queue_post(s, note);
+    for (struct pending_op *op = session_input_droppable(s); op;
+         op = session_input_droppable(s)) {
+        struct actor_msg *msg = STEAL(op->msg);
+        pending_op_free(s, op);
+        if (msg && msg->kind == ACTOR_MSG_PACKET)
+            actor_msg_free(msg); /* like the message before it: the client says both again */
+        else if (msg)
+            hold_queue_post(s, msg);
     }
 }
 
@@ -462,15 +462,15 @@ static void session_input_tell_window(struct session *s)
 {
     const bool is_ahead = fanout_limit_is_ahead(s);
     const bool is_full = is_ahead || inbound_seq_is_full(&s->inbound);
-    if (!s->front)
+    if (!s->frontend)
         return;
     if (is_full && !s->is_window_closed) {
         s->is_window_closed = true;
-        s->front->window(s->arg, false);
+        s->frontend->window(s->arg, false);
     } else if (s->is_window_closed && !is_ahead &&
                s->inbound.open_count <= INBOUND_SEQ_UNCOMMITTED_MAX / 2) {
         s->is_window_closed = false;
-        s->front->window(s->arg, true);
+        s->frontend->window(s->arg, true);
     }
 }
 
@@ -481,9 +481,9 @@ static bool session_input_is_known(const struct session *s)
 }
 
 /* Leaving a room waits for the quorum, but must not keep later stanzas unacknowledged. */
-static bool session_input_is_leave(const void *work)
+static bool session_input_is_leave(const void *arg)
 {
-    const struct pending_op *op = work;
+    const struct pending_op *op = arg;
     return !op->packet && pending_op_waits(op);
 }
 
@@ -495,9 +495,9 @@ void session_input_moved(struct session *s)
     if (s->inbound.safe > s->safe_stored)
         progress_touch(s);
     const uint64_t safe = session_info_safe(s);
-    if (s->front && s->outbound.has_acks && safe != s->safe_told) {
+    if (s->frontend && s->outbound.has_acks && safe != s->safe_told) {
         s->safe_told = safe;
-        s->front->safe_moved(s->arg, safe);
+        s->frontend->safe_moved(s->arg, safe);
     }
     session_input_tell_window(s);
     if (s->resume && inbound_seq_is_quiet(&s->inbound) && session_input_is_known(s))

@@ -30,15 +30,15 @@ void session_input_command(struct session *s, uint64_t n, Store__Command *comman
 /* Proposes everything that is ready. */
 void session_input_pump(struct session *s);
 /* Continues after a blocking condition has cleared. */
-void session_input_go_on(struct session *s);
+void session_input_continue(struct session *s);
 /* Call after the inbound state changes: notifies the front end and wakes waiters. */
 void session_input_moved(struct session *s);
 /* The stream is gone: stanzas that only it could finish count as finished. */
 void session_input_abandon(struct session *s);
 /* session_input_refuse() sends the client an error for a work that never entered the log;
  * session_input_settle() then completes it. */
-void session_input_refuse(struct pending_op *work, int rc);
-void session_input_settle(struct pending_op *work);
+void session_input_refuse(struct pending_op *op, int rc);
+void session_input_settle(struct pending_op *op);
 
 /* At session end: drops what was never proposed. */
 void session_input_drop(struct session *s);

@@ -28,7 +28,7 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
     const struct outbound_queue_limits limits = {settings->unread_stanzas,
                                                  settings->unread_max};
     if (outbound_queue_is_over(&s->outbound, &limits))
-        session_teardown_doom(s, SESSION_END_OVERFLOW);
+        session_teardown_close_later(s, SESSION_END_OVERFLOW);
     session_output_pump(s);
 }
 
@@ -134,7 +134,7 @@ static void session_output_render_roster(struct session *s,
     Store__RosterRow *row = NULL;
     read_roster_item(im_view(s->worker->im), user_name(s->user), contact, &row);
     const uint64_t version = row && row->index > item->version ? row->index : item->version;
-    s->front->render_roster_item(s->arg, contact, row, version, wire);
+    s->frontend->render_roster_item(s->arg, contact, row, version, wire);
     if (row)
         store__roster_row__free_unpacked(row, NULL);
 }
@@ -146,7 +146,7 @@ static void session_output_render_blocks(struct session *s,
     Store__FeedRow *change = store__feed_row__unpack(NULL, item->change_size, item->change);
     if (!change)
         return;
-    s->front->render_block_push(s->arg, change, wire);
+    s->frontend->render_block_push(s->arg, change, wire);
     store__feed_row__free_unpacked(change, NULL);
 }
 
@@ -156,11 +156,11 @@ static void session_output_render(struct session *s, struct outbound_queue_item 
     if (item->packet)
         (void)strbuf_reserve(&wire, item->packet->body.size + SESSION_OUTPUT_ENVELOPE_USUAL);
     if (item->bounce)
-        s->front->render_bounce(s->arg, item->packet, item->bounce, &wire);
+        s->frontend->render_bounce(s->arg, item->packet, item->bounce, &wire);
     else if (item->packet)
-        s->front->render_packet(s->arg, item->packet, item->wrap, item->is_delayed, &wire);
+        s->frontend->render_packet(s->arg, item->packet, item->wrap, item->is_delayed, &wire);
     else if (item->presence)
-        s->front->render_presence(s->arg, item->presence, &wire);
+        s->frontend->render_presence(s->arg, item->presence, &wire);
     else if (item->contact)
         session_output_render_roster(s, item, &wire);
     else if (item->change)
@@ -170,7 +170,7 @@ static void session_output_render(struct session *s, struct outbound_queue_item 
 }
 
 /* After the write only what a repetition or an ending needs is kept. */
-static void session_output_slim(struct session *s, struct outbound_queue_item *item)
+static void session_output_evict(struct session *s, struct outbound_queue_item *item)
 {
     if (item->packet && !packet_is_request(item->packet) && !item->early) {
         packet_unref(item->packet);
@@ -190,11 +190,11 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
         session_output_render(s, item);
     if (item->is_from_inbox && item->packet)
         trace_add(s->worker, TRACE_GIVEN, item->packet, s->live.resource);
-    s->front->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
+    s->frontend->write(s->arg, item->seq, span_of(item->wire, item->wire_size));
     early_delivery_written(s, item);
     if (item->event_number)
         pep_notify_written(s, item->event_number, item->seq);
-    session_output_slim(s, item);
+    session_output_evict(s, item);
 }
 
 /* Another device has the row at the head of the backlog by now, or it is gone. */
@@ -233,7 +233,7 @@ static void session_output_skim(struct session *s)
 
 void session_output_pump(struct session *s)
 {
-    if (s->is_pumping || s->is_ending || !s->front)
+    if (s->is_pumping || s->is_ending || !s->frontend)
         return;
     s->is_pumping = true;
     enum outbound_queue_action action = OUTBOUND_QUEUE_NOTHING;

@@ -68,7 +68,7 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
         if (s->live.wants_roster)
             session_output_roster(s, contact, index);
     if (!could_see && user_contact(u, contact).is_to)
-        pep_notify_befriended(u, contact);
+        pep_notify_subscribed(u, contact);
 }
 
 static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row)
@@ -303,7 +303,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
 {
     if (w->feed.is_following || w->feed.position >= limit)
         return true;
-    live_receive_make_way(&w->inlet, limit);
+    live_receive_make_way(&w->live_receive, limit);
     if (w->feed.position >= limit) /* it has led there */
         return true;
     w->feed.is_following = true;
@@ -365,7 +365,7 @@ static void feed_turn(struct message *m, void *owner)
     if (!feed_read(w, applied, true))
         feed_ask(f);
     else
-        live_receive_advance(&w->inlet);
+        live_receive_advance(&w->live_receive);
 }
 
 static void feed_turn_discard(struct message *m)

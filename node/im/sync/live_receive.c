@@ -67,9 +67,9 @@ static bool live_receive_has_stanza(const struct im_worker *w, const Live__Note 
 }
 
 /* Of which notes the log here has by now what they must not overtake. */
-static void live_receive_look(struct live_receive_line *line, uint64_t applied)
+static void live_receive_look(struct live_receive_queue *queue, uint64_t applied)
 {
-    for (struct live_receive_note *n = line->first; n; n = n->next) {
+    for (struct live_receive_note *n = queue->first; n; n = n->next) {
         if (n->seen_at)
             continue;
         if (n->note->after_index > applied || !live_receive_has_stanza(n->worker, n->note))
@@ -80,30 +80,30 @@ static void live_receive_look(struct live_receive_line *line, uint64_t applied)
 
 /* Where it stands in the log nobody says: it was delivered when the feed has come that far, and
  * that is for feed_turn() to do. */
-static bool live_receive_is_due(struct live_receive_line *line,
+static bool live_receive_is_due(struct live_receive_queue *queue,
                                 const struct live_receive_note *n, uint64_t applied)
 {
     if (n->note->after_n == 0)
         return n->note->after_index <= applied;
     if (!n->seen_at)
-        live_receive_look(line, applied);
+        live_receive_look(queue, applied);
     return n->seen_at && n->seen_at <= n->worker->feed.position;
 }
 
-static bool live_receive_may_go(struct live_receive_line *line,
+static bool live_receive_may_go(struct live_receive_queue *queue,
                                 const struct live_receive_note *n)
 {
     struct im_worker *w = n->worker;
     const uint64_t applied = replica_applied(im_replica(w->im));
-    if (live_receive_is_due(line, n, applied) ||
-        line->waiting_count > LIVE_RECEIVE_WAITING_MAX || line->stuck_index == applied)
+    if (live_receive_is_due(queue, n, applied) ||
+        queue->waiting_count > LIVE_RECEIVE_WAITING_MAX || queue->stuck_index == applied)
         return true;
     const uint64_t now_ms = im_worker_now_ms(w);
-    if (line->patience_end_ms == 0)
-        line->patience_end_ms = now_ms + LIVE_RECEIVE_PATIENCE_MS;
-    if (now_ms < line->patience_end_ms)
+    if (queue->patience_end_ms == 0)
+        queue->patience_end_ms = now_ms + LIVE_RECEIVE_PATIENCE_MS;
+    if (now_ms < queue->patience_end_ms)
         return false;
-    line->stuck_index = applied;
+    queue->stuck_index = applied;
     return true;
 }
 
@@ -115,77 +115,78 @@ static void live_receive_hear(struct im_worker *w, struct live_receive_note *n)
     live_receive_note_free(n);
 }
 
-static void live_receive_hear_first(struct live_receive_line *line)
+static void live_receive_hear_first(struct live_receive_queue *queue)
 {
-    struct live_receive_note *n = line->first;
-    line->first = n->next;
-    if (!line->first)
-        line->last = NULL;
-    line->waiting_count--;
-    line->patience_end_ms = 0;
-    line->is_hearing = true;
+    struct live_receive_note *n = queue->first;
+    queue->first = n->next;
+    if (!queue->first)
+        queue->last = NULL;
+    queue->waiting_count--;
+    queue->patience_end_ms = 0;
+    queue->is_hearing = true;
     live_receive_hear(n->worker, n);
-    line->is_hearing = false;
+    queue->is_hearing = false;
 }
 
-static void live_receive_advance_line(struct live_receive_line *line)
+static void live_receive_advance_queue(struct live_receive_queue *queue)
 {
-    struct live_receive *in = line->owner;
-    if (line->is_hearing)
+    struct live_receive *in = queue->owner;
+    if (queue->is_hearing)
         return;
-    while (line->first && live_receive_may_go(line, line->first))
-        live_receive_hear_first(line);
+    while (queue->first && live_receive_may_go(queue, queue->first))
+        live_receive_hear_first(queue);
     feed_want_all(&in->worker->feed,
                   !in->worker->is_closing && (in->sessions.first || in->others.first));
-    if (line->first && !wheel_is_set(&line->timer))
-        wheel_set(loop_wheel(line->first->worker->loop), &line->timer, line->patience_end_ms);
+    if (queue->first && !wheel_is_set(&queue->timer))
+        wheel_set(loop_wheel(queue->first->worker->loop), &queue->timer,
+                  queue->patience_end_ms);
 }
 
 void live_receive_advance(struct live_receive *in)
 {
-    live_receive_advance_line(&in->others);
-    live_receive_advance_line(&in->sessions);
+    live_receive_advance_queue(&in->others);
+    live_receive_advance_queue(&in->sessions);
 }
 
 void live_receive_make_way(struct live_receive *in, uint64_t index)
 {
-    struct live_receive_line *line = &in->others;
-    while (line->first && !line->is_hearing && line->first->note->after_index <= index)
-        live_receive_hear_first(line);
+    struct live_receive_queue *queue = &in->others;
+    while (queue->first && !queue->is_hearing && queue->first->note->after_index <= index)
+        live_receive_hear_first(queue);
 }
 
 void live_receive_hear_of(struct live_receive *in, struct span session_id)
 {
-    struct live_receive_line *line = &in->sessions;
+    struct live_receive_queue *queue = &in->sessions;
     struct live_receive_note *others = NULL, **last = &others, *next = NULL;
-    struct live_receive_note *n = line->first;
-    line->first = line->last = NULL;
-    line->patience_end_ms = 0;
+    struct live_receive_note *n = queue->first;
+    queue->first = queue->last = NULL;
+    queue->patience_end_ms = 0;
     for (; n; n = next) {
         next = n->next;
         n->next = NULL;
         if (span_equal(session_id, live_receive_session_id(n->note))) {
-            line->waiting_count--;
+            queue->waiting_count--;
             live_receive_hear(in->worker, n);
         } else {
-            *last = line->last = n;
+            *last = queue->last = n;
             last = &n->next;
         }
     }
-    line->first = others;
+    queue->first = others;
 }
 
 static void live_receive_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
-    live_receive_advance_line(arg);
+    live_receive_advance_queue(arg);
 }
 
 static void live_receive_note_came(struct message *m, void *owner)
 {
     (void)owner;
     struct live_receive_note *n = (struct live_receive_note *)m;
-    struct live_receive *in = &n->worker->inlet;
+    struct live_receive *in = &n->worker->live_receive;
     if (!n->worker->is_open || n->worker->is_closing) {
         live_receive_note_free(n);
         return;
@@ -196,16 +197,16 @@ static void live_receive_note_came(struct message *m, void *owner)
         live_receive_hear(n->worker, n);
         return;
     }
-    struct live_receive_line *line =
+    struct live_receive_queue *queue =
         span_is_none(live_receive_session_id(n->note)) ? &in->others : &in->sessions;
-    if (line->last)
-        line->last->next = n;
+    if (queue->last)
+        queue->last->next = n;
     else
-        line->first = n;
-    line->last = n;
-    line->waiting_count++;
-    if (line->first == n)
-        live_receive_advance_line(line);
+        queue->first = n;
+    queue->last = n;
+    queue->waiting_count++;
+    if (queue->first == n)
+        live_receive_advance_queue(queue);
 }
 
 static void live_receive_note_discard(struct message *m)
@@ -308,7 +309,7 @@ static void live_receive_change_came(struct message *m, void *owner)
     const struct live_receive_change *change = (struct live_receive_change *)m;
     struct im_worker *w = change->worker;
     struct live_receive_peer *peer =
-        w->is_open ? live_receive_peer(&w->inlet, change->node) : NULL;
+        w->is_open ? live_receive_peer(&w->live_receive, change->node) : NULL;
     const bool was_there = peer && peer->lost_ms == 0;
     if (peer && change->is_there) {
         w->peer_count += !was_there;
@@ -373,32 +374,32 @@ void live_receive_peer_lost(struct im *im, uint64_t node)
 
 /* ---- Life ------------------------------------------------------------------------------- */
 
-static void live_receive_open_line(struct live_receive *in, struct live_receive_line *line)
+static void live_receive_open_queue(struct live_receive *in, struct live_receive_queue *queue)
 {
-    line->owner = in;
-    line->timer = (struct wheel_timer){.expired = live_receive_due, .arg = line};
+    queue->owner = in;
+    queue->timer = (struct wheel_timer){.expired = live_receive_due, .arg = queue};
 }
 
 void live_receive_open(struct live_receive *in, struct im_worker *w)
 {
     in->worker = w;
-    live_receive_open_line(in, &in->sessions);
-    live_receive_open_line(in, &in->others);
+    live_receive_open_queue(in, &in->sessions);
+    live_receive_open_queue(in, &in->others);
 }
 
-static void live_receive_done_line(struct live_receive *in, struct live_receive_line *line)
+static void live_receive_done_queue(struct live_receive *in, struct live_receive_queue *queue)
 {
-    wheel_cancel(loop_wheel(in->worker->loop), &line->timer);
-    while (line->first) {
-        struct live_receive_note *n = line->first;
-        line->first = n->next;
+    wheel_cancel(loop_wheel(in->worker->loop), &queue->timer);
+    while (queue->first) {
+        struct live_receive_note *n = queue->first;
+        queue->first = n->next;
         live_receive_note_free(n);
     }
-    line->last = NULL;
+    queue->last = NULL;
 }
 
 void live_receive_done(struct live_receive *in)
 {
-    live_receive_done_line(in, &in->sessions);
-    live_receive_done_line(in, &in->others);
+    live_receive_done_queue(in, &in->sessions);
+    live_receive_done_queue(in, &in->others);
 }

@@ -34,7 +34,7 @@ struct live_receive_peer {
     uint64_t former_lost_ms; /* when its previous incarnation ended, or was found to have */
 };
 
-struct live_receive_line {
+struct live_receive_queue {
     struct live_receive *owner;
     struct live_receive_note *first, *last; /* not yet processed */
     size_t waiting_count;
@@ -46,7 +46,7 @@ struct live_receive_line {
 
 struct live_receive {
     struct im_worker *worker;
-    struct live_receive_line sessions, others;
+    struct live_receive_queue sessions, others;
     struct live_receive_peer peers[LIVE_RECEIVE_PEERS_MAX];
     size_t peer_count;
     struct live_receive_echo *echoes;

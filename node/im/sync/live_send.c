@@ -27,7 +27,7 @@ struct live_send_effect {
 /* What goes to one node, or to all. */
 struct live_send_post {
     struct cluster_post post; /* first */
-    struct live_send *outlet;
+    struct live_send *live_send;
     struct live_send_way *way;            /* NULL: to all nodes */
     struct live_send_post *next, *former; /* of the way; next: or of the broken ones */
     uint64_t number, departed_ms;
@@ -66,7 +66,8 @@ static void live_send_finish(struct im_worker *w, const struct live_send_effect 
 /* Whether there is no other node to wait for. */
 static bool live_send_is_alone(const struct im_worker *w)
 {
-    return w->peer_count == 0 && !im_worker_awaits_streams(w->im, w->inlet.peer_count, 1);
+    return w->peer_count == 0 &&
+           !im_worker_awaits_streams(w->im, w->live_receive.peer_count, 1);
 }
 
 static void live_send_session(struct session *s, uint64_t n, const struct presence *left);
@@ -175,7 +176,7 @@ static void live_send_returned(struct cluster_post *post, bool is_taken, void *o
 {
     (void)owner;
     struct live_send_post *p = (struct live_send_post *)post;
-    struct live_send *o = p->outlet;
+    struct live_send *o = p->live_send;
     struct im_worker *w = o->worker;
     live_send_arrive(o, p);
     if (!is_taken && p->effect_count && !w->is_closing && !live_send_is_alone(w)) {
@@ -223,7 +224,7 @@ static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
         live_send_flush(o);
     if (!o->open) {
         o->open = mem_zeroed(1, sizeof(*o->open));
-        o->open->outlet = o;
+        o->open->live_send = o;
         o->open->post.to = to;
         o->open->number = ++o->post_count;
     }
@@ -265,7 +266,7 @@ static struct live_session_after live_send_after(const struct session *s)
 
 static void live_send_tell_note(struct session *s, uint64_t n, struct strbuf *note)
 {
-    struct live_send_post *p = live_send_to(&s->worker->outlet, 0);
+    struct live_send_post *p = live_send_to(&s->worker->live_send, 0);
     live_send_add(p, note);
     if (n) {
         hold_queue_expect(s, n);
@@ -303,7 +304,7 @@ static void live_send_tell_copy(struct im_worker *w, uint64_t to, const struct l
 {
     struct strbuf note = {0};
     live_session_pack(l, NULL, (struct live_session_after){.index = l->last_put}, &note);
-    live_send_add(live_send_to(&w->outlet, to), &note);
+    live_send_add(live_send_to(&w->live_send, to), &note);
 }
 
 void live_send_correct(struct im_worker *w, const struct live_session *l)
@@ -315,10 +316,10 @@ int live_send_packet(struct im_worker *w, const struct live_session *to, const s
                      enum packet_wrap wrap, uint64_t after_index)
 {
     struct strbuf note = {0};
-    if (w->outlet.flight_size > LIVE_SEND_FLIGHT_MAX)
+    if (w->live_send.flight_size > LIVE_SEND_FLIGHT_MAX)
         return ERR_FULL;
     live_session_pack_packet(to, p, wrap, after_index, &note);
-    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
     return 0;
 }
 
@@ -327,7 +328,7 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
 {
     struct strbuf note = {0};
     live_session_pack_bounce(to, p, reason, &note);
-    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
 }
 
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
@@ -335,7 +336,7 @@ void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_
 {
     struct strbuf note = {0};
     live_session_pack_taken(to, n, by, &note);
-    live_send_add(live_send_to(&w->outlet, to->node_id), &note);
+    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
 }
 
 void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
@@ -343,19 +344,19 @@ void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t
 {
     struct strbuf note = {0};
     live_session_pack_echo(user, ticket, is_answer, &note);
-    live_send_add(live_send_to(&w->outlet, to), &note);
+    live_send_add(live_send_to(&w->live_send, to), &note);
 }
 
 void live_send_say(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)
 {
     struct strbuf text = {0};
     live_session_pack_for(user, note, &text);
-    live_send_add(live_send_to(&w->outlet, to), &text);
+    live_send_add(live_send_to(&w->live_send, to), &text);
 }
 
 void live_send_tell_user(struct im_worker *w, uint64_t to, const struct user *u)
 {
-    for (const struct live_session *l = u->lives; l; l = l->next)
+    for (const struct live_session *l = u->live_sessions; l; l = l->next)
         if (!l->session && !l->is_replaced && l->epoch && l->node_id != to)
             live_send_tell_copy(w, to, l);
 }
@@ -369,7 +370,7 @@ void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since
         if (to == 0)
             break;
         live_session_pack(&s->live, NULL, live_send_after(s), &note);
-        live_send_add(live_send_to(&w->outlet, to), &note);
+        live_send_add(live_send_to(&w->live_send, to), &note);
     }
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
         const struct live_session *l = value;

@@ -24,7 +24,7 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { SESSION_MIRROR_HEIR_MS = 2 * LIVE_SESSION_HEIR_MS };
+enum { SESSION_MIRROR_SUCCESSOR_MS = 2 * LIVE_SESSION_SUCCESSOR_MS };
 
 static struct span session_mirror_id(const struct live_session *l)
 {
@@ -38,7 +38,7 @@ static void session_mirror_free(struct live_session *l)
 }
 
 /* Shown for one that had its address before. */
-static bool session_mirror_is_heir(const struct live_session *l)
+static bool session_mirror_is_successor(const struct live_session *l)
 {
     return l->shown && !l->is_available && !l->is_replaced;
 }
@@ -46,7 +46,7 @@ static bool session_mirror_is_heir(const struct live_session *l)
 /* Call after a change. Most mirrors end by a log entry, and need no sweep. */
 static void session_mirror_watch(struct im_worker *w, const struct live_session *l)
 {
-    if (l->is_replaced || l->epoch == 0 || session_mirror_is_heir(l))
+    if (l->is_replaced || l->epoch == 0 || session_mirror_is_successor(l))
         w->has_expiring_mirrors = true;
 }
 
@@ -90,26 +90,28 @@ static void session_mirror_end(struct im_worker *w, struct live_session *l)
 
 /* ---- What the log says ------------------------------------------------------------------ */
 
-struct session_mirror_heir {
+struct session_mirror_successor {
     const struct live_session *of;
     bool is_found;
 };
 
-static bool session_mirror_look_for_heir(const Store__SessionRow *row, void *arg)
+static bool session_mirror_look_for_successor(const Store__SessionRow *row, void *arg)
 {
-    struct session_mirror_heir *heir = arg;
-    heir->is_found = span_is(heir->of->resource, row->resource) &&
-                     !span_equal(session_mirror_id(heir->of),
-                                 span_of(row->session_id.data, row->session_id.len));
-    return !heir->is_found;
+    struct session_mirror_successor *successor = arg;
+    successor->is_found = span_is(successor->of->resource, row->resource) &&
+                          !span_equal(session_mirror_id(successor->of),
+                                      span_of(row->session_id.data, row->session_id.len));
+    return !successor->is_found;
 }
 
 /* Whether a newer session has its address, or it had only to make room. */
-static bool session_mirror_has_heir(const struct im_worker *w, const struct live_session *l)
+static bool session_mirror_has_successor(const struct im_worker *w,
+                                         const struct live_session *l)
 {
-    struct session_mirror_heir heir = {.of = l};
-    (void)read_sessions_of(im_view(w->im), l->bare, session_mirror_look_for_heir, &heir);
-    return heir.is_found;
+    struct session_mirror_successor successor = {.of = l};
+    (void)read_sessions_of(im_view(w->im), l->bare, session_mirror_look_for_successor,
+                           &successor);
+    return successor.is_found;
 }
 
 void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced)
@@ -117,7 +119,7 @@ void session_mirror_over(struct im_worker *w, struct span session_id, bool is_re
     struct live_session *l = hashmap_find(&w->copies, session_id);
     if (!l)
         return;
-    if (is_replaced && session_mirror_has_heir(w, l)) {
+    if (is_replaced && session_mirror_has_successor(w, l)) {
         l->is_replaced = true;
         l->is_available = false;
         l->changed_ms = im_worker_now_ms(w);
@@ -130,7 +132,7 @@ void session_mirror_over(struct im_worker *w, struct span session_id, bool is_re
 
 void session_mirror_end_user(struct user *u)
 {
-    struct live_session *next = u->lives;
+    struct live_session *next = u->live_sessions;
     while (next) {
         struct live_session *l = next;
         next = l->next;
@@ -142,7 +144,7 @@ void session_mirror_end_user(struct user *u)
 void session_mirror_keep(struct session *s, bool is_replaced)
 {
     struct im_worker *w = s->worker;
-    if (is_replaced && !session_mirror_has_heir(w, &s->live))
+    if (is_replaced && !session_mirror_has_successor(w, &s->live))
         return;
     struct live_session *l = mem_zeroed(1, sizeof(*l));
     *l = s->live;
@@ -231,11 +233,11 @@ static void session_mirror_learn(struct session *s, const Live__Session *m)
 
 /* The owner shows nothing, for it had not heard of who was there before: contacts see no gap
  * here all the same (M14). */
-static bool session_mirror_outdoes(const struct im_worker *w, const struct live_session *l,
-                                   const Live__Session *m)
+static bool session_mirror_supersedes(const struct im_worker *w, const struct live_session *l,
+                                      const Live__Session *m)
 {
-    return session_mirror_is_heir(l) && !m->shown && m->presence_n == 0 &&
-           im_worker_now_ms(w) - l->changed_ms < LIVE_SESSION_HEIR_MS;
+    return session_mirror_is_successor(l) && !m->shown && m->presence_n == 0 &&
+           im_worker_now_ms(w) - l->changed_ms < LIVE_SESSION_SUCCESSOR_MS;
 }
 
 static void session_mirror_update(struct im_worker *w, const Live__Note *note)
@@ -268,7 +270,7 @@ static void session_mirror_update(struct im_worker *w, const Live__Note *note)
         live_session_direct(l, span_text(m->directed[i]), true);
     if (m->presence_n < l->presence_n)
         live_send_correct(w, l);
-    else if (!session_mirror_outdoes(w, l, m))
+    else if (!session_mirror_supersedes(w, l, m))
         session_mirror_show(user_find(w, l->bare), l, m);
     session_mirror_watch(w, l);
     availability_reveal(user_find(w, l->bare));
@@ -359,7 +361,7 @@ static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__
     const struct span user = span_text(note->user);
     const struct user *u = user_find(w, user);
     if (note->echo->is_answer) {
-        live_receive_answered(&w->inlet, note->echo->ticket);
+        live_receive_answered(&w->live_receive, note->echo->ticket);
         return;
     }
     if (u)
@@ -410,7 +412,7 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
 {
     Store__SessionRow *row = NULL;
     if (l->is_replaced)
-        return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_HEIR_MS;
+        return im_worker_now_ms(w) - l->changed_ms > SESSION_MIRROR_SUCCESSOR_MS;
     if (l->epoch == 0 || w->outage.is_total) { /* no log entry will end it */
         const uint64_t lost_ms = im_worker_peer_lost_ms(w, l->node_id, l->node_epoch);
         return lost_ms && im_worker_now_ms(w) - lost_ms > w->settings.resume_window_ms;
@@ -425,10 +427,10 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
 }
 
 /* A client that signed in anew and says no word. */
-static void session_mirror_sweep_heir(struct im_worker *w, struct live_session *l)
+static void session_mirror_sweep_successor(struct im_worker *w, struct live_session *l)
 {
-    if (session_mirror_is_heir(l) &&
-        im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_HEIR_MS)
+    if (session_mirror_is_successor(l) &&
+        im_worker_now_ms(w) - l->changed_ms >= LIVE_SESSION_SUCCESSOR_MS)
         availability_gone(user_find(w, l->bare), l);
     session_mirror_watch(w, l);
 }
@@ -446,7 +448,7 @@ void session_mirror_sweep(struct im_worker *w, bool is_log_skipped)
         if (session_mirror_is_over(w, value, is_log_skipped))
             over[over_count++] = value;
         else
-            session_mirror_sweep_heir(w, value);
+            session_mirror_sweep_successor(w, value);
     for (size_t i = 0; i < over_count; i++)
         session_mirror_end(w, over[i]);
     free((void *)over);

@@ -50,17 +50,17 @@ static bool config_is_linked(const struct cluster_nodes *known, uint64_t id)
 /* The user's home node and its backup, then the others; nodes that serve now come first. */
 static struct config_servers config_choose_servers(struct epas_call *call)
 {
-    struct redirect *signpost = arena_zeroed(call->arena, sizeof(*signpost));
+    struct redirect *redirect = arena_zeroed(call->arena, sizeof(*redirect));
     const struct redirect_node *ranked[2 + PLACEMENT_NODES_MAX], *serving[PLACEMENT_NODES_MAX];
     struct config_servers servers = {0};
     struct replica_status status;
     replica_status(call->web->replica, &status);
-    if (redirect_read(call->view, status.node_id, signpost) < 0)
+    if (redirect_read(call->view, status.node_id, redirect) < 0)
         return servers;
-    size_t count = redirect_homes(signpost, span_text(call->user), ranked);
-    for (size_t i = 0; i < signpost->count; i++)
-        ranked[count++] = &signpost->nodes[i];
-    const size_t serving_count = redirect_open(signpost, serving);
+    size_t count = redirect_homes(redirect, span_text(call->user), ranked);
+    for (size_t i = 0; i < redirect->count; i++)
+        ranked[count++] = &redirect->nodes[i];
+    const size_t serving_count = redirect_open(redirect, serving);
     struct cluster_nodes *known = call->web->cluster ? cluster_nodes(call->web->cluster) : NULL;
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < serving_count; k++)

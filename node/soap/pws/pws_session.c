@@ -181,7 +181,7 @@ static void pws_session_reply(struct pws_call *call)
     struct replica_status status;
     replica_status(call->service->web.replica, &status);
     if (redirect_read(pws_call_view(call), status.node_id, nodes) >= 0)
-        backup = redirect_detour(nodes, span_text(call->session.uid), false);
+        backup = redirect_choose(nodes, span_text(call->session.uid), false);
     log_info("pws: logged in", LOG_STR("application", call->session.application),
              LOG_STR("user", call->session.user));
     pws_call_begin(call);

@@ -114,10 +114,10 @@ static void c2s_closed(int rc, void *arg)
     c2s_sasl_free(c->sign_in);
     c->sign_in = NULL;
     /* The client reads up to the server's closing tag (RFC 6120, 4.4), but no further. */
-    if (c->line && c->is_orderly && c->seq_written > c->seq_drained)
-        stream_channel_drained(c->line, c->seq_written);
-    if (c->line)
-        stream_channel_gone(c->line, c->is_orderly);
+    if (c->channel && c->is_orderly && c->seq_written > c->seq_drained)
+        stream_channel_drained(c->channel, c->seq_written);
+    if (c->channel)
+        stream_channel_gone(c->channel, c->is_orderly);
     else
         c2s_free(c);
 }
@@ -197,7 +197,7 @@ static void c2s_charge(struct c2s *c, size_t size)
     const struct c2s_limits *limits = &c->service->config.limits;
     const uint64_t now_ms = loop_now_ms(c->service->config.loop);
     const uint64_t wait_ms =
-        token_bucket_charge(&c->allowance, limits->rate, limits->burst, size, now_ms);
+        token_bucket_charge(&c->bucket, limits->rate, limits->burst, size, now_ms);
     if (wait_ms == 0)
         return;
     c2s_hold(c, C2S_HOLD_RATE);
@@ -217,7 +217,7 @@ static void c2s_received(struct span bytes, void *arg)
     c2s_parser_lru_up(c);
     if (!c->web || !c2s_web_is_taking(c->web)) /* files have limits of their own */
         c2s_charge(c, bytes.size);
-    if (c->line)
+    if (c->channel)
         wheel_set(loop_wheel(c->service->config.loop), &c->patience,
                   loop_now_ms(c->service->config.loop) + C2S_PARK_MS);
 }
@@ -244,7 +244,7 @@ static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
     (void)timer;
     if (!c->stream || bytestream_is_closing(c->stream) || (c->web && c2s_web_is_busy(c->web)))
         return;
-    if (!c->line)
+    if (!c->channel)
         c2s_fail(c, STREAM_ERROR_CONNECTION_TIMEOUT, "login timed out");
     else
         (void)c2s_parser_lru_cool(c);
@@ -252,7 +252,7 @@ static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
 
 /* ---- Negotiation ------------------------------------------------------------------------ */
 
-void c2s_go_on(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out)
+void c2s_continue(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out)
 {
     c2s_carry_out(c, action, out);
     if (action != XMPP_STREAM_BIND && action != XMPP_STREAM_RESUME) /* else there is another */
@@ -286,7 +286,7 @@ static void c2s_apply_limits(struct c2s *c)
 {
     struct xml_reader_limits reader = xmpp_stream_is_authenticated(c->xmpp)
                                           ? xml_reader_limits_standard
-                                          : xml_reader_limits_stranger;
+                                          : xml_reader_limits_unauthenticated;
     reader.element_size = c2s_element_max(c);
     xml_reader_set_limits(c->reader, &reader);
     if (c->stream)
@@ -304,7 +304,7 @@ static void c2s_succeeded(void *arg, struct span user, struct span payload,
         xmpp_stream_authenticated(c->xmpp, user, payload, &out);
     c2s_sasl_free(STEAL(c->sign_in)); /* whatever it knew, passwords too, has served */
     c2s_apply_limits(c);
-    c2s_go_on(c, action, &out);
+    c2s_continue(c, action, &out);
 }
 
 static void c2s_refused(void *arg, enum sasl_condition condition, const char *text,
@@ -317,7 +317,7 @@ static void c2s_refused(void *arg, enum sasl_condition condition, const char *te
         c2s_redirect_to_peer(c, strbuf_span(&user), &home)
             ? xmpp_stream_redirect(c->xmpp, strbuf_span(&home), &out)
             : xmpp_stream_refused(c->xmpp, condition, text, is_exhausted, &out);
-    c2s_go_on(c, action, &out);
+    c2s_continue(c, action, &out);
 }
 
 static const struct c2s_sasl_events c2s_sign_in_events = {
@@ -332,12 +332,12 @@ void c2s_start_sign_in(struct c2s *c)
         c2s_sasl_start(c->sign_in, request->mechanism, request->payload, NULL);
         return;
     }
-    const struct c2s_sasl_wishes wishes = {.from = request->from,
-                                           .agent = sasl2->agent,
-                                           .request = sasl2->token_mechanism,
-                                           .count = sasl2->token_count,
-                                           .is_invalidated = sasl2->is_token_invalidated};
-    c2s_sasl_start(c->sign_in, request->mechanism, request->payload, &wishes);
+    const struct c2s_sasl_options options = {.from = request->from,
+                                             .agent = sasl2->agent,
+                                             .request = sasl2->token_mechanism,
+                                             .count = sasl2->token_count,
+                                             .is_invalidated = sasl2->is_token_invalidated};
+    c2s_sasl_start(c->sign_in, request->mechanism, request->payload, &options);
 }
 
 /* ---- Carrying out -------------------------------------------------------------------------
@@ -429,9 +429,9 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
     c2s_redirect_homes(c, ret_offer);
 }
 
-static bool c2s_detour(struct strbuf *ret_host, void *arg)
+static bool c2s_should_redirect(struct strbuf *ret_host, void *arg)
 {
-    return c2s_redirect_detour(arg, ret_host);
+    return c2s_redirect_choose(arg, ret_host);
 }
 
 static void c2s_drained(void *arg)
@@ -443,7 +443,7 @@ static void c2s_drained(void *arg)
 }
 
 static const struct xmpp_stream_hooks c2s_stream_hooks = {
-    .serves = c2s_serves, .offer = c2s_offer, .detour = c2s_detour};
+    .serves = c2s_serves, .offer = c2s_offer, .redirect = c2s_should_redirect};
 static const struct bytestream_events c2s_stream_events = {.opened = c2s_opened,
                                                            .received = c2s_received,
                                                            .drained = c2s_drained,
@@ -456,7 +456,7 @@ struct c2s_service *c2s_service_open(const struct c2s_config *config)
     server_info_ver(im_view(config->im), &s->caps_ver);
     c2s_login_queue_open(s);
     if (config->bosh_shared)
-        s->bosh = bosh_desk_open(config->bosh_shared, config->index, s);
+        s->bosh = bosh_context_open(config->bosh_shared, config->index, s);
     return s;
 }
 
@@ -494,7 +494,7 @@ void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *a
         if (!c->is_bound && c->stream)
             c2s_fail(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
     if (s->bosh)
-        bosh_desk_close(s->bosh, c2s_bosh_ended, s);
+        bosh_context_close(s->bosh, c2s_bosh_ended, s);
     else
         c2s_service_look_ended(s);
 }
@@ -511,8 +511,8 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                       .peer = *peer,
                       .listener_kind = listener_kind,
                       .is_direct_tls = is_direct_tls,
-                      .allowance = {.left = (int64_t)s->config.limits.burst,
-                                    .at_ms = loop_now_ms(s->config.loop)},
+                      .bucket = {.left = (int64_t)s->config.limits.burst,
+                                 .at_ms = loop_now_ms(s->config.loop)},
                       .patience = {.expired = c2s_lost_patience, .arg = c},
                       .later = {.expired = c2s_later, .arg = c},
                       .drain = {.expired = c2s_channel_drain_due, .arg = c}};
@@ -525,7 +525,7 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                                             .caps_node = SPAN(DISCO_CAPS_NODE),
                                             .sign_in_max = s->config.limits.sign_in_stanza_max,
                                             .stanza_max = s->config.limits.stanza_max};
-    c->reader = xml_reader_new(&xml_reader_limits_stranger, salt);
+    c->reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt);
     c->xmpp = xmpp_stream_new(&xmpp);
     c->web = listener_kind == C2S_LISTENER_WEB ? c2s_web_new(c) : NULL;
     c->next = s->first;

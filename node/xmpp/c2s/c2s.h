@@ -65,14 +65,14 @@ struct c2s_config { /* everything borrowed for the life of the service */
      * handle to pass to left() when the client is gone, or NULL to refuse it. */
     void *(*admit)(const struct sockaddr_storage *peer, void *arg);
     void (*left)(void *guest);
-    void *guest_arg; /* for admit() */
+    void *admit_arg; /* for admit() */
     struct c2s_sasl_service sign_in;
     struct pool *pool;          /* derives new passwords */
     struct admin_server *admin; /* runs ad-hoc admin commands; may be NULL */
     /* may change between loop iterations; NULL on a single node */
-    const struct redirect *signpost;
-    struct redirect_guard *detour; /* used with the field above */
-    struct register_limit *newcomers;
+    const struct redirect *redirect;
+    struct redirect_guard *redirect_guard; /* used with the field above */
+    struct register_limit *register_limit;
     const struct upload_config *uploads; /* NULL disables file transfer */
     struct c2s_limits limits;
 };

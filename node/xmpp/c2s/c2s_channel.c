@@ -23,7 +23,7 @@ enum {
 void c2s_channel_hand_up(struct c2s *c, const struct xml_reader_event *event)
 {
     c2s_channel_look_drained(c); /* who asks for the next page has read the last one */
-    if (stream_channel_stanza(c->line, event->arena, event->node) == 0)
+    if (stream_channel_stanza(c->channel, event->arena, event->node) == 0)
         return;
     c->held = *event; /* valid as long as the reader is not asked again */
     c2s_hold(c, C2S_HOLD_MAILBOX);
@@ -58,7 +58,7 @@ static void c2s_answered(void *arg, const struct stream_channel_answer *answer)
         action = xmpp_stream_resume_refused(c->xmpp, condition, answer->has_h, answer->h, &out);
         break;
     }
-    c2s_go_on(c, action, &out);
+    c2s_continue(c, action, &out);
 }
 
 /* Notes where seq ends; writes that follow closely, or for which there is no room, move the
@@ -96,7 +96,7 @@ void c2s_channel_look_drained(struct c2s *c)
     }
     if (drained != c->seq_drained) {
         c->seq_drained = drained;
-        stream_channel_drained(c->line, drained);
+        stream_channel_drained(c->channel, drained);
     }
     if (c->seq_drained == c->seq_written)
         return;
@@ -149,7 +149,7 @@ static void c2s_channel_released(void *arg)
 {
     struct c2s *c = arg;
     assert(!c->stream); /* it is asked for by stream_channel_gone() only */
-    c->line = NULL;
+    c->channel = NULL;
     c2s_free(c);
 }
 
@@ -160,21 +160,21 @@ static const struct stream_channel_lower c2s_channel_lower = {.answered = c2s_an
                                                               .released = c2s_channel_released};
 
 /* Makes the session's end of the line. Returns 0 or why its worker takes none. */
-static int c2s_lay_line(struct c2s *c)
+static int c2s_open_channel(struct c2s *c)
 {
-    if (c->line)
+    if (c->channel)
         return 0;
     struct c2s_config *config = &c->service->config;
     const struct span user = xmpp_stream_user(c->xmpp);
-    struct stream_channel *line =
+    struct stream_channel *channel =
         stream_channel_new(config->loop, &c2s_channel_lower, c, im_loop_of(config->im, user));
 
     char host[NI_MAXHOST] = "", port[NI_MAXSERV] = "", address[NI_MAXHOST + NI_MAXSERV];
     (void)getnameinfo((const struct sockaddr *)&c->peer, sizeof(c->peer), host, sizeof(host),
                       port, sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV);
     (void)snprintf(address, sizeof(address), "%s:%s", host, port);
-    CLEANUP(strbuf_done) struct strbuf refuge = {0};
-    c2s_redirect_refuge(c, user, &refuge);
+    CLEANUP(strbuf_done) struct strbuf failover_target = {0};
+    c2s_redirect_failover_target(c, user, &failover_target);
     const struct xmpp_session_client client = {
         .user = user,
         .lang = xmpp_stream_lang(c->xmpp),
@@ -182,28 +182,28 @@ static int c2s_lay_line(struct c2s *c)
         .tls = c->listener_kind == C2S_LISTENER_BOSH
                    ? SPAN("HTTPS")
                    : span_text(bytestream_tls_version(c->stream)),
-        .refuge = strbuf_span(&refuge),
+        .failover_target = strbuf_span(&failover_target),
         .metrics = config->sign_in.metrics,
         .pool = config->pool,
         .admin = config->admin,
         .uploads = config->uploads};
-    const int rc = xmpp_session_start(config->im, line, &client);
+    const int rc = xmpp_session_start(config->im, channel, &client);
     if (rc < 0) {
-        stream_channel_free(line);
+        stream_channel_free(channel);
         return rc;
     }
-    c->line = line;
+    c->channel = channel;
     return 0;
 }
 
-static unsigned c2s_wishes(const struct sasl_stanza *sasl2)
+static unsigned c2s_bind_options(const struct sasl_stanza *sasl2)
 {
     if (!sasl2)
         return 0;
-    return STREAM_CHANNEL_WISH_BIND2 | (sasl2->has_acks ? STREAM_CHANNEL_WISH_ACKS : 0U) |
-           (sasl2->wants_resume ? STREAM_CHANNEL_WISH_RESUMABLE : 0U) |
-           (sasl2->has_carbons ? STREAM_CHANNEL_WISH_CARBONS : 0U) |
-           (sasl2->is_inactive ? STREAM_CHANNEL_WISH_INACTIVE : 0U);
+    return STREAM_CHANNEL_OPTION_BIND2 | (sasl2->has_acks ? STREAM_CHANNEL_OPTION_ACKS : 0U) |
+           (sasl2->wants_resume ? STREAM_CHANNEL_OPTION_RESUMABLE : 0U) |
+           (sasl2->has_carbons ? STREAM_CHANNEL_OPTION_CARBONS : 0U) |
+           (sasl2->is_inactive ? STREAM_CHANNEL_OPTION_INACTIVE : 0U);
 }
 
 /* Bind or resume: the session answers. */
@@ -212,10 +212,10 @@ void c2s_channel_ask(struct c2s *c, enum xmpp_stream_action action)
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);
 
     c2s_hold(c, C2S_HOLD_ANSWER);
-    if (c2s_lay_line(c) < 0)
+    if (c2s_open_channel(c) < 0)
         c2s_fail(c, STREAM_ERROR_RESOURCE_CONSTRAINT, NULL);
     else if (action == XMPP_STREAM_BIND)
-        stream_channel_bind(c->line, request->resource, c2s_wishes(request->sasl2));
+        stream_channel_bind(c->channel, request->resource, c2s_bind_options(request->sasl2));
     else
-        stream_channel_resume(c->line, request->previd, request->h);
+        stream_channel_resume(c->channel, request->previd, request->h);
 }

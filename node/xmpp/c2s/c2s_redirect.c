@@ -16,7 +16,7 @@
 /* A client outside reaches only the edge proxy, so it is never sent to a node's address. */
 static const struct redirect *c2s_redirect_table(const struct c2s *c)
 {
-    return edge_policy_has(&c->peer, EDGE_OUTSIDE) ? NULL : c->service->config.signpost;
+    return edge_policy_has(&c->peer, EDGE_OUTSIDE) ? NULL : c->service->config.redirect;
 }
 
 /* Its bare address, if the client says one; nobody has checked that. */
@@ -34,11 +34,11 @@ void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer)
 {
     struct address_text storage;
     const struct redirect_node *homes[2];
-    const struct redirect *signpost = c2s_redirect_table(c);
-    const struct span user = signpost ? hints_claimed(c, &storage) : SPAN_NONE;
+    const struct redirect *redirect = c2s_redirect_table(c);
+    const struct span user = redirect ? hints_claimed(c, &storage) : SPAN_NONE;
     if (user.size == 0)
         return;
-    offer->home_count = redirect_homes(signpost, user, homes);
+    offer->home_count = redirect_homes(redirect, user, homes);
     for (size_t i = 0; i < offer->home_count; i++)
         offer->homes[i] = homes[i]->address;
 }
@@ -59,7 +59,7 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     return port != 0;
 }
 
-bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
+bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
 {
     const struct c2s_config *config = &c->service->config;
     struct address_text storage;
@@ -67,14 +67,15 @@ bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
     if (c->is_admitted || c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c) ||
-        !redirect_is_away(config->signpost))
+        !redirect_is_away(config->redirect))
         return false;
     c->is_admitted = true;
     const struct span user = hints_claimed(c, &storage);
     const struct redirect_node *node =
-        redirect_detour(config->signpost, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
+        redirect_choose(config->redirect, user.size ? user : span_of(&c->peer, sizeof(c->peer)),
                         c->is_direct_tls);
-    if (!node || !redirect_guard_take(config->detour, &c->peer, loop_now_ms(config->loop)))
+    if (!node ||
+        !redirect_guard_take(config->redirect_guard, &c->peer, loop_now_ms(config->loop)))
         return false;
     if (c->web)
         c2s_web_uri(c, node, C2S_WEB_PATH, ret_host);
@@ -83,11 +84,12 @@ bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host)
     return true;
 }
 
-void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host)
+void c2s_redirect_failover_target(const struct c2s *c, struct span user,
+                                  struct strbuf *ret_host)
 {
-    const struct redirect *signpost = c2s_redirect_table(c);
+    const struct redirect *redirect = c2s_redirect_table(c);
     const struct redirect_node *node =
-        signpost ? redirect_refuge(signpost, user, c->is_direct_tls) : NULL;
+        redirect ? redirect_failover_target(redirect, user, c->is_direct_tls) : NULL;
     if (node &&
         c->listener_kind <
             C2S_LISTENER_WEB) /* XEP-0198 names hosts of TCP; host-meta names the others */

@@ -17,11 +17,12 @@ struct c2s;
 void c2s_redirect_homes(const struct c2s *c, struct xmpp_stream_offer *offer);
 
 /* Whether to redirect the client; if so, appends the target. Checked once per connection. */
-bool c2s_redirect_detour(struct c2s *c, struct strbuf *ret_host);
+bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host);
 
 /* Whether a peer cluster is home to the user; if so, appends one of its nodes. Only for TCP
  * clients: the peer's URLs for browsers are not known. */
 bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *ret_host);
 
 /* Appends the failover target to use if this node fails. */
-void c2s_redirect_refuge(const struct c2s *c, struct span user, struct strbuf *ret_host);
+void c2s_redirect_failover_target(const struct c2s *c, struct span user,
+                                  struct strbuf *ret_host);

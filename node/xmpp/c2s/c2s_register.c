@@ -114,7 +114,7 @@ void c2s_register_start(struct c2s *c)
                         "registration is available only in the default domain");
     else if (!limits->has_registration || !register_is_free(limits, request->username))
         register_answer(c, STANZA_ERROR_NOT_ALLOWED, "this name is not available");
-    else if (!register_limit_take(c->service->config.newcomers, &c->peer,
+    else if (!register_limit_take(c->service->config.register_limit, &c->peer,
                                   limits->registrations_max,
                                   loop_now_ms(c->service->config.loop)))
         register_answer(c, STANZA_ERROR_RESOURCE_CONSTRAINT,

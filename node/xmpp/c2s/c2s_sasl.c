@@ -116,7 +116,7 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
                                         .certificate = s->identity.count ? &s->identity : NULL};
     if (!is_page)
         offer.bindings = c2s_sasl_bindings(stream);
-    credentials_offer(service->desk, &offer);
+    credentials_offer(service->credentials, &offer);
     if (edge_policy_has(peer, EDGE_NO_PASSWORD)) {
         offer.kinds = 0;
         offer.has_plain = false;
@@ -213,10 +213,10 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     }
     const int rc = need == SASL_EXCHANGE_NEED_BEARER
                        ? 0
-                       : auth_penalty_ask(s->service->guessing, strbuf_span(&account), &s->peer,
+                       : auth_penalty_ask(s->service->penalty, strbuf_span(&account), &s->peer,
                                           loop_now_ms(s->service->loop), &delay_ms);
     if (rc == 0) {
-        s->check = credentials_serve(s->service->desk, &s->exchange, need, delay_ms,
+        s->check = credentials_serve(s->service->credentials, &s->exchange, need, delay_ms,
                                      c2s_sasl_answered, s);
         return;
     }
@@ -247,7 +247,7 @@ static void c2s_sasl_refuse(struct c2s_sasl *s)
 
     c2s_sasl_account(s, &account);
     if (x->is_guess)
-        auth_penalty_failed(s->service->guessing, strbuf_span(&account), &s->peer,
+        auth_penalty_failed(s->service->penalty, strbuf_span(&account), &s->peer,
                             loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->refused, 1);
     log_info("sign_in: refused", LOG_SPAN("user", strbuf_span(&account)),
@@ -265,7 +265,7 @@ static void c2s_sasl_succeed(struct c2s_sasl *s)
     c2s_sasl_account(s, &account);
     if (x->asked !=
         SASL_EXCHANGE_NEED_BEARER) /* a token must not reset the password throttle */
-        auth_penalty_succeeded(s->service->guessing, strbuf_span(&account), &s->peer,
+        auth_penalty_succeeded(s->service->penalty, strbuf_span(&account), &s->peer,
                                loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->signed_in, 1);
     log_info("sign_in: signed in", LOG_SPAN("user", strbuf_span(&account)),
@@ -366,10 +366,10 @@ static enum hashed_token_kind c2s_sasl_wanted(const struct c2s_sasl *s, struct s
 }
 
 void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
-                    const struct c2s_sasl_wishes *wishes)
+                    const struct c2s_sasl_options *options)
 {
-    static const struct c2s_sasl_wishes none = {0};
-    const struct c2s_sasl_wishes *w = wishes ? wishes : &none;
+    static const struct c2s_sasl_options none = {0};
+    const struct c2s_sasl_options *w = options ? options : &none;
 
     strbuf_clear(&s->agent);
     strbuf_add(&s->agent, span_first(w->agent, USER_AGENT_ID_MAX));
@@ -377,7 +377,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     s->count = w->count;
     s->is_invalidated = w->is_invalidated;
     sasl_exchange_expect(&s->exchange, w->from);
-    const bool is_token = wishes && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);
+    const bool is_token = options && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);
     c2s_sasl_follow(s, (is_token ? sasl_exchange_begin_token
                                  : sasl_exchange_begin)(&s->exchange, mechanism, payload));
 }

@@ -16,7 +16,7 @@
 #include "proto/auth/sasl_condition.h"
 
 struct bytestream;
-struct credentials_desk;
+struct credentials_context;
 struct auth_penalty;
 struct loop;
 struct c2s_sasl;
@@ -28,9 +28,9 @@ struct xmpp_stream_offer;
 /* Shared by a worker's connections; everything is borrowed. */
 struct c2s_sasl_service {
     struct loop *loop;
-    struct credentials_desk *desk;
+    struct credentials_context *credentials;
     struct fast_token *tokens; /* NULL disables FAST tokens */
-    struct auth_penalty *guessing;
+    struct auth_penalty *penalty;
     const struct xmpp_metrics *metrics;
 };
 
@@ -60,7 +60,7 @@ void c2s_sasl_free(struct c2s_sasl *s);
 void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer);
 
 /* Additional parameters of an authentication request (XEP-0388, XEP-0484). */
-struct c2s_sasl_wishes {
+struct c2s_sasl_options {
     struct span from;    /* from the stream header; may be empty */
     struct span agent;   /* user-agent id; may be empty */
     struct span request; /* mechanism of a requested token; may be empty */
@@ -71,7 +71,7 @@ struct c2s_sasl_wishes {
 /* payload: initial response, or SPAN_NONE. wishes: copied; NULL for RFC 6120 SASL, which has no
  * tokens. Exactly one event follows. */
 void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
-                    const struct c2s_sasl_wishes *wishes);
+                    const struct c2s_sasl_options *options);
 void c2s_sasl_next(struct c2s_sasl *s, struct span payload);
 
 /* Appends the bare JID that the client has named in the exchange; nothing has verified it. */

@@ -11,7 +11,7 @@
 #include "proto/xml/xml_reader.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
 
-struct bosh_desk;
+struct bosh_context;
 struct bytestream;
 struct c2s_register;
 struct c2s_web;
@@ -25,9 +25,9 @@ struct c2s_service {
     struct c2s *warm_newest, *warm_oldest; /* c2s_parser_lru.h */
     uint32_t warm_count;
     struct c2s_turns turns;
-    struct bosh_desk *bosh;  /* NULL if disabled or closed */
-    unsigned big_body_count; /* c2s_web.c */
-    unsigned file_count;     /* c2s_web.c: uploads and downloads in progress */
+    struct bosh_context *bosh; /* NULL if disabled or closed */
+    unsigned big_body_count;   /* c2s_web.c */
+    unsigned file_count;       /* c2s_web.c: uploads and downloads in progress */
     bool is_closing;
     void (*closed)(void *arg);
     void *closed_arg;
@@ -60,8 +60,8 @@ struct c2s {
     struct c2s_web *web;       /* web framing; NULL for plain TCP */
     struct xml_reader *reader;
     struct xmpp_stream *xmpp;
-    struct c2s_sasl *sign_in;    /* until authenticated */
-    struct stream_channel *line; /* from authentication until released */
+    struct c2s_sasl *sign_in;       /* until authenticated */
+    struct stream_channel *channel; /* from authentication until released */
     struct sockaddr_storage peer;
     struct login_limit_place place;
     enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
@@ -72,7 +72,7 @@ struct c2s {
     struct wheel_timer drain;
     struct xml_reader_event held;
     unsigned holds; /* bit mask of enum c2s_hold */
-    struct token_bucket allowance;
+    struct token_bucket bucket;
     uint64_t seq_written, seq_drained; /* as numbered by the session */
     uint64_t line_bytes;               /* total bytes written by the session */
     struct c2s_mark *marks;            /* array of C2S_MARKS_MAX; NULL if not used recently */
@@ -113,7 +113,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
 void c2s_start_sign_in(struct c2s *c);
 
 /* Like c2s_carry_out(), after an awaited answer. Resumes reading unless another is needed. */
-void c2s_go_on(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out);
+void c2s_continue(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out);
 
 /* Completes the shutdown of a closing service once nothing is left. */
 void c2s_service_look_ended(struct c2s_service *s);

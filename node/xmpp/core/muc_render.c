@@ -202,7 +202,7 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
     return n;
 }
 
-struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
+struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
                             const struct packet *p, enum stanza_kind *ret_kind)
 {
     Store__RoomRow *own = NULL;

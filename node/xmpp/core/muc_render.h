@@ -11,10 +11,10 @@
 #include "proto/xmpp/muc/muc.h"
 
 struct strbuf;
-struct xmpp_front;
+struct xmpp_session;
 
 /* Renders a stanza for f's client and returns its kind in *ret_kind. */
-struct xml_node *muc_render(struct arena *arena, const struct xmpp_front *f,
+struct xml_node *muc_render(struct arena *arena, const struct xmpp_session *f,
                             const struct packet *p, enum stanza_kind *ret_kind);
 
 /* Renders a room's feed row, without `to`. Only room, is_own and is_address_shown of p are

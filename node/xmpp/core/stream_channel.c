@@ -37,7 +37,7 @@ enum stream_channel_word {
 
 struct stream_channel_item {
     struct message message; /* must stay first */
-    struct stream_channel *line;
+    struct stream_channel *channel;
     enum stream_channel_word word;
     bool flag;
     uint64_t seq; /* of STREAM_CHANNEL_RESUME: h; of STREAM_CHANNEL_BIND: wishes; of
@@ -59,53 +59,53 @@ static void item_discard(struct message *message)
 static void item_arrived_up(struct message *message, void *owner)
 {
     struct stream_channel_item *item = (struct stream_channel_item *)message;
-    const struct stream_channel *line = item->line;
+    const struct stream_channel *channel = item->channel;
     const struct span bytes = span_of(item->bytes, item->size);
     (void)owner;
 
     if (item->word == STREAM_CHANNEL_STANZA)
-        line->upper->stanza(line->upper_arg, &item->arena, item->node);
+        channel->upper->stanza(channel->upper_arg, &item->arena, item->node);
     else if (item->word == STREAM_CHANNEL_BIND)
-        line->upper->bind(line->upper_arg, bytes, (unsigned)item->seq);
+        channel->upper->bind(channel->upper_arg, bytes, (unsigned)item->seq);
     else if (item->word == STREAM_CHANNEL_RESUME)
-        line->upper->resume(line->upper_arg, bytes, (uint32_t)item->seq);
+        channel->upper->resume(channel->upper_arg, bytes, (uint32_t)item->seq);
     else if (item->word == STREAM_CHANNEL_DRAINED)
-        line->upper->drained(line->upper_arg, item->seq);
+        channel->upper->drained(channel->upper_arg, item->seq);
     else
-        line->upper->gone(line->upper_arg, item->flag);
+        channel->upper->gone(channel->upper_arg, item->flag);
     item_discard(message);
 }
 
 static void item_arrived_down(struct message *message, void *owner)
 {
     struct stream_channel_item *item = (struct stream_channel_item *)message;
-    struct stream_channel *line = item->line;
+    struct stream_channel *channel = item->channel;
     const struct span bytes = span_of(item->bytes, item->size);
     (void)owner;
 
     if (item->word == STREAM_CHANNEL_ANSWER) {
         item->answer.address = span_first(bytes, item->seq);
         item->answer.enabled = span_from(bytes, item->seq);
-        line->lower->answered(line->lower_arg, &item->answer);
+        channel->lower->answered(channel->lower_arg, &item->answer);
     } else if (item->word == STREAM_CHANNEL_WRITE) {
-        line->lower->write(line->lower_arg, item->seq, bytes);
+        channel->lower->write(channel->lower_arg, item->seq, bytes);
     } else if (item->word == STREAM_CHANNEL_PAUSE) {
-        line->lower->pause(line->lower_arg, item->flag);
+        channel->lower->pause(channel->lower_arg, item->flag);
     } else if (item->word == STREAM_CHANNEL_SHUT) {
-        line->lower->shut(line->lower_arg, bytes);
+        channel->lower->shut(channel->lower_arg, bytes);
     } else {
-        line->lower->released(line->lower_arg);
-        free(line);
+        channel->lower->released(channel->lower_arg);
+        free(channel);
     }
     item_discard(message);
 }
 
-static struct stream_channel_item *stream_channel_item_new(struct stream_channel *line,
+static struct stream_channel_item *stream_channel_item_new(struct stream_channel *channel,
                                                            enum stream_channel_word word,
                                                            struct span bytes)
 {
     struct stream_channel_item *item = mem_resized(NULL, sizeof(*item) + bytes.size, 1);
-    *item = (struct stream_channel_item){.line = line, .word = word, .size = bytes.size};
+    *item = (struct stream_channel_item){.channel = channel, .word = word, .size = bytes.size};
     item->message.deliver = word <= STREAM_CHANNEL_GONE ? item_arrived_up : item_arrived_down;
     item->message.discard = item_discard;
     if (bytes.size)
@@ -117,35 +117,35 @@ struct stream_channel *stream_channel_new(struct loop *lower_loop,
                                           const struct stream_channel_lower *lower,
                                           void *lower_arg, struct loop *upper_loop)
 {
-    struct stream_channel *line = mem_zeroed(1, sizeof(*line));
-    *line = (struct stream_channel){.lower_loop = lower_loop,
-                                    .lower = lower,
-                                    .lower_arg = lower_arg,
-                                    .upper_loop = upper_loop};
-    return line;
+    struct stream_channel *channel = mem_zeroed(1, sizeof(*channel));
+    *channel = (struct stream_channel){.lower_loop = lower_loop,
+                                       .lower = lower,
+                                       .lower_arg = lower_arg,
+                                       .upper_loop = upper_loop};
+    return channel;
 }
 
-void stream_channel_free(struct stream_channel *line)
+void stream_channel_free(struct stream_channel *channel)
 {
-    free(line);
+    free(channel);
 }
 
-void stream_channel_join(struct stream_channel *line, const struct stream_channel_upper *upper,
-                         void *upper_arg)
+void stream_channel_join(struct stream_channel *channel,
+                         const struct stream_channel_upper *upper, void *upper_arg)
 {
-    line->upper = upper;
-    line->upper_arg = upper_arg;
+    channel->upper = upper;
+    channel->upper_arg = upper_arg;
 }
 
-int stream_channel_stanza(struct stream_channel *line, struct arena *arena,
+int stream_channel_stanza(struct stream_channel *channel, struct arena *arena,
                           struct xml_node *node)
 {
     struct stream_channel_item *item =
-        stream_channel_item_new(line, STREAM_CHANNEL_STANZA, SPAN_NONE);
+        stream_channel_item_new(channel, STREAM_CHANNEL_STANZA, SPAN_NONE);
     item->arena = *arena;
     item->node = node;
 
-    const int rc = loop_post(line->upper_loop, &item->message);
+    const int rc = loop_post(channel->upper_loop, &item->message);
     if (rc < 0) {
         free(item); /* the arena is still the caller's */
         return rc;
@@ -155,87 +155,87 @@ int stream_channel_stanza(struct stream_channel *line, struct arena *arena,
 }
 
 /* Sends an item up, past the mailbox's limit: at most one of its kind is under way. */
-static void stream_channel_tell_upper(struct stream_channel *line,
+static void stream_channel_tell_upper(struct stream_channel *channel,
                                       enum stream_channel_word word, bool flag, uint64_t seq,
                                       struct span bytes)
 {
-    struct stream_channel_item *item = stream_channel_item_new(line, word, bytes);
+    struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
     item->seq = seq;
-    loop_reply(line->upper_loop, &item->message);
+    loop_reply(channel->upper_loop, &item->message);
 }
 
-void stream_channel_bind(struct stream_channel *line, struct span resource, unsigned wishes)
+void stream_channel_bind(struct stream_channel *channel, struct span resource, unsigned options)
 {
-    stream_channel_tell_upper(line, STREAM_CHANNEL_BIND, false, wishes, resource);
+    stream_channel_tell_upper(channel, STREAM_CHANNEL_BIND, false, options, resource);
 }
 
-void stream_channel_resume(struct stream_channel *line, struct span previd, uint32_t h)
+void stream_channel_resume(struct stream_channel *channel, struct span previd, uint32_t h)
 {
-    stream_channel_tell_upper(line, STREAM_CHANNEL_RESUME, false, h, previd);
+    stream_channel_tell_upper(channel, STREAM_CHANNEL_RESUME, false, h, previd);
 }
 
-void stream_channel_drained(struct stream_channel *line, uint64_t seq)
+void stream_channel_drained(struct stream_channel *channel, uint64_t seq)
 {
-    stream_channel_tell_upper(line, STREAM_CHANNEL_DRAINED, false, seq, SPAN_NONE);
+    stream_channel_tell_upper(channel, STREAM_CHANNEL_DRAINED, false, seq, SPAN_NONE);
 }
 
-void stream_channel_gone(struct stream_channel *line, bool is_orderly)
+void stream_channel_gone(struct stream_channel *channel, bool is_orderly)
 {
-    stream_channel_tell_upper(line, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
+    stream_channel_tell_upper(channel, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
 }
 
-static void stream_channel_send_batch(struct stream_channel *line)
+static void stream_channel_send_batch(struct stream_channel *channel)
 {
-    if (!line->batch)
+    if (!channel->batch)
         return;
-    wheel_cancel(loop_wheel(line->upper_loop), &line->batch_end);
-    loop_reply(line->lower_loop, &STEAL(line->batch)->message);
+    wheel_cancel(loop_wheel(channel->upper_loop), &channel->batch_end);
+    loop_reply(channel->lower_loop, &STEAL(channel->batch)->message);
 }
 
-void stream_channel_answer(struct stream_channel *line,
+void stream_channel_answer(struct stream_channel *channel,
                            const struct stream_channel_answer *answer)
 {
-    stream_channel_send_batch(line);
+    stream_channel_send_batch(channel);
     CLEANUP(strbuf_done) struct strbuf texts = {0};
     strbuf_add(&texts, answer->address);
     strbuf_add(&texts, answer->enabled);
     struct stream_channel_item *item =
-        stream_channel_item_new(line, STREAM_CHANNEL_ANSWER, strbuf_span(&texts));
+        stream_channel_item_new(channel, STREAM_CHANNEL_ANSWER, strbuf_span(&texts));
     item->answer = *answer;
     item->seq = answer->address.size;
-    loop_reply(line->lower_loop, &item->message);
+    loop_reply(channel->lower_loop, &item->message);
 }
 
-static void stream_channel_tell_lower(struct stream_channel *line,
+static void stream_channel_tell_lower(struct stream_channel *channel,
                                       enum stream_channel_word word, bool flag, uint64_t seq,
                                       struct span bytes)
 {
-    struct stream_channel_item *item = stream_channel_item_new(line, word, bytes);
+    struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
     item->seq = seq;
-    stream_channel_send_batch(line);
-    loop_reply(line->lower_loop, &item->message);
+    stream_channel_send_batch(channel);
+    loop_reply(channel->lower_loop, &item->message);
 }
 
 static void stream_channel_batch_due(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
-    struct stream_channel *line = arg;
-    line->coalesce_until_ms += STREAM_CHANNEL_COALESCE_MS;
-    stream_channel_send_batch(line);
+    struct stream_channel *channel = arg;
+    channel->coalesce_until_ms += STREAM_CHANNEL_COALESCE_MS;
+    stream_channel_send_batch(channel);
 }
 
-void stream_channel_write_coalesced(struct stream_channel *line, uint64_t seq,
+void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq,
                                     struct span bytes)
 {
-    const uint64_t now_ms = loop_now_ms(line->upper_loop);
-    struct stream_channel_item *batch = line->batch;
-    if (!batch && now_ms >= line->coalesce_until_ms) {
+    const uint64_t now_ms = loop_now_ms(channel->upper_loop);
+    struct stream_channel_item *batch = channel->batch;
+    if (!batch && now_ms >= channel->coalesce_until_ms) {
         /* All channels share their deadlines, so that one wake-up serves them. */
-        line->coalesce_until_ms =
+        channel->coalesce_until_ms =
             now_ms - now_ms % STREAM_CHANNEL_COALESCE_MS + STREAM_CHANNEL_COALESCE_MS;
-        stream_channel_write(line, seq, bytes);
+        stream_channel_write(channel, seq, bytes);
         return;
     }
     if (batch) {
@@ -243,39 +243,40 @@ void stream_channel_write_coalesced(struct stream_channel *line, uint64_t seq,
         memcpy(batch->bytes + batch->size, bytes.ptr, bytes.size);
         batch->size += bytes.size;
     } else {
-        batch = stream_channel_item_new(line, STREAM_CHANNEL_WRITE, bytes);
-        line->batch_end =
-            (struct wheel_timer){.expired = stream_channel_batch_due, .arg = line};
-        wheel_set(loop_wheel(line->upper_loop), &line->batch_end, line->coalesce_until_ms);
+        batch = stream_channel_item_new(channel, STREAM_CHANNEL_WRITE, bytes);
+        channel->batch_end =
+            (struct wheel_timer){.expired = stream_channel_batch_due, .arg = channel};
+        wheel_set(loop_wheel(channel->upper_loop), &channel->batch_end,
+                  channel->coalesce_until_ms);
     }
     if (seq)
         batch->seq = seq;
-    line->batch = batch;
+    channel->batch = batch;
     if (batch->size >= STREAM_CHANNEL_BATCH_MAX)
-        stream_channel_send_batch(line);
+        stream_channel_send_batch(channel);
 }
 
-bool stream_channel_is_coalescing(const struct stream_channel *line)
+bool stream_channel_is_coalescing(const struct stream_channel *channel)
 {
-    return line->batch != NULL;
+    return channel->batch != NULL;
 }
 
-void stream_channel_write(struct stream_channel *line, uint64_t seq, struct span bytes)
+void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes)
 {
-    stream_channel_tell_lower(line, STREAM_CHANNEL_WRITE, false, seq, bytes);
+    stream_channel_tell_lower(channel, STREAM_CHANNEL_WRITE, false, seq, bytes);
 }
 
-void stream_channel_pause(struct stream_channel *line, bool is_paused)
+void stream_channel_pause(struct stream_channel *channel, bool is_paused)
 {
-    stream_channel_tell_lower(line, STREAM_CHANNEL_PAUSE, is_paused, 0, SPAN_NONE);
+    stream_channel_tell_lower(channel, STREAM_CHANNEL_PAUSE, is_paused, 0, SPAN_NONE);
 }
 
-void stream_channel_shut(struct stream_channel *line, struct span last)
+void stream_channel_shut(struct stream_channel *channel, struct span last)
 {
-    stream_channel_tell_lower(line, STREAM_CHANNEL_SHUT, false, 0, last);
+    stream_channel_tell_lower(channel, STREAM_CHANNEL_SHUT, false, 0, last);
 }
 
-void stream_channel_release(struct stream_channel *line)
+void stream_channel_release(struct stream_channel *channel)
 {
-    stream_channel_tell_lower(line, STREAM_CHANNEL_RELEASE, false, 0, SPAN_NONE);
+    stream_channel_tell_lower(channel, STREAM_CHANNEL_RELEASE, false, 0, SPAN_NONE);
 }

@@ -34,12 +34,12 @@ enum stream_channel_answer_kind {
 };
 
 /* Inline features of a Bind 2 request (XEP-0386); a bit mask. */
-enum stream_channel_wish {
-    STREAM_CHANNEL_WISH_BIND2 = 1,     /* the client uses the archive, not the inbox */
-    STREAM_CHANNEL_WISH_ACKS = 2,      /* XEP-0198 acknowledgements */
-    STREAM_CHANNEL_WISH_RESUMABLE = 4, /* XEP-0198 resumption */
-    STREAM_CHANNEL_WISH_CARBONS = 8,
-    STREAM_CHANNEL_WISH_INACTIVE = 16,
+enum stream_channel_option {
+    STREAM_CHANNEL_OPTION_BIND2 = 1,     /* the client uses the archive, not the inbox */
+    STREAM_CHANNEL_OPTION_ACKS = 2,      /* XEP-0198 acknowledgements */
+    STREAM_CHANNEL_OPTION_RESUMABLE = 4, /* XEP-0198 resumption */
+    STREAM_CHANNEL_OPTION_CARBONS = 8,
+    STREAM_CHANNEL_OPTION_INACTIVE = 16,
 };
 
 /* The session's answer to a request to bind or resume. */
@@ -67,8 +67,8 @@ struct stream_channel_lower {
 /* Callbacks of the session, called on its loop. */
 struct stream_channel_upper {
     /* Bind (an empty resource means any) and resume requests. Answer each with
-     * stream_channel_answer(). Spans are borrowed. wishes: enum stream_channel_wish. */
-    void (*bind)(void *arg, struct span resource, unsigned wishes);
+     * stream_channel_answer(). Spans are borrowed. wishes: enum stream_channel_option. */
+    void (*bind)(void *arg, struct span resource, unsigned options);
     void (*resume)(void *arg, struct span previd, uint32_t h);
     /* One top-level element. The callee takes ownership of *arena, which holds it. */
     void (*stanza)(void *arg, struct arena *arena, struct xml_node *node);
@@ -84,33 +84,35 @@ struct stream_channel *stream_channel_new(struct loop *lower_loop,
                                           void *lower_arg, struct loop *upper_loop);
 
 /* Frees a channel that was never passed to the upper loop. */
-void stream_channel_free(struct stream_channel *line);
+void stream_channel_free(struct stream_channel *channel);
 
-/* Asks the session to bind or resume, one request at a time. wishes: enum stream_channel_wish.
+/* Asks the session to bind or resume, one request at a time. wishes: enum
+ * stream_channel_option.
  */
-void stream_channel_bind(struct stream_channel *line, struct span resource, unsigned wishes);
-void stream_channel_resume(struct stream_channel *line, struct span previd, uint32_t h);
+void stream_channel_bind(struct stream_channel *channel, struct span resource,
+                         unsigned options);
+void stream_channel_resume(struct stream_channel *channel, struct span previd, uint32_t h);
 
 /* Sends a stanza up and takes ownership of the arena, leaving *arena empty. On ERR_FULL the
  * caller keeps both and should pause reading and retry. */
-int stream_channel_stanza(struct stream_channel *line, struct arena *arena,
+int stream_channel_stanza(struct stream_channel *channel, struct arena *arena,
                           struct xml_node *node);
-void stream_channel_drained(struct stream_channel *line, uint64_t seq);
-void stream_channel_gone(struct stream_channel *line, bool is_orderly);
+void stream_channel_drained(struct stream_channel *channel, uint64_t seq);
+void stream_channel_gone(struct stream_channel *channel, bool is_orderly);
 
 /* ---- Upper. These never fail: the session's limits bound what they send. --------------- */
 /* Must be called first, while handling the message that delivers the channel. */
-void stream_channel_join(struct stream_channel *line, const struct stream_channel_upper *upper,
-                         void *upper_arg);
-void stream_channel_answer(struct stream_channel *line,
+void stream_channel_join(struct stream_channel *channel,
+                         const struct stream_channel_upper *upper, void *upper_arg);
+void stream_channel_answer(struct stream_channel *channel,
                            const struct stream_channel_answer *answer);
-void stream_channel_write(struct stream_channel *line, uint64_t seq, struct span bytes);
+void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes);
 /* The same for bytes that may wait. The first such write leaves at once. Those that follow it
  * closely leave together within STREAM_CHANNEL_COALESCE_MS, or before any other call's effect.
  */
-void stream_channel_write_coalesced(struct stream_channel *line, uint64_t seq,
+void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq,
                                     struct span bytes);
-bool stream_channel_is_coalescing(const struct stream_channel *line); /* bytes are waiting */
-void stream_channel_pause(struct stream_channel *line, bool is_paused);
-void stream_channel_shut(struct stream_channel *line, struct span last);
-void stream_channel_release(struct stream_channel *line);
+bool stream_channel_is_coalescing(const struct stream_channel *channel); /* bytes are waiting */
+void stream_channel_pause(struct stream_channel *channel, bool is_paused);
+void stream_channel_shut(struct stream_channel *channel, struct span last);
+void stream_channel_release(struct stream_channel *channel);

@@ -14,10 +14,10 @@ struct replica;
 struct upload_config {
     const char *data_dir;
     const char *domain;
-    uint16_t web_port;        /* the same on all nodes; 0 disables uploads */
-    uint64_t node_id;         /* this node */
-    struct replica *replica;  /* settings, and the secret that signs slots */
-    struct fileservice *desk; /* access to other nodes; NULL if there never are any */
+    uint16_t web_port;               /* the same on all nodes; 0 disables uploads */
+    uint64_t node_id;                /* this node */
+    struct replica *replica;         /* settings, and the secret that signs slots */
+    struct fileservice *fileservice; /* access to other nodes; NULL if there never are any */
 };
 
 /* Prefixed to the domain, this gives the service's JID and its HTTPS host. */

@@ -14,11 +14,11 @@ enum { BODY_USUAL_SIZE = 500 }; /* bytes; a larger one grows */
 
 static bool body_is_our_domain(struct span domain, void *arg)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     return im_is_local(f->im, domain) || rooms_is(f->im, domain) || im_peer_of(f->im, domain);
 }
 
-void xmpp_body_write(struct xmpp_front *f, struct xml_node *node, struct strbuf *out)
+void xmpp_body_write(struct xmpp_session *f, struct xml_node *node, struct strbuf *out)
 {
     (void)delay_strip(node, body_is_our_domain, f);
     (void)stanza_id_strip(node, body_is_our_domain, f);
@@ -27,7 +27,7 @@ void xmpp_body_write(struct xmpp_front *f, struct xml_node *node, struct strbuf 
     xml_writer_children(out, node, SPAN(XMPP_NS_CLIENT));
 }
 
-struct span xmpp_body_lang(const struct xmpp_front *f, const struct stanza *stanza)
+struct span xmpp_body_lang(const struct xmpp_session *f, const struct stanza *stanza)
 {
     return stanza->lang.size ? stanza->lang : span_text(f->lang);
 }

@@ -6,10 +6,10 @@
 #include "base/util/strbuf.h"
 #include "proto/xmpp/core/stanza.h"
 
-struct xmpp_front;
+struct xmpp_session;
 
 /* Serializes a stanza's payload for routing, after removing server-only elements from node. */
-void xmpp_body_write(struct xmpp_front *f, struct xml_node *node, struct strbuf *out);
+void xmpp_body_write(struct xmpp_session *f, struct xml_node *node, struct strbuf *out);
 
 /* The stanza's language, or else the stream's. */
-struct span xmpp_body_lang(const struct xmpp_front *f, const struct stanza *stanza);
+struct span xmpp_body_lang(const struct xmpp_session *f, const struct stanza *stanza);

@@ -18,7 +18,7 @@
 #include "replication/read/read_node.h"
 
 /* Somebody abroad is reached through his gate, at whichever node that is. */
-static void iq_send_abroad(struct im_worker *w, const struct xml_node *answer)
+static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
@@ -38,20 +38,20 @@ static void iq_send_abroad(struct im_worker *w, const struct xml_node *answer)
 void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    if (!iq->front) {
-        iq_send_abroad(iq->worker, stanza);
+    if (!iq->xmpp) {
+        iq_send_remote(iq->worker, stanza);
         return;
     }
     xml_writer_node(&out, stanza, SPAN(XMPP_NS_CLIENT));
-    session_write(iq->front->session, strbuf_span(&out));
+    session_write(iq->xmpp->session, strbuf_span(&out));
 }
 
 /* The one answer that ends a request. */
 static void iq_end(const struct xmpp_iq *iq, struct xml_node *answer)
 {
     xmpp_iq_write(iq, answer);
-    if (iq->front)
-        session_handled(iq->front->session, iq->n);
+    if (iq->xmpp)
+        session_handled(iq->xmpp->session, iq->n);
 }
 
 void xmpp_iq_result(const struct xmpp_iq *iq, struct xml_node *payload)
@@ -93,7 +93,7 @@ bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level)
 void xmpp_iq_ticket(const struct xmpp_iq *iq, struct strbuf *out)
 {
     const struct span texts[] = {iq->stanza->id, iq->stanza->to,
-                                 iq->front ? SPAN_NONE : iq->stanza->from};
+                                 iq->xmpp ? SPAN_NONE : iq->stanza->from};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         strbuf_add_u32be(out, (uint32_t)texts[i].size);
         if (texts[i].size)
@@ -152,7 +152,7 @@ static void iq_answer(struct session *s, struct arena *arena, struct span ticket
     session_write(s, strbuf_span(&out));
 }
 
-void xmpp_iq_answer_abroad(struct im_worker *w, struct span ticket, struct xml_node *payload)
+void xmpp_iq_answer_remote(struct im_worker *w, struct span ticket, struct xml_node *payload)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
@@ -163,10 +163,10 @@ void xmpp_iq_answer_abroad(struct im_worker *w, struct span ticket, struct xml_n
     xml_node_add(answer,
                  payload ? payload
                          : stanza_error_node(&arena, STANZA_ERROR_RESOURCE_CONSTRAINT, NULL));
-    iq_send_abroad(w, answer);
+    iq_send_remote(w, answer);
 }
 
-void xmpp_iq_settle_abroad(struct im_worker *w, struct span ticket, struct xml_node *error)
+void xmpp_iq_settle_remote(struct im_worker *w, struct span ticket, struct xml_node *error)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
@@ -176,7 +176,7 @@ void xmpp_iq_settle_abroad(struct im_worker *w, struct span ticket, struct xml_n
                    asked.from, asked.id);
     if (error)
         xml_node_add(answer, error);
-    iq_send_abroad(w, answer);
+    iq_send_remote(w, answer);
 }
 
 void xmpp_iq_refuse_with(struct session *s, struct span ticket, struct xml_node *error)

@@ -19,12 +19,12 @@
 
 struct statedb_view;
 struct strbuf;
-struct xmpp_front;
+struct xmpp_session;
 
 struct xmpp_iq {
     struct im_worker *worker;
-    struct xmpp_front *front; /* NULL for a remote requester */
-    struct span asker;        /* the requester's bare JID */
+    struct xmpp_session *xmpp; /* NULL for a remote requester */
+    struct span asker;         /* the requester's bare JID */
     struct arena *arena;
     const struct stanza *stanza; /* a get or set */
     uint64_t n;                  /* its inbound stanza number */
@@ -61,10 +61,10 @@ void xmpp_iq_answer(struct session *s, struct span ticket, int rc, const Store__
                     struct xml_node *payload);
 
 /* Answers a remote request from its ticket. A NULL payload gives resource-constraint. */
-void xmpp_iq_answer_abroad(struct im_worker *w, struct span ticket, struct xml_node *payload);
+void xmpp_iq_answer_remote(struct im_worker *w, struct span ticket, struct xml_node *payload);
 
 /* The same with an empty result, or with an `<error/>`. */
-void xmpp_iq_settle_abroad(struct im_worker *w, struct span ticket, struct xml_node *error);
+void xmpp_iq_settle_remote(struct im_worker *w, struct span ticket, struct xml_node *error);
 
 /* Answer or refuse a request from its ticket. The caller must call session_handled(). */
 void xmpp_iq_accept(struct session *s, struct span ticket, struct xml_node *payload);

@@ -97,7 +97,7 @@ struct xml_node *xmpp_render_event(struct arena *arena, const struct packet *p, 
     return n;
 }
 
-static struct xml_node *render_announcement(struct arena *arena, const struct xmpp_front *f,
+static struct xml_node *render_announcement(struct arena *arena, const struct xmpp_session *f,
                                             const struct packet *p)
 {
     struct xml_node *n = stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, p->from,
@@ -138,7 +138,7 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
 void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap,
                         bool is_delayed, struct strbuf *out)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     const struct span owner = span_text(f->user);
     const bool is_of_room = !span_is_none(p->room);
@@ -220,7 +220,7 @@ void xmpp_render_presence_to(const struct presence *p, struct span to, struct st
 
 void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *out)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
     /* RFC 6121, 3.1.3 and 8.5.2.1.2: presence that was sent to the bare JID keeps it. */
     const struct span user = span_text(f->user);
@@ -252,7 +252,7 @@ void xmpp_render_item_of_row(struct span contact, const Store__RosterRow *row,
 void xmpp_render_roster_item(void *arg, struct span contact, const Store__RosterRow *row,
                              uint64_t version, struct strbuf *out)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     struct roster_stanza_item *item = arena_zeroed(&arena, sizeof(*item));
     const struct span ver = decimal_text(&arena, version);
@@ -268,7 +268,7 @@ void xmpp_render_roster_item(void *arg, struct span contact, const Store__Roster
 
 void xmpp_render_block_push(void *arg, const Store__FeedRow *change, struct strbuf *out)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     const bool is_block = change->n_added > 0;
     char **texts = is_block ? change->added : change->removed;

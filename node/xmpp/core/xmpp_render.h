@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Renders IM core output as jabber:client stanzas. Implements the render callbacks of struct
- * front (node/im/core/frontend.h); arg is the struct xmpp_front.
+ * front (node/im/core/frontend.h); arg is the struct xmpp_session.
  *
  * Threads: the user's worker. */
 #pragma once

@@ -16,14 +16,14 @@
 struct xmpp_cpu_limit_item;
 
 struct xmpp_share {
-    struct token_bucket allowance;             /* µs */
+    struct token_bucket bucket;                /* µs */
     struct wheel_timer timer;                  /* armed while the client is throttled */
     struct xmpp_cpu_limit_item *first, **rest; /* queued elements */
     bool is_window_closed;                     /* the session's window is closed (frontend.h) */
     bool is_paused;                            /* the connection was told to pause */
 };
 
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_order_wakeup;
 
 /* See xmpp_order.h. Stanzas wait while the two numbers differ. */
@@ -32,7 +32,7 @@ struct xmpp_order {
     uint64_t released_n; /* changes up to this stanza hold nothing back */
     struct wheel_timer deadline;
     struct xmpp_order_wakeup *wakeup;
-    void (*released)(struct xmpp_front *f);
+    void (*released)(struct xmpp_session *f);
 };
 
 struct admin_server;
@@ -58,21 +58,21 @@ struct xmpp_flow {
     struct wheel_timer ask;    /* our <r/> is due, or its answer is overdue */
 };
 
-struct xmpp_front {
+struct xmpp_session {
     struct im *im;
     struct im_worker *worker;
-    struct stream_channel *line;
+    struct stream_channel *channel;
     char *user; /* bare JID */
     char *lang; /* of the stream; "" if not given */
     char *address, *tls;
-    char *refuge; /* failover target as host:port; kept until sent to the client */
+    char *failover_target; /* failover target as host:port; kept until sent to the client */
     const struct xmpp_metrics *metrics;
     struct pool *pool;
     struct admin_server *admin;
     const struct upload_config *uploads;      /* NULL: uploads are disabled */
     struct session *session;                  /* NULL before bind and after the end */
     struct session_request *request;          /* bind or resume in progress */
-    unsigned wishes;                          /* enum stream_channel_wish, for that bind */
+    unsigned options;                         /* enum stream_channel_option, for that bind */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;               /* the client's last capabilities, or NULL (xmpp_caps.h) */
@@ -87,8 +87,8 @@ struct xmpp_front {
 
 /* Processes a client element that has passed the CPU limit. Takes ownership of *arena, which
  * holds it. */
-void xmpp_session_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
+void xmpp_session_take(struct xmpp_session *f, struct arena *arena, struct xml_node *node);
 
 /* Ends the stream with an error. Detaches a resumable session unless it has already ended. */
-void xmpp_session_fail(struct xmpp_front *f, enum stream_error_condition condition,
+void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condition,
                        const char *text);

@@ -196,10 +196,10 @@ enum { LIST_STANDARD = 100, LIST_MAX = 1000 };
 static uint32_t form_max(const struct adhoc_admin_plan *plan)
 {
     const char *text = form_text(plan, form_value(plan, "max_items"));
-    const unsigned long wished = strtoul(text, NULL, 10);
-    if (strcmp(text, "none") == 0 || wished > LIST_MAX)
+    const unsigned long requested = strtoul(text, NULL, 10);
+    if (strcmp(text, "none") == 0 || requested > LIST_MAX)
         return LIST_MAX;
-    return wished ? (uint32_t)wished : LIST_STANDARD;
+    return requested ? (uint32_t)requested : LIST_STANDARD;
 }
 
 static void plan_list(struct adhoc_admin_plan *plan, struct span user)

@@ -29,7 +29,7 @@
 struct iq_account_change {
     struct pool_job job; /* must stay first */
 
-    struct xmpp_front *front; /* home loop only; NULL: cancelled */
+    struct xmpp_session *xmpp; /* home loop only; NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
 
@@ -68,14 +68,14 @@ static void account_change_work(struct pool_job *job)
 static void account_change_fail(const struct iq_account_change *change,
                                 enum stanza_error_condition condition)
 {
-    struct session *s = change->front->session;
+    struct session *s = change->xmpp->session;
     xmpp_iq_refuse(s, strbuf_span(&change->ticket), condition);
     session_handled(s, change->n);
 }
 
 static void account_change_put(struct iq_account_change *change)
 {
-    struct session *s = change->front->session;
+    struct session *s = change->xmpp->session;
     CLEANUP(arena_done) struct arena arena = {0};
     Store__UserPut put = STORE__USER_PUT__INIT;
 
@@ -91,8 +91,8 @@ static void account_change_derived(struct message *message, void *owner)
     struct iq_account_change *change = (struct iq_account_change *)message;
     (void)owner;
 
-    if (change->front) {
-        change->front->account_change = NULL;
+    if (change->xmpp) {
+        change->xmpp->account_change = NULL;
         if (change->rc < 0) /* SASLprep takes it for none, or it is too long */
             account_change_fail(change, STANZA_ERROR_NOT_ACCEPTABLE);
         else
@@ -109,7 +109,7 @@ static void account_change_dropped(struct message *message)
 
 static void account_change_start(struct xmpp_iq *iq, struct span password)
 {
-    struct xmpp_front *f = iq->front;
+    struct xmpp_session *f = iq->xmpp;
     struct cluster_settings settings;
     struct auth_account account;
     if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->asker, iq->arena,
@@ -125,7 +125,7 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
         .job = {.done = {.deliver = account_change_derived, .discard = account_change_dropped},
                 .work = account_change_work,
                 .home = im_worker_loop(f->worker)},
-        .front = f,
+        .xmpp = f,
         .n = iq->n,
         .iterations = settings.auth_iterations,
         .password = mem_text(password.ptr, password.size),
@@ -141,7 +141,7 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
     session_defer(f->session, iq->n);
 }
 
-void iq_account_cancel(struct xmpp_front *f, bool has_session)
+void iq_account_cancel(struct xmpp_session *f, bool has_session)
 {
     struct iq_account_change *change = f->account_change;
     if (!change)
@@ -149,17 +149,17 @@ void iq_account_cancel(struct xmpp_front *f, bool has_session)
     f->account_change = NULL;
     if (has_session)
         account_change_fail(change, STANZA_ERROR_RESOURCE_CONSTRAINT);
-    change->front = NULL;
+    change->xmpp = NULL;
 }
 
 /* The local part of the user's own address. */
-static struct span account_local(const struct xmpp_front *f)
+static struct span account_local(const struct xmpp_session *f)
 {
     const struct span user = span_text(f->user);
     return span_first(user, span_index(user, '@'));
 }
 
-static bool account_is_own(const struct xmpp_front *f, struct span username)
+static bool account_is_own(const struct xmpp_session *f, struct span username)
 {
     struct address_part storage;
     struct span local;
@@ -172,7 +172,7 @@ static void account_remove(struct xmpp_iq *iq)
 {
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, xmpp_iq_view(iq));
-    if (settings.has_removal && iq->front->admin)
+    if (settings.has_removal && iq->xmpp->admin)
         iq_command_remove_account(iq);
     else
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
@@ -190,9 +190,9 @@ static void account_set(struct xmpp_iq *iq, const struct register_stanza *wanted
     case REGISTER_STANZA_PASSWORD:
         break;
     }
-    if (!account_is_own(iq->front, wanted->username))
+    if (!account_is_own(iq->xmpp, wanted->username))
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED);
-    else if (iq->front->account_change) /* one at a time */
+    else if (iq->xmpp->account_change) /* one at a time */
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
     else
         account_change_start(iq, wanted->password);
@@ -214,7 +214,7 @@ void iq_account_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     struct register_stanza wanted;
 
     if (iq->stanza->type == STANZA_GET) {
-        xmpp_iq_result(iq, register_stanza_form(iq->arena, account_local(iq->front)));
+        xmpp_iq_result(iq, register_stanza_form(iq->arena, account_local(iq->xmpp)));
         return;
     }
     register_stanza_parse(payload, iq->arena, &wanted);

@@ -13,11 +13,11 @@
 #include <stdbool.h>
 
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_iq;
 
 void iq_account_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 
 /* Abandons a change that is not yet proposed when the stream loses its session. has_session:
  * the session still exists, so the client gets an error if it resumes. */
-void iq_account_cancel(struct xmpp_front *f, bool has_session);
+void iq_account_cancel(struct xmpp_session *f, bool has_session);

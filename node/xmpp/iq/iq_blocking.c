@@ -28,7 +28,7 @@ static void blocking_list(struct xmpp_iq *iq)
     struct blocking_listing *listing = arena_zeroed(iq->arena, sizeof(*listing));
     listing->arena = iq->arena;
 
-    session_want_blocks(iq->front->session);
+    session_want_blocks(iq->xmpp->session);
     if (read_blocks(xmpp_iq_view(iq), iq->asker, blocking_add_row, listing) < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
@@ -64,5 +64,5 @@ void iq_blocking_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         .remove_count = is_block ? 0 : blocking.item_count,
         .remove_all = !is_block && blocking.item_count == 0};
     xmpp_iq_ticket(iq, &ticket);
-    session_block(iq->front->session, iq->n, &change, strbuf_span(&ticket), xmpp_iq_done);
+    session_block(iq->xmpp->session, iq->n, &change, strbuf_span(&ticket), xmpp_iq_done);
 }

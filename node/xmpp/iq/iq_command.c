@@ -22,11 +22,11 @@
 
 /* A command on its way through the admin API:
  *
- *     command_start -> command_go_on -> command_answered -> command_go_on ... -> command_finish
- *             iq_command_cancel ----------->   (nobody left: freed)                          */
+ *     command_start -> command_continue -> command_answered -> command_continue ... ->
+ * command_finish iq_command_cancel ----------->   (nobody left: freed) */
 struct iq_command_run {
     struct admin_local_call inquiry; /* must stay first */
-    struct xmpp_front *front;        /* NULL: cancelled */
+    struct xmpp_session *xmpp;       /* NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
     struct arena arena;
@@ -65,7 +65,7 @@ static struct xml_node *command_completed(struct arena *arena, const struct adho
 /* fault SPAN_NONE: all is done. */
 static void command_finish(struct iq_command_run *run, struct span fault)
 {
-    struct xmpp_front *f = run->front;
+    struct xmpp_session *f = run->xmpp;
     f->command = NULL;
     if (run->is_removal && !span_is_none(fault))
         xmpp_iq_refuse(f->session, strbuf_span(&run->ticket), STANZA_ERROR_NOT_ALLOWED);
@@ -78,7 +78,7 @@ static void command_finish(struct iq_command_run *run, struct span fault)
     command_run_free(run);
 }
 
-static void command_go_on(struct iq_command_run *run)
+static void command_continue(struct iq_command_run *run)
 {
     if (run->next == run->plan.call_count) {
         command_finish(run, SPAN_NONE);
@@ -86,7 +86,7 @@ static void command_go_on(struct iq_command_run *run)
     }
     const struct adhoc_admin_call *call = &run->plan.calls[run->next];
     admin_local_call_fill(&run->inquiry, call->path, call->request);
-    if (admin_local_call_ask(&run->inquiry, run->front->admin) < 0)
+    if (admin_local_call_ask(&run->inquiry, run->xmpp->admin) < 0)
         command_finish(run, SPAN("the node is overloaded"));
 }
 
@@ -94,7 +94,7 @@ static void command_answered(struct admin_local_call *q, void *owner)
 {
     struct iq_command_run *run = (struct iq_command_run *)(void *)q;
     (void)owner;
-    if (!run->front) {
+    if (!run->xmpp) {
         command_run_free(run);
         return;
     }
@@ -106,16 +106,16 @@ static void command_answered(struct admin_local_call *q, void *owner)
     }
     adhoc_admin_show(&run->plan, answer);
     run->next++;
-    command_go_on(run);
+    command_continue(run);
 }
 
-void iq_command_cancel(struct xmpp_front *f, bool has_session)
+void iq_command_cancel(struct xmpp_session *f, bool has_session)
 {
     struct iq_command_run *run = f->command;
     if (!run)
         return;
     f->command = NULL;
-    run->front = NULL;
+    run->xmpp = NULL;
     if (has_session) {
         xmpp_iq_refuse(f->session, strbuf_span(&run->ticket), STANZA_ERROR_RESOURCE_CONSTRAINT);
         session_handled(f->session, run->n);
@@ -138,7 +138,7 @@ static void command_wipe_form(const struct xml_node *form)
 
 static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role role)
 {
-    struct xmpp_front *f = iq->front;
+    struct xmpp_session *f = iq->xmpp;
     struct iq_command_run *run = mem_zeroed(1, sizeof(*run));
     run->inquiry.home = im_worker_loop(f->worker);
     run->inquiry.answered = command_answered;
@@ -147,7 +147,7 @@ static struct iq_command_run *command_run_new(struct xmpp_iq *iq, enum rpc_role 
     (void)snprintf(
         run->inquiry.caller.name, sizeof(run->inquiry.caller.name), "%.*s",
         SPAN_ARG(utf8_cut(session_info_address(f->session), RPC_CALL_NAME_SIZE - 1)));
-    run->front = f;
+    run->xmpp = f;
     run->n = iq->n;
     run->plan.arena = &run->arena;
     xmpp_iq_ticket(iq, &run->ticket);
@@ -171,12 +171,12 @@ static void command_start(struct xmpp_iq *iq, const struct adhoc *adhoc,
     if (run->plan.fault)
         command_finish(run, span_text(run->plan.fault));
     else
-        command_go_on(run);
+        command_continue(run);
 }
 
 void iq_command_remove_account(struct xmpp_iq *iq)
 {
-    if (iq->front->command) {
+    if (iq->xmpp->command) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
     }
@@ -185,7 +185,7 @@ void iq_command_remove_account(struct xmpp_iq *iq)
     run->is_removal = true;
     run->plan.command = adhoc_admin_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
     adhoc_admin_remove(&run->plan, iq->asker);
-    command_go_on(run);
+    command_continue(run);
 }
 
 /* ---- Requests --------------------------------------------------------------------------- */
@@ -193,7 +193,7 @@ void iq_command_remove_account(struct xmpp_iq *iq)
 enum rpc_role iq_command_role(const struct xmpp_iq *iq)
 {
     Store__UserRow *row = NULL;
-    if (!iq->front || !iq->front->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
+    if (!iq->xmpp || !iq->xmpp->admin || read_user(xmpp_iq_view(iq), iq->asker, &row) != 1)
         return RPC_ROLE_UNSET;
     const enum rpc_role role = rpc_table_role_parse(span_text(row->role));
     store__user_row__free_unpacked(row, NULL);
@@ -227,7 +227,7 @@ static void command_take(struct xmpp_iq *iq, const struct adhoc *adhoc,
         adhoc_add_actions(iq->arena, answer);
         xml_node_add(answer, form);
         xmpp_iq_result(iq, answer);
-    } else if (iq->front->command) { /* one at a time */
+    } else if (iq->xmpp->command) { /* one at a time */
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
     } else {
         command_start(iq, adhoc, command, role);

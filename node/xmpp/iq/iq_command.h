@@ -10,7 +10,7 @@
 #include "proto/rpc/rpc_table.h"
 #include "proto/xml/xml_node.h"
 
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_iq;
 
 void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload);
@@ -26,4 +26,4 @@ void iq_command_list(struct xmpp_iq *iq);
 
 /* Cancels the stream's command: the current call completes and no further call is made.
  * has_session: the session continues and is notified. */
-void iq_command_cancel(struct xmpp_front *f, bool has_session);
+void iq_command_cancel(struct xmpp_session *f, bool has_session);

@@ -65,7 +65,7 @@ static void entity_info(struct xmpp_iq *iq, struct span node)
     else if (span_is_none(node) && is_own)
         entity_account_info(iq);
     else if (span_is_none(node))
-        xmpp_iq_result(iq, disco_info(iq->arena, &disco_stranger, node));
+        xmpp_iq_result(iq, disco_info(iq->arena, &disco_non_subscriber, node));
     else if (iq_pubsub_has_node(iq, node))
         xmpp_iq_result(iq, disco_info(iq->arena, &disco_leaf, node));
     else
@@ -163,6 +163,6 @@ void iq_entity_carbons(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    session_set_carbons(iq->front->session, carbons_parse(payload) == CARBONS_ENABLE);
+    session_set_carbons(iq->xmpp->session, carbons_parse(payload) == CARBONS_ENABLE);
     xmpp_iq_result(iq, NULL);
 }

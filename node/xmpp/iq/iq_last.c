@@ -44,7 +44,7 @@ static void last_answered(struct im_worker *w, struct session *s, struct span ti
     struct xml_node *payload = seconds == UINT64_MAX ? NULL : last_payload(&arena, seconds);
 
     if (!s)
-        xmpp_iq_answer_abroad(w, ticket, payload);
+        xmpp_iq_answer_remote(w, ticket, payload);
     else if (!payload)
         xmpp_iq_refuse(s, ticket, STANZA_ERROR_RESOURCE_CONSTRAINT);
     else
@@ -64,9 +64,9 @@ void iq_last_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         last_of_server(iq);
     } else {
         xmpp_iq_ticket(iq, &ticket);
-        lastseen_ask(iq->worker, iq->front ? iq->front->session : NULL, address_full(&iq->to),
+        lastseen_ask(iq->worker, iq->xmpp ? iq->xmpp->session : NULL, address_full(&iq->to),
                      strbuf_span(&ticket), last_answered);
-        if (iq->front)
-            session_handled(iq->front->session, iq->n);
+        if (iq->xmpp)
+            session_handled(iq->xmpp->session, iq->n);
     }
 }

@@ -224,7 +224,7 @@ static void archive_write_row(const struct archive_request *r, const struct pack
     const struct span owner = archive_owner(r);
     struct xml_node *message = stanza_new(
         &arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
-        r->iq->front ? session_info_address(r->iq->front->session) : r->iq->stanza->from,
+        r->iq->xmpp ? session_info_address(r->iq->xmpp->session) : r->iq->stanza->from,
         SPAN_NONE);
     struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(&arena, p, owner)
                                                     : muc_render_stored(&arena, p, r->secret);
@@ -263,7 +263,7 @@ static int archive_answer(struct archive_request *r)
         page.last = decimal_text(arena, r->rows[r->row_count - 1]->index);
     }
     if (r->max > 0 && !r->query.has_with && r->query.id_count == 0 && !r->is_of_room)
-        session_archive_queried(r->iq->front->session);
+        session_archive_queried(r->iq->xmpp->session);
     xmpp_iq_result(r->iq, mam_query_fin(arena, r->is_complete, &page));
     return 0;
 }
@@ -336,7 +336,7 @@ void iq_mam_metadata(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
 }
 
-void iq_mam_describe(const struct xmpp_front *f, struct strbuf *out)
+void iq_mam_describe(const struct xmpp_session *f, struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct xml_node *metadata =

@@ -14,7 +14,7 @@
 
 struct strbuf;
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_iq;
 
 enum {
@@ -34,4 +34,4 @@ void iq_mam_metadata(struct xmpp_iq *iq, const struct xml_node *payload);
 
 /* Appends the metadata as XML for a Bind 2 response (XEP-0386); nothing if the archive cannot
  * be read. */
-void iq_mam_describe(const struct xmpp_front *f, struct strbuf *out);
+void iq_mam_describe(const struct xmpp_session *f, struct strbuf *out);

@@ -92,7 +92,7 @@ static void prefs_set(struct xmpp_iq *iq, const struct xml_node *payload)
     prefs.n_never = wanted.never_count;
     prefs.never = prefs_texts(iq->arena, wanted.never, wanted.never_count);
     xmpp_iq_ticket(iq, &ticket);
-    session_archive_prefs(iq->front->session, iq->n, &prefs, strbuf_span(&ticket),
+    session_archive_prefs(iq->xmpp->session, iq->n, &prefs, strbuf_span(&ticket),
                           prefs_set_done);
 }
 

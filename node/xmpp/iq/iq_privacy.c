@@ -184,7 +184,7 @@ static void privacy_set_list(struct xmpp_iq *iq, const struct xml_node *list)
     const struct session_block_change block = {
         .add = change.denied, .add_count = change.denied_count, .remove_all = true};
     xmpp_iq_ticket(iq, &ticket);
-    session_block(iq->front->session, iq->n, &block, strbuf_span(&ticket), xmpp_iq_done);
+    session_block(iq->xmpp->session, iq->n, &block, strbuf_span(&ticket), xmpp_iq_done);
 }
 
 /* Which list is in force: the one there is. Declining one that blocks is not possible. */

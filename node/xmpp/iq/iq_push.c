@@ -35,7 +35,7 @@ static void enable_committed(int rc, const Store__Result *result, void *arg)
     CLEANUP(arena_done) struct arena arena = {0};
     struct enable_answer *answer = arg;
 
-    xmpp_iq_settle_abroad(
+    xmpp_iq_settle_remote(
         answer->worker, strbuf_span(&answer->ticket),
         xmpp_iq_is_done(rc, result)
             ? NULL
@@ -50,7 +50,7 @@ static void enable_commit(const struct xmpp_iq *iq, struct object_batch *batch)
     struct stanza stanza = *iq->stanza;
     struct replica_status status;
 
-    replica_status(im_replica(iq->front->im), &status);
+    replica_status(im_replica(iq->xmpp->im), &status);
     if (batch->count == 0) {
         xmpp_iq_result(iq, NULL);
         return;
@@ -61,11 +61,11 @@ static void enable_commit(const struct xmpp_iq *iq, struct object_batch *batch)
     }
     struct enable_answer *answer = mem_zeroed(1, sizeof(*answer));
     answer->worker = iq->worker;
-    stanza.from = session_info_address(iq->front->session);
+    stanza.from = session_info_address(iq->xmpp->session);
     stanza.to = address_full(&iq->to);
     xmpp_iq_ticket(&(struct xmpp_iq){.stanza = &stanza}, &answer->ticket);
     remote_command_propose(iq->worker, object_batch_command(batch), enable_committed, answer);
-    session_handled(iq->front->session, iq->n);
+    session_handled(iq->xmpp->session, iq->n);
 }
 
 static bool enable_refuse(const struct xmpp_iq *iq, enum stanza_error_condition condition,
@@ -96,7 +96,7 @@ static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node 
                                 Presenced__Admin__V1__PushDevice *device)
 {
     CLEANUP(strbuf_done) struct strbuf options = {0};
-    const struct im *im = iq->front->im;
+    const struct im *im = iq->xmpp->im;
     const struct span service = span_text(device->service);
 
     if (!push_device_permits(push_device_settings(xmpp_iq_view(iq), iq->arena), service))
@@ -130,9 +130,9 @@ static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDev
     device->name = push_device_name(iq->asker, device, iq->arena);
     device->handle = arena_text(iq->arena, hex_write(span_of(random, sizeof(random)), digits));
     device->resource =
-        arena_text(iq->arena, im_resource(session_info_address(iq->front->session)));
+        arena_text(iq->arena, im_resource(session_info_address(iq->xmpp->session)));
     device->registered_us = wallclock_us();
-    device->pushed_index = replica_applied(im_replica(iq->front->im));
+    device->pushed_index = replica_applied(im_replica(iq->xmpp->im));
     if (read_user(xmpp_iq_view(iq), iq->asker, &user) == 1)
         device->user_created_us = user->created_us;
     store__user_row__free_unpacked(user, NULL);

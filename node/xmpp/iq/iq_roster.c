@@ -45,7 +45,7 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
     uint64_t known = 0;
     Store__UserRow *row = NULL;
 
-    session_want_roster(iq->front->session);
+    session_want_roster(iq->xmpp->session);
     if (read_user(view, user, &row) <= 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
@@ -92,7 +92,7 @@ static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
     }
     xmpp_iq_ticket(iq, &ticket);
     if (item->subscription == ROSTER_STANZA_REMOVE) {
-        session_roster_remove(iq->front->session, iq->n, item->jid, strbuf_span(&ticket),
+        session_roster_remove(iq->xmpp->session, iq->n, item->jid, strbuf_span(&ticket),
                               xmpp_iq_done);
         return;
     }
@@ -100,7 +100,7 @@ static void roster_set(struct xmpp_iq *iq, const struct xml_node *payload)
                                             .name = item->name,
                                             .groups = item->groups,
                                             .group_count = item->group_count};
-    session_roster_set(iq->front->session, iq->n, &set, strbuf_span(&ticket), xmpp_iq_done);
+    session_roster_set(iq->xmpp->session, iq->n, &set, strbuf_span(&ticket), xmpp_iq_done);
 }
 
 void iq_roster_handle(struct xmpp_iq *iq, const struct xml_node *payload)

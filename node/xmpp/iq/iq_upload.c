@@ -24,7 +24,7 @@
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
-bool iq_upload_is_for(const struct xmpp_front *f, struct span domain)
+bool iq_upload_is_for(const struct xmpp_session *f, struct span domain)
 {
     const struct span host = SPAN(UPLOAD_CONFIG_HOST);
     return f->uploads && span_has_prefix(domain, host) &&
@@ -47,13 +47,13 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 {
     struct cluster_settings settings;
     char address[sizeof(UPLOAD_CONFIG_HOST) + 1024];
-    if (!iq->front || !iq->front->uploads)
+    if (!iq->xmpp || !iq->xmpp->uploads)
         return;
     upload_settings(iq, &settings);
     if (upload_max(&settings) == 0)
         return;
     (void)snprintf(address, sizeof(address), UPLOAD_CONFIG_HOST "%s",
-                   iq->front->uploads->domain);
+                   iq->xmpp->uploads->domain);
     disco_add_item(iq->arena, items, arena_copy(iq->arena, span_text(address)),
                    SPAN("File upload"));
 }
@@ -114,7 +114,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
     char id[UPLOAD_SLOT_ID_SIZE];
     CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
-    if (!filestore_has_room(iq->front->uploads->data_dir, request->size) ||
+    if (!filestore_has_room(iq->xmpp->uploads->data_dir, request->size) ||
         upload_key(iq, key) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
@@ -125,7 +125,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                                          monoclock_wall_us() / 1000000 + IQ_UPLOAD_SLOT_S,
                                      .size = request->size,
                                      .type = request->type};
-    upload_base(iq->front->uploads, settings, &put);
+    upload_base(iq->xmpp->uploads, settings, &put);
     upload_slot_path(slot.id, request->name, &put);
     strbuf_add_byte(&put, '?');
     upload_slot_query(&slot, key, &put);
@@ -133,7 +133,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     strbuf_add_u32be(&ticket, (uint32_t)put.size);
     strbuf_add(&ticket, strbuf_span(&put));
     xmpp_iq_ticket(iq, &ticket);
-    session_grant_upload(iq->front->session, iq->n, request->size, settings->upload_day_max,
+    session_grant_upload(iq->xmpp->session, iq->n, request->size, settings->upload_day_max,
                          strbuf_span(&ticket), upload_granted);
 }
 

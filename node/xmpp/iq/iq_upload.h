@@ -9,13 +9,13 @@
 #include "base/util/span.h"
 
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_iq;
 
 enum { IQ_UPLOAD_SLOT_S = 300 }; /* time allowed to start the upload */
 
 /* Whether the domain is the upload service. */
-bool iq_upload_is_for(const struct xmpp_front *f, struct span domain);
+bool iq_upload_is_for(const struct xmpp_session *f, struct span domain);
 void iq_upload_handle(struct xmpp_iq *iq);
 
 /* Adds the service to the domain's disco#items. */

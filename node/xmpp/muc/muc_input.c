@@ -30,7 +30,7 @@
 static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
 {
     (void)muc_presence_strip(in->stanza->node);
-    xmpp_body_write(in->front, in->stanza->node, out);
+    xmpp_body_write(in->xmpp, in->stanza->node, out);
 }
 
 /* ---- Presence --------------------------------------------------------------------------- */
@@ -60,7 +60,7 @@ static void muc_entered(struct session *s, struct span ticket, int rc,
 
 static void muc_enter(struct xmpp_iq *in)
 {
-    struct xmpp_front *f = in->front;
+    struct xmpp_session *f = in->xmpp;
     CLEANUP(strbuf_done) struct strbuf body = {0}, ticket = {0};
     Store__RoomHistory history = STORE__ROOM_HISTORY__INIT;
     struct muc_presence_join join;
@@ -88,7 +88,7 @@ static void muc_enter(struct xmpp_iq *in)
 
 static void muc_presence(struct xmpp_iq *in)
 {
-    struct session *session = in->front->session;
+    struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
     if (span_is_none(in->to.local) || in->stanza->type == STANZA_ERROR ||
@@ -121,7 +121,7 @@ static enum packet_class muc_class(const struct xmpp_iq *in)
 /* Into the log. fields: to, kind, class, body and what else is said of it. */
 static void muc_send(struct xmpp_iq *in, struct packet fields)
 {
-    struct session *session = in->front->session;
+    struct session *session = in->xmpp->session;
     const struct span origin_id = stanza_id_origin(in->stanza->node);
 
     fields.is_private = true;
@@ -129,7 +129,7 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
     fields.from = session_info_address(session);
     fields.room = address_bare(&in->to);
     fields.id = in->stanza->id;
-    fields.lang = xmpp_body_lang(in->front, in->stanza);
+    fields.lang = xmpp_body_lang(in->xmpp, in->stanza);
     fields.origin_id = span_is_none(origin_id) ? in->stanza->id : origin_id;
     struct packet *p = packet_new(&fields);
     session_send(session, in->n, p);
@@ -167,24 +167,23 @@ static void muc_send_made(struct xmpp_iq *in, const struct xml_node *message, st
 static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
 {
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
-    const struct span room = address_bare(&in->to), user = span_text(in->front->user);
-    const struct muc_message_person *person = m->people;
+    const struct span room = address_bare(&in->to), user = span_text(in->xmpp->user);
+    const struct muc_message_user *person = m->users;
     Store__RoomRow *own = NULL;
 
     /* One stanza is one entry of the log: who invites several says so once for each. */
-    if (m->person_count != 1 || (!im_is_local(in->front->im, address_bare(&person->address)) &&
-                                 !im_peer_of(in->front->im, address_bare(&person->address)))) {
+    if (m->person_count != 1 || (!im_is_local(in->xmpp->im, address_bare(&person->address)) &&
+                                 !im_peer_of(in->xmpp->im, address_bare(&person->address)))) {
         xmpp_iq_fail(in, m->person_count == 1 ? STANZA_ERROR_REMOTE_SERVER_NOT_FOUND
                                               : STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
-    const Store__RoomRow *row = rooms_row(in->front->worker, room, &own);
+    const Store__RoomRow *row = rooms_row(in->xmpp->worker, room, &own);
     const struct span password =
         row && row->config ? span_text(row->config->password) : SPAN_NONE;
     if (m->kind == MUC_MESSAGE_INVITE)
         muc_message_add_invite(in->arena, n, room, user, person,
-                               rooms_nick(in->front->session, room).size ? password
-                                                                         : SPAN_NONE);
+                               rooms_nick(in->xmpp->session, room).size ? password : SPAN_NONE);
     else
         muc_message_add_decline(in->arena, n, user, person->reason);
     muc_send_made(in, n, address_bare(&person->address), PACKET_QUEUE,
@@ -197,8 +196,8 @@ static void muc_ask_voice(struct xmpp_iq *in)
 {
     struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
     const struct span room = address_bare(&in->to);
-    muc_message_add_voice(in->arena, n, rooms_nick(in->front->session, room),
-                          session_info_address(in->front->session));
+    muc_message_add_voice(in->arena, n, rooms_nick(in->xmpp->session, room),
+                          session_info_address(in->xmpp->session));
     muc_send_made(in, n, room, PACKET_QUEUE, STORE__ROOM_ROLE__ROLE_MODERATOR);
 }
 
@@ -227,7 +226,7 @@ static void muc_to_room(struct xmpp_iq *in)
         muc_iq_grant_voice(in, m.nick);
         return;
     case MUC_MESSAGE_REFUSE_VOICE:
-        session_handled(in->front->session, in->n);
+        session_handled(in->xmpp->session, in->n);
         return;
     }
 }
@@ -239,7 +238,7 @@ static void muc_message(struct xmpp_iq *in)
                                              [STANZA_HEADLINE] = PACKET_HEADLINE};
 
     if (in->stanza->type == STANZA_ERROR)
-        session_handled(in->front->session, in->n);
+        session_handled(in->xmpp->session, in->n);
     else if (span_is_none(in->to.local))
         xmpp_iq_fail(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
     else if (address_is_bare(&in->to))

@@ -51,7 +51,7 @@ static bool muc_iq_take_seat(const Store__RoomOccupantRow *row, void *arg)
 {
     struct muc_iq_seat *seat = arg;
 
-    if (!seat->iq->front && !span_is(seat->iq->stanza->from, row->address))
+    if (!seat->iq->xmpp && !span_is(seat->iq->stanza->from, row->address))
         return true;
     seat->role = row->role;
     seat->nick = arena_copy(seat->iq->arena, span_text(row->nick));
@@ -65,9 +65,9 @@ static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
     struct muc_iq_seat seat = {.iq = iq};
     Store__RoomOccupantRow *occupant = NULL;
 
-    if (!iq->front)
+    if (!iq->xmpp)
         (void)read_room_occupants(xmpp_iq_view(iq), room, muc_iq_take_seat, &seat);
-    else if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->front->session),
+    else if (read_room_occupant(xmpp_iq_view(iq), room, session_info_id(iq->xmpp->session),
                                 &occupant) == 1)
         (void)muc_iq_take_seat(occupant, &seat);
     store__room_occupant_row__free_unpacked(occupant, NULL);
@@ -142,7 +142,7 @@ static void muc_iq_changed_for_remote(int rc, const Store__Result *result, void 
     CLEANUP(arena_done) struct arena arena = {0};
     struct muc_iq_remote *remote = arg;
 
-    xmpp_iq_settle_abroad(remote->worker, strbuf_span(&remote->ticket),
+    xmpp_iq_settle_remote(remote->worker, strbuf_span(&remote->ticket),
                           xmpp_iq_is_done(rc, result)
                               ? NULL
                               : stanza_error_node(&arena, muc_iq_condition(rc, result), NULL));
@@ -168,12 +168,12 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
-    if (!iq->front) {
+    if (!iq->xmpp) {
         muc_iq_change_for_remote(iq, change);
         return;
     }
     xmpp_iq_ticket(iq, &ticket);
-    rooms_change(iq->front->session, iq->n, change, strbuf_span(&ticket),
+    rooms_change(iq->xmpp->session, iq->n, change, strbuf_span(&ticket),
                  change->is_destroyed ? muc_iq_destroyed : muc_iq_changed);
 }
 
@@ -203,7 +203,7 @@ void muc_iq_grant_voice(struct xmpp_iq *in, struct span nick)
 
     step->role = STORE__ROOM_ROLE__ROLE_PARTICIPANT;
     change->room = muc_iq_text(in->arena, address_bare(&in->to));
-    rooms_change(in->front->session, in->n, change, SPAN_NONE, NULL);
+    rooms_change(in->xmpp->session, in->n, change, SPAN_NONE, NULL);
 }
 
 static bool muc_iq_may_register(const struct xmpp_iq *iq)
@@ -334,7 +334,7 @@ static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
     const int rc =
         address_parse_in(im_bare(span_text(occupant->address)), iq->arena, &of_account.to);
     store__room_occupant_row__free_unpacked(occupant, NULL);
-    if (rc < 0 || im_peer_of(iq->front->im, address_bare(&of_account.to)))
+    if (rc < 0 || im_peer_of(iq->xmpp->im, address_bare(&of_account.to)))
         return false;
     iq_storage_vcard(&of_account, payload);
     return true;
@@ -348,17 +348,17 @@ static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
                                              [STANZA_ERROR] = PACKET_REPLY_FAULT};
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
-    xmpp_body_write(iq->front, iq->stanza->node, &body);
+    xmpp_body_write(iq->xmpp, iq->stanza->node, &body);
     struct packet *p =
         packet_new(&(struct packet){.kind = kinds[iq->stanza->type],
                                     .class = PACKET_PASS,
                                     .is_important = true,
-                                    .from = session_info_address(iq->front->session),
+                                    .from = session_info_address(iq->xmpp->session),
                                     .to = address_full(&iq->to),
                                     .id = iq->stanza->id,
-                                    .lang = xmpp_body_lang(iq->front, iq->stanza),
+                                    .lang = xmpp_body_lang(iq->xmpp, iq->stanza),
                                     .body = strbuf_span(&body)});
-    const int rc = rooms_ask(iq->front->session, iq->n, p);
+    const int rc = rooms_ask(iq->xmpp->session, iq->n, p);
     packet_unref(p);
     if (rc == 0)
         return;
@@ -367,13 +367,13 @@ static void muc_iq_pass(struct xmpp_iq *iq, bool is_request)
                          : rc == ERR_NOT_FOUND ? STANZA_ERROR_ITEM_NOT_FOUND
                                                : STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else
-        session_handled(iq->front->session, iq->n);
+        session_handled(iq->xmpp->session, iq->n);
 }
 
 static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payload,
                                bool is_request)
 {
-    const struct span nick = rooms_nick(iq->front->session, address_bare(&iq->to));
+    const struct span nick = rooms_nick(iq->xmpp->session, address_bare(&iq->to));
     struct span node = SPAN_NONE;
 
     if (is_request && span_is_none(nick)) /* XEP-0045, 6.6; XEP-0410, 3.2 */
@@ -442,7 +442,7 @@ void muc_iq_handle(struct xmpp_iq *iq)
         return;
     }
     if (!is_request) {
-        session_handled(iq->front->session, iq->n);
+        session_handled(iq->xmpp->session, iq->n);
         return;
     }
     if (!is_service && !muc_iq_has_room(iq)) {

@@ -98,15 +98,15 @@ static void options_take(struct arena *arena, const struct muc_config *said,
 /* ---- Owners and admins ------------------------------------------------------------------ */
 
 /* Those of a room, and what becomes of them. */
-struct options_people {
+struct options_users {
     struct arena *arena;
     struct muc_config *config; /* to be shown */
     const struct muc_config *said;
     Store__RoomChange *change;
 };
 
-static struct muc_config_people *options_list(struct muc_config *config,
-                                              Store__RoomAffiliation affiliation)
+static struct muc_config_users *options_list(struct muc_config *config,
+                                             Store__RoomAffiliation affiliation)
 {
     if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_OWNER)
         return &config->owners;
@@ -115,19 +115,19 @@ static struct muc_config_people *options_list(struct muc_config *config,
 
 static bool options_show_person(struct span address, const Store__RoomMemberRow *row, void *arg)
 {
-    const struct options_people *people = arg;
-    struct muc_config_people *list = options_list(people->config, row->affiliation);
+    const struct options_users *users = arg;
+    struct muc_config_users *list = options_list(users->config, row->affiliation);
 
-    if (!list || list->count == MUC_CONFIG_PEOPLE_MAX)
+    if (!list || list->count == MUC_CONFIG_USERS_MAX)
         return true;
     if (!list->addresses)
         list->addresses =
-            arena_zeroed(people->arena, MUC_CONFIG_PEOPLE_MAX * sizeof(list->addresses[0]));
-    list->addresses[list->count++] = arena_copy(people->arena, address);
+            arena_zeroed(users->arena, MUC_CONFIG_USERS_MAX * sizeof(list->addresses[0]));
+    list->addresses[list->count++] = arena_copy(users->arena, address);
     return true;
 }
 
-static bool options_has(const struct muc_config_people *list, struct span address)
+static bool options_has(const struct muc_config_users *list, struct span address)
 {
     for (size_t i = 0; i < list->count; i++)
         if (span_equal(list->addresses[i], address))
@@ -135,25 +135,25 @@ static bool options_has(const struct muc_config_people *list, struct span addres
     return false;
 }
 
-static void options_affiliate(const struct options_people *people, struct span address,
+static void options_affiliate(const struct options_users *users, struct span address,
                               Store__RoomAffiliation affiliation)
 {
-    Store__RoomStep *step = arena_zeroed(people->arena, sizeof(*step));
+    Store__RoomStep *step = arena_zeroed(users->arena, sizeof(*step));
 
     store__room_step__init(step);
     step->kind = STORE__ROOM_STEP__KIND__AFFILIATE;
-    step->address = muc_iq_text(people->arena, address);
+    step->address = muc_iq_text(users->arena, address);
     step->affiliation = affiliation;
-    people->change->steps[people->change->n_steps++] = step;
+    users->change->steps[users->change->n_steps++] = step;
 }
 
 /* The lists of the form take the place of those that there are; who is in both owns the room.
  */
-static void options_take_people(const struct options_people *people)
+static void options_take_users(const struct options_users *users)
 {
-    const struct muc_config *now = people->config, *said = people->said;
+    const struct muc_config *now = users->config, *said = users->said;
     const struct {
-        const struct muc_config_people *now, *said;
+        const struct muc_config_users *now, *said;
         Store__RoomAffiliation affiliation;
         bool is_said;
     } lists[] = {
@@ -163,22 +163,22 @@ static void options_take_people(const struct options_people *people)
          said->fields & MUC_CONFIG_HAS_ADMINS},
     };
 
-    people->change->steps =
-        arena_zeroed(people->arena, sizeof(void *) * 4 * MUC_CONFIG_PEOPLE_MAX);
+    users->change->steps =
+        arena_zeroed(users->arena, sizeof(void *) * 4 * MUC_CONFIG_USERS_MAX);
     for (size_t i = 0; i < 2; i++) {
         const bool other_is_said = lists[1 - i].is_said;
         for (size_t j = 0; lists[i].is_said && j < lists[i].said->count; j++) {
-            const struct muc_config_people before = {lists[i].said->addresses, j};
+            const struct muc_config_users before = {lists[i].said->addresses, j};
             const struct span address = lists[i].said->addresses[j];
             if (!options_has(lists[i].now, address) && !options_has(&before, address) &&
                 !(i == 1 && other_is_said && options_has(lists[0].said, address)))
-                options_affiliate(people, address, lists[i].affiliation);
+                options_affiliate(users, address, lists[i].affiliation);
         }
         for (size_t j = 0; lists[i].is_said && j < lists[i].now->count; j++) {
             const struct span address = lists[i].now->addresses[j];
             if (!options_has(lists[i].said, address) &&
                 !(other_is_said && options_has(lists[1 - i].said, address)))
-                options_affiliate(people, address, STORE__ROOM_AFFILIATION__AFFILIATION_NONE);
+                options_affiliate(users, address, STORE__ROOM_AFFILIATION__AFFILIATION_NONE);
         }
     }
 }
@@ -190,14 +190,14 @@ static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
 {
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     Store__RoomConfig config = *row->config;
-    const struct options_people people = {iq->arena, now, said, &change};
+    const struct options_users users = {iq->arena, now, said, &change};
 
     options_take(iq->arena, said, &config);
     if (said->is_protected && !config.password[0]) { /* 10.1.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
-    options_take_people(&people);
+    options_take_users(&users);
     change.config = &config;
     muc_iq_change(iq, &change);
 }
@@ -216,11 +216,11 @@ static void options_answer(struct xmpp_iq *iq, const Store__RoomRow *row,
                            const struct muc_owner *request)
 {
     struct muc_config config;
-    struct options_people people = {.arena = iq->arena, .config = &config};
+    struct options_users users = {.arena = iq->arena, .config = &config};
 
     muc_iq_owner_show(row->config, &config);
     (void)read_room_members(xmpp_iq_view(iq), address_bare(&iq->to), options_show_person,
-                            &people);
+                            &users);
     switch (request->kind) {
     case MUC_OWNER_FORM:
         xmpp_iq_result(iq, muc_owner_form(iq->arena, &config));

@@ -183,14 +183,14 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
     if (address_parse_in(request->subscriber, iq->arena, &subscriber) < 0 ||
         !span_equal(address_bare(&subscriber), user)) {
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
-    } else if (!iq->front) { /* nobody abroad is told of events */
+    } else if (!iq->xmpp) { /* nobody abroad is told of events */
         xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     } else if (span_equal(owner, user) ||
                pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
         xmpp_iq_result(iq, pubsub_stanza_subscription(iq->arena, request->node, user, true));
     } else {
         pubsub_change_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
-        session_subscribe_items(iq->front->session, iq->n, owner, request->node, is_cancelled,
+        session_subscribe_items(iq->xmpp->session, iq->n, owner, request->node, is_cancelled,
                                 strbuf_span(&ticket), pubsub_subscribed);
     }
 }

@@ -22,7 +22,7 @@
 enum { LEGACY_BOOKMARKS_DELAY_MS = 100 };
 
 /* The payload of the item. */
-static struct span legacy_bookmarks_payload(const struct xmpp_front *f, struct arena *arena)
+static struct span legacy_bookmarks_payload(const struct xmpp_session *f, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
 
@@ -36,7 +36,7 @@ struct xml_node *legacy_bookmarks_items(const struct xmpp_iq *iq)
     struct xml_node *pubsub = pubsub_stanza_items(iq->arena, SPAN(BOOKMARKS_STORAGE));
 
     pubsub_stanza_add_item(iq->arena, pubsub, SPAN(LEGACY_BOOKMARKS_ID),
-                           legacy_bookmarks_payload(iq->front, iq->arena));
+                           legacy_bookmarks_payload(iq->xmpp, iq->arena));
     return pubsub;
 }
 
@@ -61,7 +61,7 @@ bool legacy_bookmarks_take(struct xmpp_iq *iq, const struct pubsub_stanza *reque
 
 static void legacy_bookmarks_due(struct wheel_timer *timer, void *arg)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
     (void)timer;
@@ -78,33 +78,33 @@ static void legacy_bookmarks_due(struct wheel_timer *timer, void *arg)
     session_write(f->session, strbuf_span(&out));
 }
 
-void legacy_bookmarks_open(struct xmpp_front *f)
+void legacy_bookmarks_open(struct xmpp_session *f)
 {
     f->bookmarks = (struct wheel_timer){.expired = legacy_bookmarks_due, .arg = f};
 }
 
-void legacy_bookmarks_stop(struct xmpp_front *f)
+void legacy_bookmarks_stop(struct xmpp_session *f)
 {
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), &f->bookmarks);
 }
 
-static void legacy_bookmarks_tell_soon(struct xmpp_front *f)
+static void legacy_bookmarks_tell_soon(struct xmpp_session *f)
 {
     struct loop *loop = im_worker_loop(f->worker);
 
     if (f->session && !wheel_is_set(&f->bookmarks) &&
-        pep_notify_is_wished(f->session, SPAN(BOOKMARKS_STORAGE)))
+        pep_notify_has_interest(f->session, SPAN(BOOKMARKS_STORAGE)))
         wheel_set(loop_wheel(loop), &f->bookmarks,
                   loop_now_ms(loop) + LEGACY_BOOKMARKS_DELAY_MS);
 }
 
-void legacy_bookmarks_published(struct xmpp_front *f, struct span node)
+void legacy_bookmarks_published(struct xmpp_session *f, struct span node)
 {
     if (span_is(node, BOOKMARKS_NODE))
         legacy_bookmarks_tell_soon(f);
 }
 
-void legacy_bookmarks_wished(struct xmpp_front *f)
+void legacy_bookmarks_set_interest(struct xmpp_session *f)
 {
     Store__ItemNodeRow *node = NULL;
 

@@ -13,7 +13,7 @@
 struct pep_batch;
 struct pubsub_stanza;
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 struct xmpp_iq;
 
 /* `<pubsub/>` with the item. */
@@ -25,9 +25,9 @@ bool legacy_bookmarks_take(struct xmpp_iq *iq, const struct pubsub_stanza *reque
                            struct pep_batch *steps);
 
 /* Call when the XMPP session starts and stops. */
-void legacy_bookmarks_open(struct xmpp_front *f);
-void legacy_bookmarks_stop(struct xmpp_front *f);
+void legacy_bookmarks_open(struct xmpp_session *f);
+void legacy_bookmarks_stop(struct xmpp_session *f);
 /* The user published to a node, or a client declared its +notify interests. Schedules one
  * notification for a burst of changes. A client that resumes is notified again. */
-void legacy_bookmarks_published(struct xmpp_front *f, struct span node);
-void legacy_bookmarks_wished(struct xmpp_front *f);
+void legacy_bookmarks_published(struct xmpp_session *f, struct span node);
+void legacy_bookmarks_set_interest(struct xmpp_session *f);

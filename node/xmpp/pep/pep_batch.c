@@ -126,5 +126,5 @@ void pep_batch_commit(struct xmpp_iq *iq, const struct pep_batch *s, struct span
     change.n_steps = s->count;
     change.person = s->person;
     change.pubsub = s->pubsub;
-    session_change_items(iq->front->session, iq->n, &change, ticket, done);
+    session_change_items(iq->xmpp->session, iq->n, &change, ticket, done);
 }

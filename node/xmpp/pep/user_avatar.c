@@ -94,7 +94,7 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
 
 /* ---- In presence ------------------------------------------------------------------------ */
 
-static bool avatar_mark_for(const struct xmpp_front *f, struct arena *arena,
+static bool avatar_mark_for(const struct xmpp_session *f, struct arena *arena,
                             struct xml_node *presence)
 {
     struct avatar avatar = {0};
@@ -110,7 +110,7 @@ static bool avatar_mark_for(const struct xmpp_front *f, struct arena *arena,
     return avatar_mark(arena, presence, avatar.id);
 }
 
-void user_avatar_mark(const struct xmpp_front *f, struct arena *arena,
+void user_avatar_mark(const struct xmpp_session *f, struct arena *arena,
                       struct xml_node *presence)
 {
     (void)avatar_mark_for(f, arena, presence);
@@ -118,7 +118,7 @@ void user_avatar_mark(const struct xmpp_front *f, struct arena *arena,
 
 void user_avatar_published(void *arg, struct span node)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf body = {0};
     const struct presence *shown = f->session ? session_shown(f->session) : NULL;

@@ -12,7 +12,7 @@ struct avatar;
 struct pep_batch;
 struct statedb_view;
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 
 enum user_avatar {
     USER_AVATAR_NEVER,   /* none was ever published */
@@ -33,8 +33,9 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
                       struct xml_node *vcard, struct pep_batch *steps);
 
 /* Adds the avatar hash to the user's available presence. */
-void user_avatar_mark(const struct xmpp_front *f, struct arena *arena,
+void user_avatar_mark(const struct xmpp_session *f, struct arena *arena,
                       struct xml_node *presence);
 
-/* Publish callback: rebroadcasts presence if the avatar changed. arg: the struct xmpp_front. */
+/* Publish callback: rebroadcasts presence if the avatar changed. arg: the struct xmpp_session.
+ */
 void user_avatar_published(void *arg, struct span node);

@@ -24,11 +24,11 @@ static void caps_name(const struct caps *caps, struct strbuf *out)
     strbuf_printf(out, "%.*s#%.*s", SPAN_ARG(caps->hash), SPAN_ARG(caps->ver));
 }
 
-static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct caps *caps)
+static void caps_ask(struct xmpp_session *f, struct arena *arena, const struct caps *caps)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
-    session_await_wishes(f->session);
+    session_await_interests(f->session);
     xml_writer_node(&out,
                     caps_question(arena, caps, routing_domain(span_text(f->user)),
                                   session_info_address(f->session)),
@@ -36,15 +36,15 @@ static void caps_ask(struct xmpp_front *f, struct arena *arena, const struct cap
     session_write(f->session, strbuf_span(&out));
 }
 
-static void caps_wish(struct xmpp_front *f, const struct strbuf *wishes)
+static void caps_set_interests(struct xmpp_session *f, const struct strbuf *interests)
 {
-    session_wish(f->session, strbuf_span(wishes));
-    legacy_bookmarks_wished(f);
+    session_set_interests(f->session, strbuf_span(interests));
+    legacy_bookmarks_set_interest(f);
 }
 
-static void caps_look(struct xmpp_front *f, struct arena *arena, const struct caps *caps)
+static void caps_look(struct xmpp_session *f, struct arena *arena, const struct caps *caps)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0}, wishes = {0};
+    CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0};
 
     caps_name(caps, &name);
     if (f->caps && span_is(strbuf_span(&name), f->caps))
@@ -52,13 +52,14 @@ static void caps_look(struct xmpp_front *f, struct arena *arena, const struct ca
     free(f->caps);
     f->caps = mem_text(name.data, name.size);
     if (!span_is_none(caps->hash) &&
-        domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &wishes))
-        caps_wish(f, &wishes);
+        domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &interests))
+        caps_set_interests(f, &interests);
     else
         caps_ask(f, arena, caps);
 }
 
-void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena, const struct xml_node *presence)
+void xmpp_caps_shown(struct xmpp_session *f, struct arena *arena,
+                     const struct xml_node *presence)
 {
     struct caps caps;
 
@@ -67,13 +68,13 @@ void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena, const struct xml
     if (!presence) {
         free(f->caps);
         f->caps = NULL;
-        session_wish(f->session, SPAN(""));
+        session_set_interests(f->session, SPAN(""));
     } else if (caps_find(presence, &caps)) {
         caps_look(f, arena, &caps);
     }
 }
 
-void xmpp_caps_resumed(struct xmpp_front *f)
+void xmpp_caps_resumed(struct xmpp_session *f)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct presence *shown = session_shown(f->session);
@@ -85,9 +86,9 @@ void xmpp_caps_resumed(struct xmpp_front *f)
         xmpp_caps_shown(f, &arena, presence);
 }
 
-void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct stanza *iq)
+void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0}, wishes = {0}, known = {0};
+    CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0}, known = {0};
     const struct xml_node *query = NULL;
     struct caps caps;
 
@@ -95,10 +96,10 @@ void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct 
         return;
     caps_name(&caps, &name);
     if (query)
-        caps_wishes(query, &wishes);
+        caps_interests(query, &interests);
     if (query && caps_verify(query, &caps, arena) &&
         !domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
         domain_item_put(f->worker, SPAN(XMPP_NS_CAPS), strbuf_span(&name),
-                        strbuf_span(&wishes));
-    caps_wish(f, &wishes);
+                        strbuf_span(&interests));
+    caps_set_interests(f, &interests);
 }

@@ -12,14 +12,14 @@
 struct arena;
 struct stanza;
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 
 /* The client broadcast a presence; NULL if it became unavailable. */
-void xmpp_caps_shown(struct xmpp_front *f, struct arena *arena,
+void xmpp_caps_shown(struct xmpp_session *f, struct arena *arena,
                      const struct xml_node *presence);
 
 /* The session was resumed on this stream, possibly from another node. */
-void xmpp_caps_resumed(struct xmpp_front *f);
+void xmpp_caps_resumed(struct xmpp_session *f);
 
 /* Handles an IQ result or error if it answers our disco#info query. */
-void xmpp_caps_answered(struct xmpp_front *f, struct arena *arena, const struct stanza *iq);
+void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq);

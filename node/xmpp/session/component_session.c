@@ -33,14 +33,14 @@ enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* a message that waited for longe
 struct component_session {
     struct message message; /* must stay first: on its way to the worker */
     struct im *im;
-    struct stream_channel *line;
+    struct stream_channel *channel;
     char *domain;
     struct gate *gate; /* NULL: closed */
 };
 
 /* One stanza of the component's. */
 struct component_stanza {
-    struct component_session *front;
+    struct component_session *component;
     struct arena *arena;
     struct stanza stanza;
     struct address from, to;
@@ -50,7 +50,7 @@ struct component_stanza {
 
 static void component_write(const struct component_session *f, const struct strbuf *out)
 {
-    stream_channel_write(f->line, 0, strbuf_span(out));
+    stream_channel_write(f->channel, 0, strbuf_span(out));
 }
 
 static void component_fail(struct component_session *f, enum stream_error_condition condition)
@@ -60,7 +60,7 @@ static void component_fail(struct component_session *f, enum stream_error_condit
         return;
     remote_domain_close(STEAL(f->gate));
     stream_error_format(&out, condition, NULL, SPAN_NONE);
-    stream_channel_shut(f->line, strbuf_span(&out));
+    stream_channel_shut(f->channel, strbuf_span(&out));
 }
 
 static void component_packet(void *arg, const struct packet *p, const char *reason)
@@ -89,7 +89,7 @@ static void component_presence(void *arg, const struct presence *p)
 static void component_window(void *arg, bool is_open)
 {
     const struct component_session *f = arg;
-    stream_channel_pause(f->line, !is_open);
+    stream_channel_pause(f->channel, !is_open);
 }
 
 static void component_replaced(void *arg)
@@ -97,10 +97,10 @@ static void component_replaced(void *arg)
     component_fail(arg, STREAM_ERROR_CONFLICT);
 }
 
-static const struct gate_front component_gate = {.packet = component_packet,
-                                                 .presence = component_presence,
-                                                 .window = component_window,
-                                                 .replaced = component_replaced};
+static const struct gate_frontend component_gate = {.packet = component_packet,
+                                                    .presence = component_presence,
+                                                    .window = component_window,
+                                                    .replaced = component_replaced};
 
 /* ---- From the component ----------------------------------------------------------------- */
 
@@ -112,7 +112,7 @@ static void component_refuse(const struct component_stanza *in,
         return;
     xml_writer_node(&out, stanza_error_reply(in->arena, &in->stanza, condition, NULL),
                     SPAN(XMPP_NS_CLIENT));
-    component_write(in->front, &out);
+    component_write(in->component, &out);
 }
 
 static void component_body(const struct component_stanza *in, struct strbuf *out)
@@ -144,7 +144,7 @@ static void component_send(const struct component_stanza *in)
         .origin_id = origin_id,
         .body = strbuf_span(&body),
     });
-    remote_domain_send(in->front->gate, p);
+    remote_domain_send(in->component->gate, p);
     packet_unref(p);
 }
 
@@ -173,7 +173,7 @@ static void component_show(const struct component_stanza *in)
         .body = strbuf_span(&body),
         .stamp_us = monoclock_wall_us(),
     });
-    remote_domain_send_presence(in->front->gate, p);
+    remote_domain_send_presence(in->component->gate, p);
     presence_unref(p);
 }
 
@@ -184,14 +184,14 @@ static void component_ask(const struct component_stanza *in)
     CLEANUP(strbuf_done) struct strbuf out = {0};
     struct span node;
     if (!stanza_may_answer(&in->stanza)) {
-        iq_push_answered(im_worker_of(in->front->im, in->from.domain), &in->stanza,
+        iq_push_answered(im_worker_of(in->component->im, in->from.domain), &in->stanza,
                          address_full(&in->from));
         return;
     }
     struct xml_node *result = stanza_result(in->arena, &in->stanza);
     const enum disco_request request = payload ? disco_parse(payload, &node) : DISCO_NONE;
     if (request == DISCO_INFO)
-        xml_node_add(result, server_info(im_view(in->front->im), in->arena, node));
+        xml_node_add(result, server_info(im_view(in->component->im), in->arena, node));
     else if (request == DISCO_ITEMS)
         xml_node_add(result, disco_items(in->arena, node));
     else if (!payload || entity_query_parse(payload, false) != ENTITY_QUERY_PING) {
@@ -199,7 +199,7 @@ static void component_ask(const struct component_stanza *in)
         return;
     }
     xml_writer_node(&out, result, SPAN(XMPP_NS_CLIENT));
-    component_write(in->front, &out);
+    component_write(in->component, &out);
 }
 
 /* To an account, which answers like anybody else's request. */
@@ -207,7 +207,7 @@ static void component_ask_account(struct component_stanza *in)
 {
     in->stanza.from = address_full(&in->from);
     in->stanza.to = address_full(&in->to);
-    struct xmpp_iq iq = {.worker = im_worker_of(in->front->im, in->from.domain),
+    struct xmpp_iq iq = {.worker = im_worker_of(in->component->im, in->from.domain),
                          .asker = address_bare(&in->from),
                          .arena = in->arena,
                          .stanza = &in->stanza,
@@ -229,7 +229,7 @@ static void component_adopt(struct xml_node *node)
 static void component_stanza(void *arg, struct arena *arena, struct xml_node *node)
 {
     struct component_session *f = arg;
-    struct component_stanza in = {.front = f, .arena = arena};
+    struct component_stanza in = {.component = f, .arena = arena};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     if (!f->gate)
         return; /* it has failed */
@@ -276,7 +276,7 @@ static void component_gone(void *arg, bool is_orderly)
     (void)is_orderly;
     if (f->gate)
         remote_domain_close(f->gate);
-    stream_channel_release(f->line);
+    stream_channel_release(f->channel);
     component_session_free(f);
 }
 
@@ -286,14 +286,14 @@ static void component_drained(void *arg, uint64_t seq)
     (void)seq;
 }
 
-static const struct stream_channel_upper component_line = {
+static const struct stream_channel_upper component_channel = {
     .stanza = component_stanza, .drained = component_drained, .gone = component_gone};
 
 static void component_arrived(struct message *message, void *owner)
 {
     struct component_session *f = (struct component_session *)message;
     (void)owner;
-    stream_channel_join(f->line, &component_line, f);
+    stream_channel_join(f->channel, &component_channel, f);
     f->gate = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
                                  span_text(f->domain), &component_gate, f);
 }
@@ -303,13 +303,13 @@ static void component_turned_away(struct message *message)
     component_session_free((struct component_session *)message);
 }
 
-int component_session_start(struct im *im, struct stream_channel *line, struct span domain)
+int component_session_start(struct im *im, struct stream_channel *channel, struct span domain)
 {
     struct component_session *f = mem_zeroed(1, sizeof(*f));
     f->message =
         (struct message){.deliver = component_arrived, .discard = component_turned_away};
     f->im = im;
-    f->line = line;
+    f->channel = channel;
     f->domain = mem_text(domain.ptr, domain.size);
     const int rc = loop_post(im_loop_of(im, domain), &f->message);
     if (rc < 0)

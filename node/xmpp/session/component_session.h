@@ -13,4 +13,4 @@ struct im;
 struct stream_channel;
 
 /* Returns 0, or ERR_FULL or ERR_CLOSED, in which case the caller still owns the channel. */
-int component_session_start(struct im *im, struct stream_channel *line, struct span domain);
+int component_session_start(struct im *im, struct stream_channel *channel, struct span domain);

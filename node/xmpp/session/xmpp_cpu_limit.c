@@ -28,19 +28,19 @@ static bool share_is_ahead(const struct xmpp_share *share)
     return wheel_is_set(&share->timer);
 }
 
-static void share_tell(struct xmpp_front *f)
+static void share_tell(struct xmpp_session *f)
 {
     struct xmpp_share *share = &f->share;
     const bool is_paused = share->is_window_closed || share_is_ahead(share) || share->first;
     if (is_paused == share->is_paused || f->is_shut || f->is_gone)
         return;
     share->is_paused = is_paused;
-    stream_channel_pause(f->line, is_paused);
+    stream_channel_pause(f->channel, is_paused);
 }
 
 static void share_over(struct wheel_timer *timer, void *arg);
 
-static void share_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+static void share_take(struct xmpp_session *f, struct arena *arena, struct xml_node *node)
 {
     struct xmpp_share *share = &f->share;
     const uint32_t rate = im_worker_settings(f->worker)->work_ms * 1000;
@@ -48,8 +48,8 @@ static void share_take(struct xmpp_front *f, struct arena *arena, struct xml_nod
     xmpp_session_take(f, arena, node);
     xmpp_order_taken(f);
     const uint64_t now_us = monoclock_us(), now_ms = loop_now_ms(im_worker_loop(f->worker));
-    const uint64_t wait_ms = token_bucket_charge(
-        &share->allowance, rate, rate / SHARE_BURST_PART, now_us - began_us, now_ms);
+    const uint64_t wait_ms = token_bucket_charge(&share->bucket, rate, rate / SHARE_BURST_PART,
+                                                 now_us - began_us, now_ms);
     if (wait_ms == 0 || !f->session)
         return;
     share->timer = (struct wheel_timer){.expired = share_over, .arg = f};
@@ -71,7 +71,7 @@ static void share_item_free(struct xmpp_cpu_limit_item *item)
     free(item);
 }
 
-void xmpp_cpu_limit_resume(struct xmpp_front *f)
+void xmpp_cpu_limit_resume(struct xmpp_session *f)
 {
     while (f->share.first && !share_is_ahead(&f->share) &&
            !xmpp_order_holds(f, f->share.first->node)) {
@@ -84,13 +84,13 @@ void xmpp_cpu_limit_resume(struct xmpp_front *f)
 
 static void share_over(struct wheel_timer *timer, void *arg)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     (void)timer;
     if (!f->is_gone)
         xmpp_cpu_limit_resume(f);
 }
 
-void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+void xmpp_cpu_limit_element(struct xmpp_session *f, struct arena *arena, struct xml_node *node)
 {
     struct xmpp_share *share = &f->share;
     if (!share->first && !share_is_ahead(share) && !xmpp_order_holds(f, node)) {
@@ -111,7 +111,7 @@ void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xm
     share_tell(f);
 }
 
-void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open)
+void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open)
 {
     f->share.is_window_closed = !is_open;
     share_tell(f);
@@ -123,7 +123,7 @@ static bool share_is_question(const struct xml_node *node)
     return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");
 }
 
-bool xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly)
+bool xmpp_cpu_limit_flush(struct xmpp_session *f, bool is_orderly)
 {
     while (f->share.first) {
         struct xmpp_cpu_limit_item *item = f->share.first;
@@ -140,7 +140,7 @@ bool xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly)
     return true;
 }
 
-void xmpp_cpu_limit_done(struct xmpp_front *f)
+void xmpp_cpu_limit_done(struct xmpp_session *f)
 {
     struct xmpp_cpu_limit_item *item = NULL;
     if (f->worker)

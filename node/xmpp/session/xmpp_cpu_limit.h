@@ -14,22 +14,22 @@
 #include "base/util/arena.h"
 
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 
 /* Passes a client element to xmpp_session_take(), now or when the limit allows. Takes ownership
  * of *arena, which holds it. */
-void xmpp_cpu_limit_element(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
+void xmpp_cpu_limit_element(struct xmpp_session *f, struct arena *arena, struct xml_node *node);
 
 /* Processes the queued elements that no longer have to wait. */
-void xmpp_cpu_limit_resume(struct xmpp_front *f);
+void xmpp_cpu_limit_resume(struct xmpp_session *f);
 
 /* The session's window opens or closes. */
-void xmpp_cpu_limit_window(struct xmpp_front *f, bool is_open);
+void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open);
 
 /* The connection is gone: processes the queue at once, except for queries. A client with stream
  * management that was cut off resends instead, since none of it was counted. Returns false if
  * the rest waits for a change; call it again when that wait ends. */
-bool xmpp_cpu_limit_flush(struct xmpp_front *f, bool is_orderly);
+bool xmpp_cpu_limit_flush(struct xmpp_session *f, bool is_orderly);
 
 /* Call before the front end is freed. */
-void xmpp_cpu_limit_done(struct xmpp_front *f);
+void xmpp_cpu_limit_done(struct xmpp_session *f);

@@ -34,7 +34,7 @@
 
 /* One stanza on its way in. */
 struct intake {
-    struct xmpp_front *front;
+    struct xmpp_session *xmpp;
     struct arena *arena;
     struct stanza stanza;
     uint64_t n;        /* its count */
@@ -48,9 +48,9 @@ static void intake_answer(const struct intake *in, enum stanza_error_condition c
     if (stanza_may_answer(&in->stanza)) {
         xml_writer_node(&out, stanza_error_reply(in->arena, &in->stanza, condition, NULL),
                         SPAN(XMPP_NS_CLIENT));
-        session_write(in->front->session, strbuf_span(&out));
+        session_write(in->xmpp->session, strbuf_span(&out));
     }
-    session_handled(in->front->session, in->n);
+    session_handled(in->xmpp->session, in->n);
 }
 
 /* ---- Messages
@@ -68,7 +68,7 @@ static void intake_message(const struct intake *in)
         [MESSAGE_CLASS_QUEUE] = PACKET_QUEUE,
         [MESSAGE_CLASS_KEEP] = PACKET_KEEP,
     };
-    struct session *session = in->front->session;
+    struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct message_class class;
 
@@ -77,7 +77,7 @@ static void intake_message(const struct intake *in)
         return;
     }
     message_class_of(&in->stanza, &class);
-    xmpp_body_write(in->front, in->stanza.node, &body);
+    xmpp_body_write(in->xmpp, in->stanza.node, &body);
     const struct span origin_id = stanza_id_origin(in->stanza.node);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
@@ -89,7 +89,7 @@ static void intake_message(const struct intake *in)
         .from = session_info_address(session),
         .to = address_full(&in->to),
         .id = in->stanza.id,
-        .lang = xmpp_body_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->xmpp, &in->stanza),
         .origin_id = span_is_none(origin_id) ? in->stanza.id : origin_id,
         .body = strbuf_span(&body),
     });
@@ -109,7 +109,7 @@ static const enum presence_kind intake_presence_kinds[] = {
 
 static void intake_presence(const struct intake *in)
 {
-    struct session *session = in->front->session;
+    struct session *session = in->xmpp->session;
     struct presence_stanza parsed;
     CLEANUP(strbuf_done) struct strbuf body = {0};
     const bool is_subscription = presence_stanza_is_subscription(in->stanza.type);
@@ -124,9 +124,9 @@ static void intake_presence(const struct intake *in)
         return;
     }
     if (in->stanza.type == STANZA_AVAILABLE)
-        user_avatar_mark(in->front, in->arena, in->stanza.node);
-    xmpp_body_write(in->front, in->stanza.node, &body);
-    const struct span user = span_text(in->front->user);
+        user_avatar_mark(in->xmpp, in->arena, in->stanza.node);
+    xmpp_body_write(in->xmpp, in->stanza.node, &body);
+    const struct span user = span_text(in->xmpp->user);
     struct presence *p = presence_new(&(struct presence){
         .kind = intake_presence_kinds[in->stanza.type],
         .priority = parsed.priority,
@@ -135,12 +135,12 @@ static void intake_presence(const struct intake *in)
               : in->has_to    ? address_full(&in->to)
                               : SPAN_NONE,
         .id = in->stanza.id,
-        .lang = xmpp_body_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->xmpp, &in->stanza),
         .body = strbuf_span(&body),
         .stamp_us = monoclock_wall_us(),
     });
     if (!is_subscription && !in->has_to)
-        metric_add(in->front->metrics->presence_updates, 1);
+        metric_add(in->xmpp->metrics->presence_updates, 1);
     if (is_subscription && span_equal(p->to, user))
         session_handled(session, in->n); /* everybody sees oneself */
     else if (is_subscription)
@@ -149,7 +149,7 @@ static void intake_presence(const struct intake *in)
         session_presence(session, in->n, p);
     presence_unref(p);
     if (!is_subscription && !in->has_to && in->stanza.type != STANZA_ERROR)
-        xmpp_caps_shown(in->front, in->arena,
+        xmpp_caps_shown(in->xmpp, in->arena,
                         in->stanza.type == STANZA_AVAILABLE ? in->stanza.node : NULL);
 }
 
@@ -164,10 +164,10 @@ static void intake_pass_iq(const struct intake *in)
         [STANZA_RESULT] = PACKET_REPLY,
         [STANZA_ERROR] = PACKET_REPLY_FAULT,
     };
-    struct session *session = in->front->session;
+    struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
-    xmpp_body_write(in->front, in->stanza.node, &body);
+    xmpp_body_write(in->xmpp, in->stanza.node, &body);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
         .class = PACKET_PASS,
@@ -175,7 +175,7 @@ static void intake_pass_iq(const struct intake *in)
         .from = session_info_address(session),
         .to = address_full(&in->to),
         .id = in->stanza.id,
-        .lang = xmpp_body_lang(in->front, &in->stanza),
+        .lang = xmpp_body_lang(in->xmpp, &in->stanza),
         .body = strbuf_span(&body),
     });
     session_send(session, in->n, p);
@@ -185,9 +185,9 @@ static void intake_pass_iq(const struct intake *in)
 /* The stanza as those take it who answer it themselves. */
 static struct xmpp_iq intake_request(struct intake *in)
 {
-    return (struct xmpp_iq){.worker = in->front->worker,
-                            .front = in->front,
-                            .asker = span_text(in->front->user),
+    return (struct xmpp_iq){.worker = in->xmpp->worker,
+                            .xmpp = in->xmpp,
+                            .asker = span_text(in->xmpp->user),
                             .arena = in->arena,
                             .stanza = &in->stanza,
                             .n = in->n,
@@ -197,19 +197,17 @@ static struct xmpp_iq intake_request(struct intake *in)
 static void intake_iq(struct intake *in)
 {
     const bool is_request = in->stanza.type == STANZA_GET || in->stanza.type == STANZA_SET;
-    const bool is_local = im_is_local(in->front->im, address_bare(&in->to));
-    const bool is_upload =
-        is_request && !is_local && iq_upload_is_for(in->front, in->to.domain);
-    const bool is_pubsub =
-        is_request && pubsub_service_is(in->front->im, address_full(&in->to));
+    const bool is_local = im_is_local(in->xmpp->im, address_bare(&in->to));
+    const bool is_upload = is_request && !is_local && iq_upload_is_for(in->xmpp, in->to.domain);
+    const bool is_pubsub = is_request && pubsub_service_is(in->xmpp->im, address_full(&in->to));
 
     if (!is_upload && !is_pubsub && (!address_is_bare(&in->to) || !is_local)) {
         intake_pass_iq(in);
         return;
     }
     if (!is_request) { /* an answer to a push, a ping or a question of ours */
-        xmpp_caps_answered(in->front, in->arena, &in->stanza);
-        session_handled(in->front->session, in->n);
+        xmpp_caps_answered(in->xmpp, in->arena, &in->stanza);
+        session_handled(in->xmpp->session, in->n);
         return;
     }
     struct xmpp_iq iq = intake_request(in);
@@ -227,10 +225,10 @@ static void intake_iq(struct intake *in)
 static bool intake_is_of_room(const struct intake *in)
 {
     if (in->stanza.kind == STANZA_IQ && address_is_bare(&in->to) &&
-        im_peer_of(in->front->im, address_full(&in->to)))
+        im_peer_of(in->xmpp->im, address_full(&in->to)))
         return false;
-    return rooms_is(in->front->im, address_full(&in->to)) &&
-           im_worker_settings(in->front->worker)->has_rooms;
+    return rooms_is(in->xmpp->im, address_full(&in->to)) &&
+           im_worker_settings(in->xmpp->worker)->has_rooms;
 }
 
 static void intake_room(struct intake *in)
@@ -250,13 +248,13 @@ static bool intake_is_from_us(const struct intake *in)
         return true;
     if (address_parse_in(in->stanza.from, in->arena, &from) < 0)
         return false;
-    return span_equal(address_full(&from), span_text(in->front->user)) ||
-           span_equal(address_full(&from), session_info_address(in->front->session));
+    return span_equal(address_full(&from), span_text(in->xmpp->user)) ||
+           span_equal(address_full(&from), session_info_address(in->xmpp->session));
 }
 
-void xmpp_input_stanza(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_node *node)
 {
-    struct intake in = {.front = f, .arena = arena};
+    struct intake in = {.xmpp = f, .arena = arena};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     const int rc = stanza_parse(node, &in.stanza, &condition);
 

@@ -12,7 +12,7 @@ struct arena;
 struct stanza;
 struct strbuf;
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 
 /* node: a top-level element other than stream management and client state indication. */
-void xmpp_input_stanza(struct xmpp_front *f, struct arena *arena, struct xml_node *node);
+void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_node *node);

@@ -15,12 +15,12 @@
 
 /* Defers the end of a wait until the IM core has returned to the loop. */
 struct xmpp_order_wakeup {
-    struct message message;   /* must stay first */
-    struct xmpp_front *front; /* NULL: cancelled */
-    uint64_t index;           /* of the newest finished change */
+    struct message message;    /* must stay first */
+    struct xmpp_session *xmpp; /* NULL: cancelled */
+    uint64_t index;            /* of the newest finished change */
 };
 
-static void order_release(struct xmpp_front *f)
+static void order_release(struct xmpp_session *f)
 {
     struct xmpp_order *order = &f->order;
 
@@ -39,15 +39,15 @@ static void order_wakeup_free(struct message *message)
 {
     struct xmpp_order_wakeup *wakeup = (struct xmpp_order_wakeup *)message;
 
-    if (wakeup->front)
-        wakeup->front->order.wakeup = NULL;
+    if (wakeup->xmpp)
+        wakeup->xmpp->order.wakeup = NULL;
     free(wakeup);
 }
 
 static void order_woken(struct message *message, void *owner)
 {
     const struct xmpp_order_wakeup *wakeup = (struct xmpp_order_wakeup *)message;
-    struct xmpp_front *f = wakeup->front;
+    struct xmpp_session *f = wakeup->xmpp;
     const uint64_t index = wakeup->index;
     (void)owner;
 
@@ -60,21 +60,21 @@ static void order_woken(struct message *message, void *owner)
 
 void xmpp_order_change_finished(void *arg, uint64_t index)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     struct xmpp_order *order = &f->order;
 
     if (!order->wakeup) {
         order->wakeup = mem_zeroed(1, sizeof(*order->wakeup));
         order->wakeup->message.deliver = order_woken;
         order->wakeup->message.discard = order_wakeup_free;
-        order->wakeup->front = f;
+        order->wakeup->xmpp = f;
         loop_later(im_worker_loop(f->worker), &order->wakeup->message);
     }
     if (index > order->wakeup->index)
         order->wakeup->index = index;
 }
 
-void xmpp_order_taken(struct xmpp_front *f)
+void xmpp_order_taken(struct xmpp_session *f)
 {
     struct xmpp_order *order = &f->order;
     const uint64_t n = f->session ? input_order_pending(f->session, order->newest_n) : 0;
@@ -100,22 +100,22 @@ static bool order_is_kept_by_log(const struct xml_node *element)
            xml_node_child(element, "query", XMPP_NS_ROSTER);
 }
 
-bool xmpp_order_holds(const struct xmpp_front *f, const struct xml_node *element)
+bool xmpp_order_holds(const struct xmpp_session *f, const struct xml_node *element)
 {
     return f->session && f->order.released_n != f->order.newest_n &&
            !span_is(element->ns, XMPP_NS_SM) && !order_is_kept_by_log(element);
 }
 
-void xmpp_order_open(struct xmpp_front *f, void (*released)(struct xmpp_front *f))
+void xmpp_order_open(struct xmpp_session *f, void (*released)(struct xmpp_session *f))
 {
     f->order.released = released;
     f->order.deadline = (struct wheel_timer){.expired = order_expired, .arg = f};
 }
 
-void xmpp_order_done(struct xmpp_front *f)
+void xmpp_order_done(struct xmpp_session *f)
 {
     if (f->order.wakeup)
-        f->order.wakeup->front = NULL;
+        f->order.wakeup->xmpp = NULL;
     if (f->worker)
         wheel_cancel(loop_wheel(im_worker_loop(f->worker)), &f->order.deadline);
 }

@@ -13,20 +13,20 @@
 #include <stdint.h>
 
 struct xml_node;
-struct xmpp_front;
+struct xmpp_session;
 
 enum { XMPP_ORDER_WAIT_MS = 5000 };
 
 /* released() is called from the loop when a wait ends. It may free the front end. */
-void xmpp_order_open(struct xmpp_front *f, void (*released)(struct xmpp_front *f));
+void xmpp_order_open(struct xmpp_session *f, void (*released)(struct xmpp_session *f));
 /* Call before the front end is freed. */
-void xmpp_order_done(struct xmpp_front *f);
+void xmpp_order_done(struct xmpp_session *f);
 
 /* Call after each element. Starts a wait if the element requested a change. */
-void xmpp_order_taken(struct xmpp_front *f);
+void xmpp_order_taken(struct xmpp_session *f);
 
 /* Whether the element has to wait. */
-bool xmpp_order_holds(const struct xmpp_front *f, const struct xml_node *element);
+bool xmpp_order_holds(const struct xmpp_session *f, const struct xml_node *element);
 
 /* Implements frontend.change_finished(). Also call it, with index 0, when the session ends. */
 void xmpp_order_change_finished(void *arg, uint64_t index);

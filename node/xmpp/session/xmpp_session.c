@@ -31,12 +31,12 @@
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 
-enum { FRONT_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
+enum { XMPP_SESSION_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
 
 /* ---- The end --------------------------------------------------------------------------------
  */
 
-static void front_free(struct xmpp_front *f)
+static void xmpp_session_free(struct xmpp_session *f)
 {
     xmpp_sm_stop(f);
     xmpp_cpu_limit_done(f);
@@ -46,25 +46,25 @@ static void front_free(struct xmpp_front *f)
     free(f->lang);
     free(f->address);
     free(f->tls);
-    free(f->refuge);
+    free(f->failover_target);
     free(f->caps);
     free(f);
 }
 
 /* Requests that are being dealt with elsewhere have no front to come back to. */
-static void front_cancel(struct xmpp_front *f, bool has_session)
+static void xmpp_session_cancel(struct xmpp_session *f, bool has_session)
 {
     iq_account_cancel(f, has_session);
     iq_command_cancel(f, has_session);
 }
 
-static void front_has_session(struct xmpp_front *f, struct session *s)
+static void xmpp_session_has_session(struct xmpp_session *f, struct session *s)
 {
     f->session = s;
     metric_add(f->metrics->sessions, 1);
 }
 
-static struct session *front_lose_session(struct xmpp_front *f)
+static struct session *xmpp_session_lose_session(struct xmpp_session *f)
 {
     metric_add(f->metrics->sessions, -1);
     if (f->share.first)
@@ -73,30 +73,30 @@ static struct session *front_lose_session(struct xmpp_front *f)
 }
 
 /* Sends the last words; the connection reports stream_channel_gone() when it is closed. */
-static void front_shut(struct xmpp_front *f, struct span last)
+static void xmpp_session_shut(struct xmpp_session *f, struct span last)
 {
     f->is_shut = true;
     xmpp_sm_stop(f);
     legacy_bookmarks_stop(f);
-    stream_channel_shut(f->line, last);
+    stream_channel_shut(f->channel, last);
 }
 
-void xmpp_session_fail(struct xmpp_front *f, enum stream_error_condition condition,
+void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condition,
                        const char *text)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     if (f->is_shut)
         return;
     if (f->session) {
-        front_cancel(f, true);
-        session_detach(front_lose_session(f));
+        xmpp_session_cancel(f, true);
+        session_detach(xmpp_session_lose_session(f));
     }
     stream_error_format(&out, condition, text, SPAN_NONE);
-    front_shut(f, strbuf_span(&out));
+    xmpp_session_shut(f, strbuf_span(&out));
 }
 
 /* What the client is told when its session ends under it. */
-static enum stream_error_condition front_condition(enum session_end why)
+static enum stream_error_condition xmpp_session_condition(enum session_end why)
 {
     switch (why) {
     case SESSION_END_REPLACED:
@@ -118,43 +118,43 @@ static enum stream_error_condition front_condition(enum session_end why)
     return STREAM_ERROR_RESOURCE_CONSTRAINT;
 }
 
-static void front_ended(void *arg, enum session_end why)
+static void xmpp_session_ended(void *arg, enum session_end why)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
-    front_cancel(f, why == SESSION_END_RESUMED);
-    (void)front_lose_session(f);
+    xmpp_session_cancel(f, why == SESSION_END_RESUMED);
+    (void)xmpp_session_lose_session(f);
     if (f->is_shut)
         return;
     if (why != SESSION_END_ELSEWHERE)
-        stream_error_format(&out, front_condition(why), NULL, SPAN_NONE);
-    front_shut(f, strbuf_span(&out));
+        stream_error_format(&out, xmpp_session_condition(why), NULL, SPAN_NONE);
+    xmpp_session_shut(f, strbuf_span(&out));
 }
 
-static void front_gone(void *arg, bool is_orderly)
+static void xmpp_session_gone(void *arg, bool is_orderly)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
 
     if (f->request)
         session_request_cancel(STEAL(f->request));
     f->is_gone = true;
     f->is_orderly = is_orderly;
     if (!xmpp_cpu_limit_flush(f, is_orderly))
-        return; /* front_released() continues */
-    front_cancel(f, true);
+        return; /* xmpp_session_released() continues */
+    xmpp_session_cancel(f, true);
     if (f->session && is_orderly)
-        session_close(front_lose_session(f));
+        session_close(xmpp_session_lose_session(f));
     else if (f->session)
-        session_detach(front_lose_session(f));
-    stream_channel_release(f->line);
-    front_free(f);
+        session_detach(xmpp_session_lose_session(f));
+    stream_channel_release(f->channel);
+    xmpp_session_free(f);
 }
 
-static void front_released(struct xmpp_front *f)
+static void xmpp_session_released(struct xmpp_session *f)
 {
     if (f->is_gone)
-        front_gone(f, f->is_orderly);
+        xmpp_session_gone(f, f->is_orderly);
     else
         xmpp_cpu_limit_resume(f);
 }
@@ -162,185 +162,188 @@ static void front_released(struct xmpp_front *f)
 /* ---- What the session writes
  * ------------------------------------------------------------------ */
 
-static void front_write(void *arg, uint64_t seq, struct span wire)
+static void xmpp_session_write(void *arg, uint64_t seq, struct span wire)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     /* With acknowledgements TCP's word is not asked for. */
     const uint64_t tcp_seq = f->flow.is_on ? 0 : seq;
     /* In a cluster, presence arrives in many small batches, and each would cost a packet. */
     if (im_worker_is_clustered(f->worker) && span_has_prefix(wire, SPAN("<presence")))
-        stream_channel_write_coalesced(f->line, tcp_seq, wire);
+        stream_channel_write_coalesced(f->channel, tcp_seq, wire);
     else
-        stream_channel_write(f->line, tcp_seq, wire);
+        stream_channel_write(f->channel, tcp_seq, wire);
     xmpp_sm_wrote(f);
 }
 
-static void front_safe_moved(void *arg, uint64_t safe)
+static void xmpp_session_safe_moved(void *arg, uint64_t safe)
 {
     (void)safe;
     xmpp_sm_safe_moved(arg);
 }
 
-static void front_window(void *arg, bool is_open)
+static void xmpp_session_window(void *arg, bool is_open)
 {
     xmpp_cpu_limit_window(arg, is_open);
 }
 
-static void front_describe(void *arg, struct frontend_description *ret_description)
+static void xmpp_session_describe(void *arg, struct frontend_description *ret_description)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     *ret_description = (struct frontend_description){
         .protocol = "xmpp", .address = f->address, .tls = f->tls, .show = ""};
 }
 
-static void front_published(void *arg, struct span node)
+static void xmpp_session_published(void *arg, struct span node)
 {
     user_avatar_published(arg, node);
     legacy_bookmarks_published(arg, node);
 }
 
-static const struct frontend front_table = {
-    .describe = front_describe,
+static const struct frontend xmpp_session_table = {
+    .describe = xmpp_session_describe,
     .render_packet = xmpp_render_packet,
     .render_presence = xmpp_render_presence,
     .render_roster_item = xmpp_render_roster_item,
     .render_block_push = xmpp_render_block_push,
     .render_bounce = xmpp_render_bounce,
-    .write = front_write,
-    .safe_moved = front_safe_moved,
-    .window = front_window,
+    .write = xmpp_session_write,
+    .safe_moved = xmpp_session_safe_moved,
+    .window = xmpp_session_window,
     .change_finished = xmpp_order_change_finished,
-    .published = front_published,
-    .ended = front_ended,
+    .published = xmpp_session_published,
+    .ended = xmpp_session_ended,
 };
 
 /* ---- Bind and resume
  * ---------------------------------------------------------------------------- */
 
-static void front_refuse_bind(struct xmpp_front *f, enum stanza_error_condition condition)
+static void xmpp_session_refuse_bind(struct xmpp_session *f,
+                                     enum stanza_error_condition condition)
 {
     const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_BIND_REFUSED,
                                                  .condition = (int)condition};
-    stream_channel_answer(f->line, &answer);
+    stream_channel_answer(f->channel, &answer);
 }
 
 /* Turns acknowledgements on, and writes what the client is told. */
-static void front_enable_acks(struct xmpp_front *f, bool is_resumable, struct strbuf *out)
+static void xmpp_session_enable_acks(struct xmpp_session *f, bool is_resumable,
+                                     struct strbuf *out)
 {
-    char id[FRONT_SM_ID_SIZE];
+    char id[XMPP_SESSION_SM_ID_SIZE];
 
     session_enable_acks(f->session, is_resumable);
     xmpp_sm_start(f, is_resumable, 0);
     sm_stanza_enabled(out, is_resumable ? hex_write(session_info_id(f->session), id) : SPAN(""),
                       session_info_resume_window_ms(f->session) / 1000,
-                      is_resumable ? span_text(f->refuge) : SPAN_NONE);
-    free(f->refuge);
-    f->refuge = NULL;
+                      is_resumable ? span_text(f->failover_target) : SPAN_NONE);
+    free(f->failover_target);
+    f->failover_target = NULL;
 }
 
 /* XEP-0386, 3.2: what is enabled is so from the first stanza on. */
-static void front_enable(struct xmpp_front *f, struct strbuf *out)
+static void xmpp_session_enable(struct xmpp_session *f, struct strbuf *out)
 {
     session_archive_queried(f->session);
     iq_mam_describe(f, out);
-    if (f->wishes & STREAM_CHANNEL_WISH_ACKS)
-        front_enable_acks(f, f->wishes & STREAM_CHANNEL_WISH_RESUMABLE, out);
-    if (f->wishes & STREAM_CHANNEL_WISH_CARBONS)
+    if (f->options & STREAM_CHANNEL_OPTION_ACKS)
+        xmpp_session_enable_acks(f, f->options & STREAM_CHANNEL_OPTION_RESUMABLE, out);
+    if (f->options & STREAM_CHANNEL_OPTION_CARBONS)
         session_set_carbons(f->session, true);
-    if (f->wishes & STREAM_CHANNEL_WISH_INACTIVE)
+    if (f->options & STREAM_CHANNEL_OPTION_INACTIVE)
         session_set_active(f->session, false);
 }
 
-static void front_bound(void *arg, int rc, struct session *s)
+static void xmpp_session_bound(void *arg, int rc, struct session *s)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
 
     f->request = NULL;
     if (rc == 0) {
         CLEANUP(strbuf_done) struct strbuf enabled = {0};
-        front_has_session(f, s);
-        if (f->wishes & STREAM_CHANNEL_WISH_BIND2)
-            front_enable(f, &enabled);
+        xmpp_session_has_session(f, s);
+        if (f->options & STREAM_CHANNEL_OPTION_BIND2)
+            xmpp_session_enable(f, &enabled);
         const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_BOUND,
                                                      .address = session_info_address(s),
                                                      .enabled = strbuf_span(&enabled)};
-        stream_channel_answer(f->line, &answer);
+        stream_channel_answer(f->channel, &answer);
         return;
     }
-    front_refuse_bind(f, rc == ERR_NOT_FOUND || rc == ERR_DENIED
-                             ? STANZA_ERROR_NOT_ALLOWED
-                             : STANZA_ERROR_RESOURCE_CONSTRAINT);
+    xmpp_session_refuse_bind(f, rc == ERR_NOT_FOUND || rc == ERR_DENIED
+                                    ? STANZA_ERROR_NOT_ALLOWED
+                                    : STANZA_ERROR_RESOURCE_CONSTRAINT);
 }
 
-static void front_bind(void *arg, struct span resource, unsigned wishes)
+static void xmpp_session_bind(void *arg, struct span resource, unsigned options)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     struct address_part storage;
     struct span prepared = SPAN("");
 
-    f->wishes = wishes;
+    f->options = options;
     if (f->session || f->request)
-        front_refuse_bind(f, STANZA_ERROR_NOT_ALLOWED);
+        xmpp_session_refuse_bind(f, STANZA_ERROR_NOT_ALLOWED);
     else if (resource.size && address_resource(resource, &storage, &prepared) < 0)
-        front_refuse_bind(f, STANZA_ERROR_BAD_REQUEST);
+        xmpp_session_refuse_bind(f, STANZA_ERROR_BAD_REQUEST);
     else
-        session_bind(
-            f->worker,
-            &(struct session_wish){.user = span_text(f->user),
-                                   .resource = prepared,
-                                   .is_resumable = wishes & STREAM_CHANNEL_WISH_RESUMABLE},
-            &front_table, f, front_bound, &f->request);
+        session_bind(f->worker,
+                     &(struct session_options){.user = span_text(f->user),
+                                               .resource = prepared,
+                                               .is_resumable =
+                                                   options & STREAM_CHANNEL_OPTION_RESUMABLE},
+                     &xmpp_session_table, f, xmpp_session_bound, &f->request);
 }
 
-static void front_refuse_resume(struct xmpp_front *f, enum stanza_error_condition condition,
-                                bool has_h, uint64_t h)
+static void xmpp_session_refuse_resume(struct xmpp_session *f,
+                                       enum stanza_error_condition condition, bool has_h,
+                                       uint64_t h)
 {
     metric_add(f->metrics->resume_failed, 1);
     const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_RESUME_REFUSED,
                                                  .condition = (int)condition,
                                                  .has_h = has_h,
                                                  .h = (uint32_t)h};
-    stream_channel_answer(f->line, &answer);
+    stream_channel_answer(f->channel, &answer);
 }
 
-static void front_resumed(void *arg, enum session_resumed outcome, struct session *s,
-                          uint64_t h)
+static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct session *s,
+                                 uint64_t h)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
 
     f->request = NULL;
     switch (outcome) {
     case SESSION_RESUMED: {
-        front_has_session(f, s);
+        xmpp_session_has_session(f, s);
         metric_add(f->metrics->resumed, 1);
         xmpp_sm_start(f, true, h);
         const struct stream_channel_answer answer = {.kind = STREAM_CHANNEL_RESUMED,
                                                      .h = (uint32_t)h,
                                                      .address = session_info_address(s)};
-        stream_channel_answer(f->line, &answer);
+        stream_channel_answer(f->channel, &answer);
         xmpp_caps_resumed(f);
         return;
     }
     case SESSION_RESUME_FAILED:
-        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, true, h);
+        xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, true, h);
         return;
     case SESSION_RESUME_UNKNOWN:
-        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
+        xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
         return;
     case SESSION_RESUME_BAD_COUNT:
         xmpp_session_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
                           "h exceeds the number of stanzas sent");
         return;
     case SESSION_RESUME_BUSY:
-        front_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);
+        xmpp_session_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);
         return;
     }
 }
 
 /* Our resumption ids are session ids in hexadecimal. */
-static bool front_read_id(struct span text, char id[SESSION_ID_SIZE])
+static bool xmpp_session_read_id(struct span text, char id[SESSION_ID_SIZE])
 {
-    if (text.size != FRONT_SM_ID_SIZE)
+    if (text.size != XMPP_SESSION_SM_ID_SIZE)
         return false;
     for (size_t i = 0; i < SESSION_ID_SIZE; i++) {
         const char digits[3] = {text.ptr[2 * i], text.ptr[2 * i + 1], '\0'};
@@ -351,24 +354,24 @@ static bool front_read_id(struct span text, char id[SESSION_ID_SIZE])
     return true;
 }
 
-static void front_resume(void *arg, struct span previd, uint32_t h)
+static void xmpp_session_resume(void *arg, struct span previd, uint32_t h)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     char id[SESSION_ID_SIZE];
 
     if (f->session || f->request)
-        front_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
-    else if (!front_read_id(previd, id))
-        front_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
+        xmpp_session_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
+    else if (!xmpp_session_read_id(previd, id))
+        xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
     else
-        session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h, &front_table,
-                       f, front_resumed, &f->request);
+        session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h,
+                       &xmpp_session_table, f, xmpp_session_resumed, &f->request);
 }
 
 /* ---- Elements from the client
  * --------------------------------------------------------------------- */
 
-static void front_take_sm(struct xmpp_front *f, const struct sm_stanza *sm)
+static void xmpp_session_take_sm(struct xmpp_session *f, const struct sm_stanza *sm)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
@@ -391,13 +394,13 @@ static void front_take_sm(struct xmpp_front *f, const struct sm_stanza *sm)
             sm_stanza_failed(&out, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
             break;
         }
-        front_enable_acks(f, sm->wants_resume, &out);
+        xmpp_session_enable_acks(f, sm->wants_resume, &out);
         break;
     }
-    stream_channel_write(f->line, 0, strbuf_span(&out));
+    stream_channel_write(f->channel, 0, strbuf_span(&out));
 }
 
-void xmpp_session_take(struct xmpp_front *f, struct arena *arena, struct xml_node *node)
+void xmpp_session_take(struct xmpp_session *f, struct arena *arena, struct xml_node *node)
 {
     struct sm_stanza sm;
 
@@ -406,24 +409,24 @@ void xmpp_session_take(struct xmpp_front *f, struct arena *arena, struct xml_nod
     sm_stanza_parse(node, &sm);
     const enum csi_state state = csi_parse(node);
     if (sm.kind != SM_STANZA_NONE)
-        front_take_sm(f, &sm);
+        xmpp_session_take_sm(f, &sm);
     else if (state != CSI_NONE)
         session_set_active(f->session, state == CSI_ACTIVE);
     else
         xmpp_input_stanza(f, arena, node);
 }
 
-static void front_element(void *arg, struct arena *arena, struct xml_node *node)
+static void xmpp_session_element(void *arg, struct arena *arena, struct xml_node *node)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     if (f->session)
         xmpp_sm_heard(f);
     xmpp_cpu_limit_element(f, arena, node);
 }
 
-static void front_drained(void *arg, uint64_t seq)
+static void xmpp_session_drained(void *arg, uint64_t seq)
 {
-    const struct xmpp_front *f = arg;
+    const struct xmpp_session *f = arg;
     if (f->session && !f->flow.is_on)
         session_delivered(f->session, seq);
 }
@@ -431,66 +434,69 @@ static void front_drained(void *arg, uint64_t seq)
 /* ---- The beginning
  * ---------------------------------------------------------------------------------- */
 
-static const struct stream_channel_upper front_line = {.bind = front_bind,
-                                                       .resume = front_resume,
-                                                       .stanza = front_element,
-                                                       .drained = front_drained,
-                                                       .gone = front_gone};
+static const struct stream_channel_upper xmpp_session_channel = {.bind = xmpp_session_bind,
+                                                                 .resume = xmpp_session_resume,
+                                                                 .stanza = xmpp_session_element,
+                                                                 .drained =
+                                                                     xmpp_session_drained,
+                                                                 .gone = xmpp_session_gone};
 
 /* The front on its way to the user's worker. */
-struct front_arrival {
+struct xmpp_session_arrival {
     struct message message; /* must stay first */
-    struct xmpp_front *front;
+    struct xmpp_session *xmpp;
 };
 
-static void front_arrived(struct message *message, void *owner)
+static void xmpp_session_arrived(struct message *message, void *owner)
 {
-    struct front_arrival *arrival = (struct front_arrival *)message;
-    struct xmpp_front *f = arrival->front;
+    struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
+    struct xmpp_session *f = arrival->xmpp;
     (void)owner;
 
     f->worker = im_worker_of(f->im, span_text(f->user));
-    stream_channel_join(f->line, &front_line, f);
+    stream_channel_join(f->channel, &xmpp_session_channel, f);
     xmpp_sm_open(f);
-    xmpp_order_open(f, front_released);
+    xmpp_order_open(f, xmpp_session_released);
     legacy_bookmarks_open(f);
     free(arrival);
 }
 
-static void front_turned_away(struct message *message)
+static void xmpp_session_turned_away(struct message *message)
 {
-    struct front_arrival *arrival = (struct front_arrival *)message;
+    struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
     /* The worker stops; the connection ends with its own worker. */
-    free(arrival->front->user);
-    free(arrival->front->lang);
-    free(arrival->front->address);
-    free(arrival->front->tls);
-    free(arrival->front->refuge);
-    free(arrival->front);
+    free(arrival->xmpp->user);
+    free(arrival->xmpp->lang);
+    free(arrival->xmpp->address);
+    free(arrival->xmpp->tls);
+    free(arrival->xmpp->failover_target);
+    free(arrival->xmpp);
     free(arrival);
 }
 
-int xmpp_session_start(struct im *im, struct stream_channel *line,
+int xmpp_session_start(struct im *im, struct stream_channel *channel,
                        const struct xmpp_session_client *client)
 {
-    struct xmpp_front *f = mem_zeroed(1, sizeof(*f));
-    *f = (struct xmpp_front){.im = im,
-                             .line = line,
-                             .metrics = client->metrics,
-                             .pool = client->pool,
-                             .admin = client->admin,
-                             .uploads = client->uploads,
-                             .user = mem_text(client->user.ptr, client->user.size),
-                             .lang = mem_text(client->lang.ptr, client->lang.size),
-                             .address = mem_text(client->address.ptr, client->address.size),
-                             .tls = mem_text(client->tls.ptr, client->tls.size),
-                             .refuge = mem_text(client->refuge.ptr, client->refuge.size)};
-    struct front_arrival *arrival = mem_zeroed(1, sizeof(*arrival));
-    *arrival = (struct front_arrival){
-        .message = {.deliver = front_arrived, .discard = front_turned_away}, .front = f};
+    struct xmpp_session *f = mem_zeroed(1, sizeof(*f));
+    *f = (struct xmpp_session){
+        .im = im,
+        .channel = channel,
+        .metrics = client->metrics,
+        .pool = client->pool,
+        .admin = client->admin,
+        .uploads = client->uploads,
+        .user = mem_text(client->user.ptr, client->user.size),
+        .lang = mem_text(client->lang.ptr, client->lang.size),
+        .address = mem_text(client->address.ptr, client->address.size),
+        .tls = mem_text(client->tls.ptr, client->tls.size),
+        .failover_target = mem_text(client->failover_target.ptr, client->failover_target.size)};
+    struct xmpp_session_arrival *arrival = mem_zeroed(1, sizeof(*arrival));
+    *arrival = (struct xmpp_session_arrival){
+        .message = {.deliver = xmpp_session_arrived, .discard = xmpp_session_turned_away},
+        .xmpp = f};
 
     const int rc = loop_post(im_loop_of(im, client->user), &arrival->message);
     if (rc < 0)
-        front_turned_away(&arrival->message);
+        xmpp_session_turned_away(&arrival->message);
     return rc;
 }

@@ -24,7 +24,7 @@ struct xmpp_session_client {
     struct span lang;                    /* xml:lang of the stream, or SPAN_NONE */
     struct span address;                 /* of the client: "192.0.2.1:50000" */
     struct span tls;                     /* "TLSv1.3" */
-    struct span refuge;                  /* failover target as host:port, or empty */
+    struct span failover_target;         /* failover target as host:port, or empty */
     const struct xmpp_metrics *metrics;  /* outlives the front end */
     struct pool *pool;                   /* for new passwords; outlives the front end */
     struct admin_server *admin;          /* outlives it too; NULL: no admin commands */
@@ -33,5 +33,5 @@ struct xmpp_session_client {
 
 /* Creates the front end on the user's worker and joins it to the channel. Returns 0, or
  * ERR_FULL or ERR_CLOSED, in which case the caller still owns the channel. */
-int xmpp_session_start(struct im *im, struct stream_channel *line,
+int xmpp_session_start(struct im *im, struct stream_channel *channel,
                        const struct xmpp_session_client *client);

@@ -14,13 +14,13 @@
 #include "proto/xmpp/ext/entity_query.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 
-static void flow_set(const struct xmpp_front *f, struct wheel_timer *timer, uint64_t in_ms)
+static void flow_set(const struct xmpp_session *f, struct wheel_timer *timer, uint64_t in_ms)
 {
     struct loop *loop = im_worker_loop(f->worker);
     wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + in_ms);
 }
 
-static void flow_cancel(const struct xmpp_front *f, struct wheel_timer *timer)
+static void flow_cancel(const struct xmpp_session *f, struct wheel_timer *timer)
 {
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), timer);
 }
@@ -28,26 +28,26 @@ static void flow_cancel(const struct xmpp_front *f, struct wheel_timer *timer)
 /* ---- Answering ------------------------------------------------------------------------------
  */
 
-static void flow_answer(struct xmpp_front *f)
+static void flow_answer(struct xmpp_session *f)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     const uint64_t safe = session_info_safe(f->session);
 
     sm_stanza_ack(&out, (uint32_t)safe);
-    stream_channel_write(f->line, 0, strbuf_span(&out));
+    stream_channel_write(f->channel, 0, strbuf_span(&out));
     f->flow.is_ack_owed = safe < f->flow.counted;
     flow_cancel(f, &f->flow.answer);
 }
 
 static void flow_answer_due(struct wheel_timer *timer, void *arg)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     (void)timer;
     if (f->session)
         flow_answer(f);
 }
 
-void xmpp_sm_requested(struct xmpp_front *f)
+void xmpp_sm_requested(struct xmpp_session *f)
 {
     if (!f->flow.is_on)
         return; /* XEP-0198, 4: only once it was enabled */
@@ -59,20 +59,20 @@ void xmpp_sm_requested(struct xmpp_front *f)
     xmpp_sm_request_queued(f);
 }
 
-void xmpp_sm_request_queued(struct xmpp_front *f)
+void xmpp_sm_request_queued(struct xmpp_session *f)
 {
     if (f->flow.is_on && !wheel_is_set(&f->flow.answer))
         flow_set(f, &f->flow.answer, XMPP_SM_ANSWER_MS);
 }
 
-void xmpp_sm_safe_moved(struct xmpp_front *f)
+void xmpp_sm_safe_moved(struct xmpp_session *f)
 {
     if (f->flow.is_on && f->flow.is_ack_owed && f->session &&
         session_info_safe(f->session) >= f->flow.counted)
         flow_answer(f);
 }
 
-void xmpp_sm_counted(struct xmpp_front *f)
+void xmpp_sm_counted(struct xmpp_session *f)
 {
     f->flow.counted++;
 }
@@ -80,22 +80,22 @@ void xmpp_sm_counted(struct xmpp_front *f)
 /* ---- Asking ---------------------------------------------------------------------------------
  */
 
-static void flow_ask(struct xmpp_front *f)
+static void flow_ask(struct xmpp_session *f)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
     sm_stanza_request(&out);
-    if (stream_channel_is_coalescing(f->line))
-        stream_channel_write_coalesced(f->line, 0, strbuf_span(&out));
+    if (stream_channel_is_coalescing(f->channel))
+        stream_channel_write_coalesced(f->channel, 0, strbuf_span(&out));
     else
-        stream_channel_write(f->line, 0, strbuf_span(&out));
+        stream_channel_write(f->channel, 0, strbuf_span(&out));
     f->flow.is_asked = true;
     flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
 }
 
 static void flow_ask_due(struct wheel_timer *timer, void *arg)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     (void)timer;
     if (!f->session)
         return;
@@ -105,7 +105,7 @@ static void flow_ask_due(struct wheel_timer *timer, void *arg)
         flow_ask(f);
 }
 
-void xmpp_sm_wrote(struct xmpp_front *f)
+void xmpp_sm_wrote(struct xmpp_session *f)
 {
     if (!f->flow.is_on || f->flow.is_asked || !f->session)
         return;
@@ -115,7 +115,7 @@ void xmpp_sm_wrote(struct xmpp_front *f)
         flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
 }
 
-void xmpp_sm_acked(struct xmpp_front *f, uint32_t h)
+void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
 {
     if (!f->flow.is_on)
         return;
@@ -134,7 +134,7 @@ void xmpp_sm_acked(struct xmpp_front *f, uint32_t h)
 /* ---- Silence --------------------------------------------------------------------------------
  */
 
-void xmpp_sm_heard(struct xmpp_front *f)
+void xmpp_sm_heard(struct xmpp_session *f)
 {
     flow_set(f, &f->silence, im_worker_settings(f->worker)->silence_ms);
 }
@@ -142,7 +142,7 @@ void xmpp_sm_heard(struct xmpp_front *f)
 /* Asks the client for a sign of life; TCP finds out when there is nobody to answer. */
 static void flow_silence_due(struct wheel_timer *timer, void *arg)
 {
-    struct xmpp_front *f = arg;
+    struct xmpp_session *f = arg;
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
     (void)timer;
@@ -166,7 +166,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
 /* ---- Life
  * ------------------------------------------------------------------------------------ */
 
-void xmpp_sm_open(struct xmpp_front *f)
+void xmpp_sm_open(struct xmpp_session *f)
 {
     f->flow.answer = (struct wheel_timer){.expired = flow_answer_due, .arg = f};
     f->flow.ask = (struct wheel_timer){.expired = flow_ask_due, .arg = f};
@@ -174,7 +174,7 @@ void xmpp_sm_open(struct xmpp_front *f)
     xmpp_sm_heard(f);
 }
 
-void xmpp_sm_stop(struct xmpp_front *f)
+void xmpp_sm_stop(struct xmpp_session *f)
 {
     flow_cancel(f, &f->flow.answer);
     flow_cancel(f, &f->flow.ask);
@@ -182,7 +182,7 @@ void xmpp_sm_stop(struct xmpp_front *f)
     f->flow.is_on = false;
 }
 
-void xmpp_sm_start(struct xmpp_front *f, bool is_resumable, uint64_t h)
+void xmpp_sm_start(struct xmpp_session *f, bool is_resumable, uint64_t h)
 {
     f->flow.is_on = true;
     f->flow.is_resumable = is_resumable;

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct xmpp_front;
+struct xmpp_session;
 
 enum {
     XMPP_SM_ANSWER_MS = 250,
@@ -23,19 +23,19 @@ enum {
 };
 
 /* Call once the stream channel is joined. */
-void xmpp_sm_open(struct xmpp_front *f);
+void xmpp_sm_open(struct xmpp_session *f);
 
 /* Stops all timers. */
-void xmpp_sm_stop(struct xmpp_front *f);
+void xmpp_sm_stop(struct xmpp_session *f);
 
 /* Enables acknowledgements, with h client stanzas already counted. */
-void xmpp_sm_start(struct xmpp_front *f, bool is_resumable, uint64_t h);
+void xmpp_sm_start(struct xmpp_session *f, bool is_resumable, uint64_t h);
 
-void xmpp_sm_heard(struct xmpp_front *f);      /* any element was received */
-void xmpp_sm_counted(struct xmpp_front *f);    /* a stanza was received */
-void xmpp_sm_wrote(struct xmpp_front *f);      /* a stanza was sent */
-void xmpp_sm_safe_moved(struct xmpp_front *f); /* the safe count advanced */
-void xmpp_sm_requested(struct xmpp_front *f);  /* <r/> */
+void xmpp_sm_heard(struct xmpp_session *f);      /* any element was received */
+void xmpp_sm_counted(struct xmpp_session *f);    /* a stanza was received */
+void xmpp_sm_wrote(struct xmpp_session *f);      /* a stanza was sent */
+void xmpp_sm_safe_moved(struct xmpp_session *f); /* the safe count advanced */
+void xmpp_sm_requested(struct xmpp_session *f);  /* <r/> */
 /* An `<r/>` waits behind other stanzas. It is answered in time even if they take longer. */
-void xmpp_sm_request_queued(struct xmpp_front *f);
-void xmpp_sm_acked(struct xmpp_front *f, uint32_t h); /* <a h='…'/> */
+void xmpp_sm_request_queued(struct xmpp_session *f);
+void xmpp_sm_acked(struct xmpp_session *f, uint32_t h); /* <a h='…'/> */

@@ -28,11 +28,11 @@ struct bosh_shared {
     unsigned count;
     struct {
         struct loop *loop;
-        struct bosh_desk *desk; /* touched on that loop only */
+        struct bosh_context *context; /* touched on that loop only */
     } places[];
 };
 
-struct bosh_desk {
+struct bosh_context {
     struct bosh_shared *bosh_shared;
     unsigned index;
     struct c2s_service *c2s;
@@ -50,7 +50,7 @@ struct bosh_slot {
 };
 
 struct bosh {
-    struct bosh_desk *desk;
+    struct bosh_context *context;
     char sid[BOSH_SID_SIZE + 1];
     struct bytestream *pipe; /* NULL once c2s has closed it */
     struct strbuf domain;
@@ -102,15 +102,15 @@ static void bosh_call_refuse(struct bosh_call *call, const char *condition)
     bosh_call_return(call);
 }
 
-static void desk_take(struct bosh_desk *desk, struct bosh_call *call);
+static void bosh_context_take(struct bosh_context *context, struct bosh_call *call);
 
 static void bosh_call_arrived(struct message *message, void *owner)
 {
     struct bosh_call *call = (struct bosh_call *)message;
-    struct bosh_desk *desk = call->bosh_shared->places[call->index].desk;
+    struct bosh_context *context = call->bosh_shared->places[call->index].context;
     (void)owner;
-    if (desk && !desk->ended)
-        desk_take(desk, call);
+    if (context && !context->ended)
+        bosh_context_take(context, call);
     else
         bosh_call_refuse(call, "system-shutdown");
 }
@@ -155,26 +155,26 @@ int bosh_ask(struct bosh_shared *bosh_shared, unsigned here, struct bosh_body *b
 
 /* ---- A session's end -------------------------------------------------------------------- */
 
-static void desk_look_ended(struct bosh_desk *desk)
+static void bosh_context_check_ended(struct bosh_context *context)
 {
-    if (!desk->ended || hashmap_count(&desk->sessions) > 0)
+    if (!context->ended || hashmap_count(&context->sessions) > 0)
         return;
-    desk->bosh_shared->places[desk->index].desk = NULL;
-    hashmap_done(&desk->sessions);
-    desk->ended(desk->ended_arg);
-    free(desk);
+    context->bosh_shared->places[context->index].context = NULL;
+    hashmap_done(&context->sessions);
+    context->ended(context->ended_arg);
+    free(context);
 }
 
 static struct loop *bosh_loop(const struct bosh *b)
 {
-    return b->desk->c2s->config.loop;
+    return b->context->c2s->config.loop;
 }
 
 static void bosh_free(struct bosh *b)
 {
-    struct bosh_desk *desk = b->desk;
+    struct bosh_context *context = b->context;
     wheel_cancel(loop_wheel(bosh_loop(b)), &b->timer);
-    (void)hashmap_remove(&desk->sessions, span_of(b->sid, BOSH_SID_SIZE));
+    (void)hashmap_remove(&context->sessions, span_of(b->sid, BOSH_SID_SIZE));
     for (size_t i = 0; i < BOSH_SLOTS; i++) {
         if (b->slots[i].call)
             bosh_call_refuse(b->slots[i].call, "item-not-found");
@@ -184,7 +184,7 @@ static void bosh_free(struct bosh *b)
     strbuf_done(&b->input);
     strbuf_done(&b->output);
     free(b);
-    desk_look_ended(desk);
+    bosh_context_check_ended(context);
 }
 
 /* ---- Answering -------------------------------------------------------------------------- */
@@ -259,7 +259,7 @@ static void bosh_settle(struct bosh *b)
               oldest ? oldest->due_ms : now_ms + (uint64_t)BOSH_INACTIVITY_S * 1000);
     if (!b->pipe)
         return;
-    if (oldest || b->desk->ended)
+    if (oldest || b->context->ended)
         bytestream_resume(b->pipe);
     else
         bytestream_pause(b->pipe);
@@ -306,7 +306,7 @@ static void bosh_pipe_closed(int rc, void *arg)
     struct bosh *b = arg;
     unsigned count = 0;
     b->pipe = NULL;
-    if (b->desk->ended || rc == UV_ECANCELED || (b->is_ended && !bosh_oldest(b, &count)))
+    if (b->context->ended || rc == UV_ECANCELED || (b->is_ended && !bosh_oldest(b, &count)))
         bosh_free(b);
     else
         bosh_settle(b);
@@ -337,7 +337,7 @@ static void bosh_say(struct bosh *b, const struct bosh_body *body)
 static uint32_t bosh_wait_ms(const struct bosh *b)
 {
     const uint32_t wait_ms = b->wait_s * 1000;
-    const uint32_t most_ms = b->desk->c2s->config.limits.bosh_wait_ms;
+    const uint32_t most_ms = b->context->c2s->config.limits.bosh_wait_ms;
     if (!b->hold || !wait_ms)
         return BOSH_POLL_MS;
     return wait_ms < most_ms ? wait_ms : most_ms;
@@ -399,43 +399,43 @@ static void bosh_take(struct bosh *b, struct bosh_call *call)
 /* ---- The desk --------------------------------------------------------------------------- */
 
 /* Joins a new client of c2s. Returns 0 or why there is none. */
-static int bosh_connect(struct bosh *b, const struct bosh_call *call, void *guest)
+static int bosh_connect(struct bosh *b, const struct bosh_call *call, void *admission)
 {
-    const struct c2s_config *config = &b->desk->c2s->config;
+    const struct c2s_config *config = &b->context->c2s->config;
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) < 0) {
         const int rc = -errno;
-        config->left(guest);
+        config->left(admission);
         return rc;
     }
-    c2s_open(b->desk->c2s, ends[0], &call->peer, C2S_LISTENER_BOSH, config->left, guest);
+    c2s_open(b->context->c2s, ends[0], &call->peer, C2S_LISTENER_BOSH, config->left, admission);
     return bytestream_open(config->loop, ends[1], &bosh_pipe_events, b, &b->pipe);
 }
 
-static void desk_begin(struct bosh_desk *desk, struct bosh_call *call)
+static void bosh_context_begin(struct bosh_context *context, struct bosh_call *call)
 {
-    const struct c2s_config *config = &desk->c2s->config;
+    const struct c2s_config *config = &context->c2s->config;
     const struct bosh_body *body = &call->body;
     const uint32_t most_s = config->limits.bosh_wait_ms / 1000;
     unsigned char id[BOSH_SID_BYTES];
-    void *guest = config->admit(&call->peer, config->guest_arg);
-    if (!guest) {
+    void *admission = config->admit(&call->peer, config->admit_arg);
+    if (!admission) {
         bosh_call_refuse(call, "policy-violation");
         return;
     }
     struct bosh *b = mem_zeroed(1, sizeof(*b));
-    *b = (struct bosh){.desk = desk,
+    *b = (struct bosh){.context = context,
                        .hold = body->hold > BOSH_HOLD_MAX ? BOSH_HOLD_MAX : body->hold,
                        .wait_s = body->wait_s > most_s ? most_s : body->wait_s,
                        .next = body->rid,
                        .timer = {.expired = bosh_timer_due, .arg = b}};
     entropy_fill(id, sizeof(id));
-    (void)snprintf(b->sid, 3, "%02x", desk->index);
+    (void)snprintf(b->sid, 3, "%02x", context->index);
     (void)hex_write(span_of(id, sizeof(id)), b->sid + 2);
     strbuf_add(&b->domain, body->to.size ? body->to : span_text(config->domain));
     b->slots[body->rid % BOSH_SLOTS].rid = body->rid;
-    (void)hashmap_set(&desk->sessions, span_of(b->sid, BOSH_SID_SIZE), b);
-    if (bosh_connect(b, call, guest) < 0) {
+    (void)hashmap_set(&context->sessions, span_of(b->sid, BOSH_SID_SIZE), b);
+    if (bosh_connect(b, call, admission) < 0) {
         bosh_call_refuse(call, "internal-server-error");
         bosh_free(b);
         return;
@@ -443,43 +443,43 @@ static void desk_begin(struct bosh_desk *desk, struct bosh_call *call)
     bosh_take(b, call);
 }
 
-static void desk_take(struct bosh_desk *desk, struct bosh_call *call)
+static void bosh_context_take(struct bosh_context *context, struct bosh_call *call)
 {
     struct bosh *b = NULL;
     if (span_is_none(call->body.sid)) {
-        desk_begin(desk, call);
+        bosh_context_begin(context, call);
         return;
     }
-    b = hashmap_find(&desk->sessions, call->body.sid);
+    b = hashmap_find(&context->sessions, call->body.sid);
     if (b)
         bosh_take(b, call);
     else
         bosh_call_refuse(call, "item-not-found");
 }
 
-struct bosh_desk *bosh_desk_open(struct bosh_shared *bosh_shared, unsigned index,
-                                 struct c2s_service *c2s)
+struct bosh_context *bosh_context_open(struct bosh_shared *bosh_shared, unsigned index,
+                                       struct c2s_service *c2s)
 {
-    struct bosh_desk *desk = mem_zeroed(1, sizeof(*desk));
-    *desk = (struct bosh_desk){.bosh_shared = bosh_shared, .index = index, .c2s = c2s};
-    bosh_shared->places[index].desk = desk;
-    return desk;
+    struct bosh_context *context = mem_zeroed(1, sizeof(*context));
+    *context = (struct bosh_context){.bosh_shared = bosh_shared, .index = index, .c2s = c2s};
+    bosh_shared->places[index].context = context;
+    return context;
 }
 
-void bosh_desk_close(struct bosh_desk *desk, void (*ended)(void *arg), void *arg)
+void bosh_context_close(struct bosh_context *context, void (*ended)(void *arg), void *arg)
 {
     size_t position = 0;
     void *value = NULL;
-    desk->ended = ended;
-    desk->ended_arg = arg;
-    while (hashmap_next(&desk->sessions, &position, NULL, &value)) {
+    context->ended = ended;
+    context->ended_arg = arg;
+    while (hashmap_next(&context->sessions, &position, NULL, &value)) {
         struct bosh *b = value;
         if (b->pipe)
             bytestream_resume(b->pipe); /* c2s says its last words, and closes */
         else
             wheel_set(loop_wheel(bosh_loop(b)), &b->timer, loop_now_ms(bosh_loop(b)));
     }
-    desk_look_ended(desk);
+    bosh_context_check_ended(context);
 }
 
 struct bosh_shared *bosh_shared_new(struct loop *const *loops, unsigned count)

@@ -13,8 +13,8 @@
  * management a message therefore counts as delivered once it is in a response. The latest
  * responses are cached for retransmission.
  *
- * Threads: bosh_shared, the shared context, on any thread; bosh_desk on its worker; a call on
- * the loop that currently holds it, as shown above. */
+ * Threads: bosh_shared, the shared context, on any thread; bosh_context on its worker; a call
+ * on the loop that currently holds it, as shown above. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,7 +25,7 @@
 #include "base/util/strbuf.h"
 #include "proto/xmpp/stream/bosh_body.h"
 
-struct bosh_desk;
+struct bosh_context;
 struct bosh_shared;
 struct c2s_service;
 struct loop;
@@ -42,9 +42,9 @@ void bosh_shared_free(
 
 /* The per-worker context; call on that worker's loop. After a close, ended() is called when the
  * last session is gone, possibly at once, and the context is then freed. */
-struct bosh_desk *bosh_desk_open(struct bosh_shared *bosh_shared, unsigned index,
-                                 struct c2s_service *c2s);
-void bosh_desk_close(struct bosh_desk *desk, void (*ended)(void *arg), void *arg);
+struct bosh_context *bosh_context_open(struct bosh_shared *bosh_shared, unsigned index,
+                                       struct c2s_service *c2s);
+void bosh_context_close(struct bosh_context *context, void (*ended)(void *arg), void *arg);
 
 /* A request in flight. */
 struct bosh_call {

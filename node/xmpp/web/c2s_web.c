@@ -59,10 +59,10 @@ void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const ch
 
 static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
 {
-    const struct redirect *signpost = c->service->config.signpost;
+    const struct redirect *redirect = c->service->config.redirect;
     const struct redirect_node *nodes[PLACEMENT_NODES_MAX] = {NULL};
-    const size_t known = signpost && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
-                             ? redirect_open(signpost, nodes)
+    const size_t known = redirect && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
+                             ? redirect_open(redirect, nodes)
                              : 0;
     const size_t count = known ? known : 1; /* no node: the domain itself */
     struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};

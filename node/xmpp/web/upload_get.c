@@ -185,12 +185,12 @@ static void get_opened(uv_work_t *work, int status)
         get_free(g);
         return;
     }
-    if (g->rc == ERR_NOT_FOUND && g->place->desk && !g->is_fetched) {
+    if (g->rc == ERR_NOT_FOUND && g->place->fileservice && !g->is_fetched) {
         g->is_fetched = true;
         g->ask = (struct fileservice_ask){
-            .home = g->loop, .wish = FILESERVICE_FETCH, .answered = get_fetched};
+            .home = g->loop, .op = FILESERVICE_FETCH, .answered = get_fetched};
         memcpy(g->ask.id, g->id, sizeof(g->id));
-        fileservice_ask(g->place->desk, &g->ask);
+        fileservice_ask(g->place->fileservice, &g->ask);
         return;
     }
     g->is_working = false;

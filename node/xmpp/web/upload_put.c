@@ -121,14 +121,14 @@ static void put_shared(struct fileservice_ask *ask, void *owner)
 
 static void put_share(struct upload_put *p)
 {
-    if (!p->place->desk) {
+    if (!p->place->fileservice) {
         put_answer(p);
         return;
     }
     p->ask = (struct fileservice_ask){
-        .home = p->loop, .wish = FILESERVICE_SHARE, .label = p->label, .answered = put_shared};
+        .home = p->loop, .op = FILESERVICE_SHARE, .label = p->label, .answered = put_shared};
     memcpy(p->ask.id, p->id, sizeof(p->id));
-    fileservice_ask(p->place->desk, &p->ask);
+    fileservice_ask(p->place->fileservice, &p->ask);
 }
 
 /* ---- To the disk ------------------------------------------------------------------------ */

@@ -68,13 +68,13 @@ const struct disco_entity disco_account = {
     sizeof(account_features) / sizeof(account_features[0]),
 };
 
-static const char *const stranger_features[] = {XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS,
-                                                XMPP_NS_PING, XMPP_NS_LAST, XMPP_NS_PUBSUB};
-const struct disco_entity disco_stranger = {
+static const char *const non_subscriber_features[] = {
+    XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_PING, XMPP_NS_LAST, XMPP_NS_PUBSUB};
+const struct disco_entity disco_non_subscriber = {
     account_identities,
     sizeof(account_identities) / sizeof(account_identities[0]),
-    stranger_features,
-    sizeof(stranger_features) / sizeof(stranger_features[0]),
+    non_subscriber_features,
+    sizeof(non_subscriber_features) / sizeof(non_subscriber_features[0]),
 };
 
 static const struct disco_identity leaf_identities[] = {{"pubsub", "leaf", NULL}};

@@ -20,7 +20,7 @@ struct disco_entity {
 extern const struct disco_entity disco_server;  /* the domain */
 extern const struct disco_entity disco_account; /* a bare address, to its owner */
 /* A bare JID, to other authorized users: shows only that it is an account. */
-extern const struct disco_entity disco_stranger;
+extern const struct disco_entity disco_non_subscriber;
 /* A node to which a user publishes. */
 extern const struct disco_entity disco_leaf;
 

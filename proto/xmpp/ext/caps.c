@@ -10,8 +10,8 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 
 enum {
-    CAPS_PARTS_MAX = 1024,  /* identities, features, fields or values that are looked at */
-    CAPS_WISHES_MAX = 8192, /* bytes of the names of nodes */
+    CAPS_PARTS_MAX = 1024,     /* identities, features, fields or values that are looked at */
+    CAPS_INTERESTS_MAX = 8192, /* bytes of the names of nodes */
 };
 
 #define CAPS_ID_PREFIX "caps/"
@@ -244,14 +244,14 @@ bool caps_verify(const struct xml_node *query, const struct caps *caps, struct a
     return caps_ver(query, caps->hash, arena, &ver) && span_equal(strbuf_span(&ver), caps->ver);
 }
 
-void caps_wishes(const struct xml_node *query, struct strbuf *out)
+void caps_interests(const struct xml_node *query, struct strbuf *out)
 {
     const struct span suffix = SPAN("+notify");
     const struct xml_node *n = xml_node_child(query, "feature", XMPP_NS_DISCO_INFO);
 
     for (; n; n = xml_node_next(n, "feature", XMPP_NS_DISCO_INFO)) {
         const struct span var = xml_node_attr(n, "var");
-        if (var.size <= suffix.size || out->size + var.size > CAPS_WISHES_MAX ||
+        if (var.size <= suffix.size || out->size + var.size > CAPS_INTERESTS_MAX ||
             !span_equal(span_from(var, var.size - suffix.size), suffix))
             continue;
         strbuf_add(out, span_first(var, var.size - suffix.size));

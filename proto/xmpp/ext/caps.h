@@ -36,4 +36,4 @@ bool caps_ver(const struct xml_node *query, struct span hash, struct arena *aren
 bool caps_verify(const struct xml_node *query, const struct caps *caps, struct arena *arena);
 
 /* Appends the node names of the +notify interests ("NODE+notify"), each NUL-terminated. */
-void caps_wishes(const struct xml_node *query, struct strbuf *out);
+void caps_interests(const struct xml_node *query, struct strbuf *out);

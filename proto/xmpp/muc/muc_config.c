@@ -111,35 +111,35 @@ static struct xml_node *muc_config_show_privacy(const struct muc_config_value *v
                                MUC_CONFIG_PRIVACIES, *(const enum muc_config_privacy *)v->at);
 }
 
-static bool muc_config_read_people(const struct muc_config_value *v)
+static bool muc_config_read_users(const struct muc_config_value *v)
 {
     const struct xml_node *value = xml_node_child(v->field, "value", XMPP_NS_DATA);
     const size_t count = dataform_value_count(v->field);
-    struct muc_config_people *people = v->at;
+    struct muc_config_users *users = v->at;
     struct address a;
 
-    if (count > MUC_CONFIG_PEOPLE_MAX)
+    if (count > MUC_CONFIG_USERS_MAX)
         return false;
-    people->addresses = arena_zeroed(v->arena, count * sizeof(people->addresses[0]));
-    for (people->count = 0; value; value = xml_node_next(value, "value", XMPP_NS_DATA)) {
+    users->addresses = arena_zeroed(v->arena, count * sizeof(users->addresses[0]));
+    for (users->count = 0; value; value = xml_node_next(value, "value", XMPP_NS_DATA)) {
         const struct span text = xml_node_text(value, v->arena);
         if (text.size == 0)
             continue; /* an empty line of a text box */
         if (address_parse_in(text, v->arena, &a) < 0)
             return false;
-        people->addresses[people->count++] = address_bare(&a);
+        users->addresses[users->count++] = address_bare(&a);
     }
     return true;
 }
 
-static struct xml_node *muc_config_show_people(const struct muc_config_value *v)
+static struct xml_node *muc_config_show_users(const struct muc_config_value *v)
 {
-    const struct muc_config_people *people = v->at;
+    const struct muc_config_users *users = v->at;
     struct xml_node *field =
         dataform_add_field(v->arena, v->form, v->var, "jid-multi", SPAN_NONE);
 
-    for (size_t i = 0; i < people->count; i++)
-        xml_node_add_leaf(v->arena, field, "value", people->addresses[i]);
+    for (size_t i = 0; i < users->count; i++)
+        xml_node_add_leaf(v->arena, field, "value", users->addresses[i]);
     return field;
 }
 
@@ -152,7 +152,7 @@ enum muc_config_type {
     MUC_CONFIG_COUNT,
     MUC_CONFIG_WHOIS,
     MUC_CONFIG_PRIVACY,
-    MUC_CONFIG_PEOPLE,
+    MUC_CONFIG_USERS,
 };
 static const struct {
     bool (*read)(const struct muc_config_value *v); /* false: cannot be */
@@ -164,7 +164,7 @@ static const struct {
     [MUC_CONFIG_COUNT] = {muc_config_read_count, muc_config_show_count},
     [MUC_CONFIG_WHOIS] = {muc_config_read_whois, muc_config_show_whois},
     [MUC_CONFIG_PRIVACY] = {muc_config_read_privacy, muc_config_show_privacy},
-    [MUC_CONFIG_PEOPLE] = {muc_config_read_people, muc_config_show_people},
+    [MUC_CONFIG_USERS] = {muc_config_read_users, muc_config_show_users},
 };
 
 #define MUC_CONFIG_AT(member) offsetof(struct muc_config, member)
@@ -201,8 +201,8 @@ static const struct {
      MUC_CONFIG_AT(privacy)},
     {"muc#roomconfig_maxusers", "Maximum occupants (0: no limit)", MUC_CONFIG_COUNT,
      MUC_CONFIG_AT(occupants_max)},
-    {"muc#roomconfig_roomadmins", "Administrators", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(admins)},
-    {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_PEOPLE, MUC_CONFIG_AT(owners)},
+    {"muc#roomconfig_roomadmins", "Administrators", MUC_CONFIG_USERS, MUC_CONFIG_AT(admins)},
+    {"muc#roomconfig_roomowners", "Owners", MUC_CONFIG_USERS, MUC_CONFIG_AT(owners)},
     {"muc#roomconfig_enablelogging", "Log messages (the same as archiving)", MUC_CONFIG_BOOL,
      MUC_CONFIG_AT(is_logged)},
 };

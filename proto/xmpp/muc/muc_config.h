@@ -14,8 +14,8 @@ enum muc_config_privacy { /* who may send private messages */
 };
 
 enum {
-    MUC_CONFIG_TEXT_MAX = 1023,  /* bytes of a name, description or password */
-    MUC_CONFIG_PEOPLE_MAX = 100, /* owners or admins in a form */
+    MUC_CONFIG_TEXT_MAX = 1023, /* bytes of a name, description or password */
+    MUC_CONFIG_USERS_MAX = 100, /* owners or admins in a form */
 };
 
 /* Bits of muc_config.fields: the fields present in a form. */
@@ -40,7 +40,7 @@ enum muc_config_field {
     MUC_CONFIG_HAS_IS_LOGGED = 1 << 17,
 };
 
-struct muc_config_people {
+struct muc_config_users {
     struct span *addresses; /* prepared, bare */
     size_t count;
 };
@@ -61,7 +61,7 @@ struct muc_config {
     bool can_invite;         /* members into a members-only room, not admins alone */
     enum muc_config_privacy privacy;
     uint32_t occupants_max; /* 0: as many as the service allows */
-    struct muc_config_people admins, owners;
+    struct muc_config_users admins, owners;
 };
 
 /* Parses a submitted form; an absent field leaves its bit unset. Returns 0; or ERR_PROTOCOL

@@ -23,8 +23,8 @@ static int muc_message_refuse(struct muc_message_reader *r,
 
 /* ---- To a room -------------------------------------------------------------------------- */
 
-static int muc_message_person(struct muc_message_reader *r, const struct xml_node *n,
-                              struct muc_message_person *ret_person)
+static int muc_message_user(struct muc_message_reader *r, const struct xml_node *n,
+                            struct muc_message_user *ret_person)
 {
     const struct xml_node *thread = xml_node_child(n, "continue", XMPP_NS_MUC_USER);
     const struct span to = xml_node_attr(n, "to");
@@ -39,18 +39,18 @@ static int muc_message_person(struct muc_message_reader *r, const struct xml_nod
     return 0;
 }
 
-static int muc_message_people(struct muc_message_reader *r, const struct xml_node *x,
-                              const char *name)
+static int muc_message_users(struct muc_message_reader *r, const struct xml_node *x,
+                             const char *name)
 {
     const size_t count = xml_node_child_count(x);
     const struct xml_node *n = xml_node_child(x, name, XMPP_NS_MUC_USER);
     struct muc_message *m = r->message;
 
-    if (count > MUC_MESSAGE_PEOPLE_MAX)
+    if (count > MUC_MESSAGE_USERS_MAX)
         return muc_message_refuse(r, STANZA_ERROR_POLICY_VIOLATION);
-    m->people = arena_zeroed(r->arena, count * sizeof(m->people[0]));
+    m->users = arena_zeroed(r->arena, count * sizeof(m->users[0]));
     for (; n; n = xml_node_next(n, name, XMPP_NS_MUC_USER)) {
-        const int rc = muc_message_person(r, n, &m->people[m->person_count]);
+        const int rc = muc_message_user(r, n, &m->users[m->person_count]);
         if (rc < 0)
             return rc;
         m->person_count++;
@@ -86,11 +86,11 @@ static int muc_message_request(struct muc_message_reader *r, const struct xml_no
 
     if (x && xml_node_child(x, "invite", XMPP_NS_MUC_USER)) {
         r->message->kind = MUC_MESSAGE_INVITE;
-        return muc_message_people(r, x, "invite");
+        return muc_message_users(r, x, "invite");
     }
     if (x && xml_node_child(x, "decline", XMPP_NS_MUC_USER)) {
         r->message->kind = MUC_MESSAGE_DECLINE;
-        return muc_message_people(r, x, "decline");
+        return muc_message_users(r, x, "decline");
     }
     return form ? muc_message_voice(r, form) : muc_message_refuse(r, STANZA_ERROR_BAD_REQUEST);
 }
@@ -123,7 +123,7 @@ int muc_message_parse(const struct stanza *message, struct arena *arena,
 /* ---- From a room ------------------------------------------------------------------------ */
 
 void muc_message_add_invite(struct arena *arena, struct xml_node *message, struct span room,
-                            struct span inviter, const struct muc_message_person *person,
+                            struct span inviter, const struct muc_message_user *person,
                             struct span password)
 {
     struct xml_node *x = xml_node_add_new(arena, message, "x", XMPP_NS_MUC_USER);

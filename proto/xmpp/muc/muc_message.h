@@ -16,9 +16,9 @@ enum muc_message_kind {
     MUC_MESSAGE_REFUSE_VOICE,
 };
 
-enum { MUC_MESSAGE_PEOPLE_MAX = 100 }; /* invited at once */
+enum { MUC_MESSAGE_USERS_MAX = 100 }; /* invited at once */
 
-struct muc_message_person {
+struct muc_message_user {
     struct address address; /* prepared; the invitee or the inviter */
     struct span reason;     /* SPAN_NONE */
     bool is_continued;      /* continues a one-to-one chat (7.9) */
@@ -28,7 +28,7 @@ struct muc_message_person {
 struct muc_message {
     enum muc_message_kind kind;
     struct span subject; /* of SUBJECT; empty: taken away */
-    struct muc_message_person *people;
+    struct muc_message_user *users;
     size_t person_count; /* DECLINE has one */
     struct span nick;    /* of GRANT_VOICE and REFUSE_VOICE */
 };
@@ -41,7 +41,7 @@ int muc_message_parse(const struct stanza *message, struct arena *arena,
 /* Builds a mediated invitation from the room, naming the inviter; person has the reason and
  * continuation. password SPAN_NONE: none is needed. Also understood by XEP-0249 clients. */
 void muc_message_add_invite(struct arena *arena, struct xml_node *message, struct span room,
-                            struct span inviter, const struct muc_message_person *person,
+                            struct span inviter, const struct muc_message_user *person,
                             struct span password);
 /* The answer, to the inviter. */
 void muc_message_add_decline(struct arena *arena, struct xml_node *message, struct span invited,

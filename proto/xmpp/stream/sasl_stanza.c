@@ -71,7 +71,8 @@ void sasl_stanza_parse(const struct xml_node *authenticate, struct arena *arena,
     const struct xml_node *agent = xml_node_child(authenticate, "user-agent", XMPP_NS_SASL2);
     const struct xml_node *resume = xml_node_child(authenticate, "resume", XMPP_NS_SM);
     const struct xml_node *bind = xml_node_child(authenticate, "bind", XMPP_NS_BIND2);
-    const struct xml_node *wish = xml_node_child(authenticate, "request-token", XMPP_NS_FAST);
+    const struct xml_node *request =
+        xml_node_child(authenticate, "request-token", XMPP_NS_FAST);
     const struct xml_node *fast = xml_node_child(authenticate, "fast", XMPP_NS_FAST);
     struct sasl_stanza s = {.initial = SPAN_NONE, .agent = SPAN(""), .tag = SPAN("")};
 
@@ -86,7 +87,8 @@ void sasl_stanza_parse(const struct xml_node *authenticate, struct arena *arena,
         sasl2_parse_resume(resume, arena, &s);
     if (bind)
         sasl2_parse_bind(bind, arena, &s);
-    s.token_mechanism = wish ? sasl2_copy(arena, xml_node_attr(wish, "mechanism")) : SPAN("");
+    s.token_mechanism =
+        request ? sasl2_copy(arena, xml_node_attr(request, "mechanism")) : SPAN("");
     if (fast) {
         uint32_t count = 0;
         if (decimal_u32(xml_node_attr(fast, "count"), &count) == 0)

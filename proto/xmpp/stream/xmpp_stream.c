@@ -225,8 +225,8 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     strbuf_add(&s->id, stream_id);
     /* Before anything is offered: some clients read no error where they have seen features. */
     CLEANUP(strbuf_done) struct strbuf host = {0};
-    if (!s->is_authenticated && s->config.hooks->detour &&
-        s->config.hooks->detour(&host, s->config.arg)) /* RFC 6120, 4.9.3.19 */
+    if (!s->is_authenticated && s->config.hooks->redirect &&
+        s->config.hooks->redirect(&host, s->config.arg)) /* RFC 6120, 4.9.3.19 */
         return xmpp_stream_redirect(s, strbuf_span(&host), out);
     stream_offer(s, out);
     return XMPP_STREAM_CONTINUE;

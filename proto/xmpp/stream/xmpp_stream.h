@@ -50,7 +50,7 @@ struct xmpp_stream_hooks {
     void (*offer)(struct span domain, struct xmpp_stream_offer *ret_offer, void *arg);
     /* Whether to redirect the client (see-other-host): appends host:port, or a URI on a framed
      * stream. Called for each header before login. NULL: never. */
-    bool (*detour)(struct strbuf *ret_host, void *arg);
+    bool (*redirect)(struct strbuf *ret_host, void *arg);
 };
 
 struct xmpp_stream_config {

@@ -99,11 +99,11 @@ static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
 /* ---- Through the room ------------------------------------------------------------------- */
 
 /* An invitation into a room for members makes one. */
-static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct span guest)
+static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct span invitee)
 {
     const Store__RoomConfig *config = g->room.row->config;
     const Store__RoomAffiliation affiliation =
-        apply_roomrow_affiliation(a, g->room.name, guest);
+        apply_roomrow_affiliation(a, g->room.name, invitee);
     Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
 
     if (!room_privilege_may_invite(g->right, config))
@@ -116,7 +116,7 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
         return "too-many-members";
     member.affiliation = ROOM_PRIVILEGE_MEMBER;
     member.stamp_us = a->stamp_us;
-    apply_roomrow_put_member(a, &g->room, guest, &member);
+    apply_roomrow_put_member(a, &g->room, invitee, &member);
     apply_roomrow_put(a, &g->room);
     return NULL;
 }

@@ -319,14 +319,14 @@ static void pubsub_forget_in(struct apply *a, struct pubsub_node *node, char *us
     Store__ItemNodeRow *row = node->row;
 
     pubsub_affiliate(a, row, user, PUBSUB_PRIVILEGE(NONE));
-    char *heir = pubsub_first_owner(a, row);
-    if (!heir) {
+    char *successor = pubsub_first_owner(a, row);
+    if (!successor) {
         pubsub_delete_orphan(a, node);
         return;
     }
     if (strcmp(row->creator, user) == 0) {
-        row->creator = heir;
-        apply_item_charge(a, span_text(heir), 1, (int64_t)row->size);
+        row->creator = successor;
+        apply_item_charge(a, span_text(successor), 1, (int64_t)row->size);
     }
     pubsub_prune(a, node, span_text(user));
     apply_item_node_put(a, span_text(node->service), node->name, row);

@@ -203,7 +203,7 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
 /* ---- Subscriptions ---------------------------------------------------------------------- */
 
 /* Whether there is, or may be, such a contact. */
-static bool roster_is_somebody(struct apply *a, struct span contact)
+static bool roster_contact_may_exist(struct apply *a, struct span contact)
 {
     switch (apply_realm(a, contact)) {
     case ROUTING_OURS:
@@ -370,7 +370,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         return;
     }
     struct roster_side theirs = roster_side_load(a, to, from);
-    const bool is_there = roster_is_somebody(a, to);
+    const bool is_there = roster_contact_may_exist(a, to);
     const bool is_unreachable =
         is_routed && is_ask &&
         (!is_there || (!theirs.row.is_from && apply_is_blocked(a, to, from)));
@@ -428,7 +428,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
         return;
     }
     roster_clear(&mine);
-    if (!span_equal(user, contact) && roster_is_somebody(a, contact)) {
+    if (!span_equal(user, contact) && roster_contact_may_exist(a, contact)) {
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
         struct roster_side theirs = roster_side_load(a, contact, user);
         roster_part(a, &mine, &theirs);

@@ -15,7 +15,7 @@
 
 enum { AGAIN_US = 1000000, GRACE_US = 60000000, LOOK_US = 100000, RATE = 100 };
 
-struct refuge {
+struct failover_target {
     uint64_t *broken_us; /* of each client; 0: it is there */
     uint64_t *again_us;  /* when it tries next; 0: it does not wait */
     uint32_t away, resumed, anew, tries;
@@ -34,7 +34,7 @@ static bool refuge_is_homeless(const struct load_world *w, uint32_t client)
 
 static void refuge_online(struct load_world *w, struct load_client *c)
 {
-    struct refuge *s = w->scenario;
+    struct failover_target *s = w->scenario;
     if (!c->is_resumed)
         load_client_greet(c);
     if (s->broken_us[c->index] == 0)
@@ -60,7 +60,7 @@ static void refuge_move(const struct load_world *w, struct load_client *c)
 
 static void refuge_gone(struct load_world *w, struct load_client *c, int rc)
 {
-    struct refuge *s = w->scenario;
+    struct failover_target *s = w->scenario;
     if (rc == 0 || !s->has_begun)
         return;
     const uint64_t now_us = w->crowd.hub.now_us;
@@ -80,7 +80,7 @@ static void refuge_gone(struct load_world *w, struct load_client *c, int rc)
 static void refuge_stanza(struct load_world *w, struct load_client *c, struct span name,
                           struct span stanza)
 {
-    struct refuge *s = w->scenario;
+    struct failover_target *s = w->scenario;
     struct load_message m;
     if (span_is(name, "presence"))
         load_status_presence(&s->status, c, stanza);
@@ -98,7 +98,7 @@ static void refuge_stanza(struct load_world *w, struct load_client *c, struct sp
 static const struct load_world_events refuge_events = {refuge_online, refuge_gone,
                                                        refuge_stanza};
 
-static void refuge_return(struct load_world *w, struct refuge *s)
+static void refuge_return(struct load_world *w, struct failover_target *s)
 {
     for (uint32_t seen = 0;
          seen < w->client_count && w->signing < s->away && w->signing < w->options->inflight;
@@ -112,7 +112,7 @@ static void refuge_return(struct load_world *w, struct refuge *s)
     }
 }
 
-static void refuge_write(struct load_world *w, struct refuge *s, uint64_t due_us)
+static void refuge_write(struct load_world *w, struct failover_target *s, uint64_t due_us)
 {
     char to[LOAD_WORLD_JID_MAX];
     uint32_t sender = (uint32_t)(s->sent++ % w->client_count);
@@ -129,7 +129,7 @@ static bool refuge_may_write(const struct load_world *w)
 }
 
 /* Writes for --seconds; then until all are back, at the longest GRACE_US. */
-static int refuge_measure(struct load_world *w, struct refuge *s)
+static int refuge_measure(struct load_world *w, struct failover_target *s)
 {
     const uint64_t rate = w->options->rate ? w->options->rate : RATE;
     uint64_t until_us = w->begin_us + w->options->seconds_ms * 1000ULL;
@@ -165,7 +165,7 @@ static int refuge_wait(struct load_world *w)
     return 0;
 }
 
-static void refuge_report(struct load_world *w, const struct refuge *s)
+static void refuge_report(struct load_world *w, const struct failover_target *s)
 {
     load_report_number(w, "sessions", w->online);
     load_report_number(w, "messages", (double)w->tally.sent);
@@ -183,7 +183,7 @@ static void refuge_report(struct load_world *w, const struct refuge *s)
 
 int load_refuge_run(struct load_world *w, const struct load_options *o)
 {
-    struct refuge *s = mem_zeroed(1, sizeof(*s));
+    struct failover_target *s = mem_zeroed(1, sizeof(*s));
     int rc = load_world_init(w, o, o->users, 1, &refuge_events);
     w->scenario = s;
     if (rc < 0)

@@ -59,7 +59,7 @@ struct replica {
 
 /* ---- Proposals -------------------------------------------------------------------------- */
 
-static void errand_free(struct loop_call *e)
+static void pending_call_free(struct loop_call *e)
 {
     struct replica *r = e->replica;
     *e->where = e->next;
@@ -72,7 +72,7 @@ static void errand_free(struct loop_call *e)
     free(e);
 }
 
-static void errand_answer(struct loop_call *e, int rc)
+static void pending_call_answer(struct loop_call *e, int rc)
 {
     struct proposal *asker = e->asker;
     if (!asker)
@@ -86,8 +86,8 @@ static void errand_answer(struct loop_call *e, int rc)
 void service_replica_answered(struct proposal *p)
 {
     struct loop_call *e = (struct loop_call *)p;
-    errand_answer(e, p->rc);
-    errand_free(e);
+    pending_call_answer(e, p->rc);
+    pending_call_free(e);
 }
 
 static bool replica_is_led(const struct replica *r)
@@ -117,7 +117,7 @@ static void refusal_happens(struct sim_clock_event *event, void *arg)
     struct replica *r = arg;
     for (struct loop_call *e = r->first; e; e = e->next)
         if (e->is_sent && r->clock->now_us - e->asked_us > REFUSAL_US)
-            errand_answer(e, ERR_NO_SPACE);
+            pending_call_answer(e, ERR_NO_SPACE);
     if (r->first)
         sim_clock_set(r->clock, event, r->clock->now_us + REFUSAL_LOOK_US);
 }
@@ -319,7 +319,7 @@ void service_replica_close(struct replica *r)
     sim_clock_cancel(r->clock, &r->refusal);
     sim_clock_cancel(r->clock, &r->tell_all);
     for (struct loop_call *e = r->first; e; e = e->next)
-        errand_answer(e, ERR_CLOSED);
+        pending_call_answer(e, ERR_CLOSED);
     for (struct inquiry *q = r->inquiries, *next = NULL; q; q = next) {
         next = q->next;
         inquiry_answer(q, ERR_CLOSED);
@@ -332,7 +332,7 @@ void service_replica_free(struct replica *r)
         return;
     for (struct loop_call *e = r->first, *next = NULL; e; e = next) {
         next = e->next;
-        errand_free(e);
+        pending_call_free(e);
     }
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->tell_all);

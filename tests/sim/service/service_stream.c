@@ -193,16 +193,16 @@ static void service_stream_ended(void *arg, enum session_end why)
     tell_device(s, SERVICE_DOWN_ENDED, why, 0, SPAN(""));
 }
 
-static const struct frontend front = {.describe = service_stream_describe,
-                                      .render_packet = front_packet,
-                                      .render_presence = front_presence,
-                                      .render_roster_item = front_roster_item,
-                                      .render_block_push = front_block_push,
-                                      .render_bounce = front_bounce,
-                                      .write = service_stream_write,
-                                      .safe_moved = service_stream_safe_moved,
-                                      .window = service_stream_window,
-                                      .ended = service_stream_ended};
+static const struct frontend frontend = {.describe = service_stream_describe,
+                                         .render_packet = front_packet,
+                                         .render_presence = front_presence,
+                                         .render_roster_item = front_roster_item,
+                                         .render_block_push = front_block_push,
+                                         .render_bounce = front_bounce,
+                                         .write = service_stream_write,
+                                         .safe_moved = service_stream_safe_moved,
+                                         .window = service_stream_window,
+                                         .ended = service_stream_ended};
 
 /* ---- The node's end --------------------------------------------------------------------- */
 
@@ -326,12 +326,12 @@ static void node_heard(struct message *m, void *owner)
         node_lost(s);
     else if (w->word == SERVICE_UP_BIND)
         session_bind(worker,
-                     &(struct session_wish){.user = user_of(s->device),
-                                            .resource = span_text(s->device->resource)},
-                     &front, s, node_bound, &s->request);
+                     &(struct session_options){.user = user_of(s->device),
+                                               .resource = span_text(s->device->resource)},
+                     &frontend, s, node_bound, &s->request);
     else if (w->word == SERVICE_UP_RESUME)
         session_resume(worker, user_of(s->device), span_of(w->text, w->size),
-                       (uint32_t)w->number, &front, s, node_resumed, &s->request);
+                       (uint32_t)w->number, &frontend, s, node_resumed, &s->request);
     else
         node_served(s, w);
     free(w);

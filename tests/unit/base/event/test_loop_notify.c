@@ -9,7 +9,7 @@ enum { RINGERS = 3, RINGS = 20000 };
 
 struct door {
     uv_loop_t loop;
-    struct loop_notify bell;
+    struct loop_notify notify;
     int heard_count;
     int is_closed;
 };
@@ -24,19 +24,19 @@ static void door_rung(void *arg)
 {
     struct door *d = arg;
     d->heard_count++;
-    loop_notify_close(&d->bell, door_closed);
+    loop_notify_close(&d->notify, door_closed);
 }
 
 static void door_open(struct door *d, void (*rung)(void *arg))
 {
     *d = (struct door){0};
     assert_int_equal(uv_loop_init(&d->loop), 0);
-    assert_int_equal(loop_notify_open(&d->bell, &d->loop, rung, d), 0);
+    assert_int_equal(loop_notify_open(&d->notify, &d->loop, rung, d), 0);
 }
 
 static void door_done(struct door *d)
 {
-    loop_notify_done(&d->bell);
+    loop_notify_done(&d->notify);
     assert_int_equal(uv_loop_close(&d->loop), 0);
 }
 
@@ -45,12 +45,12 @@ static void rings_before_a_turn_are_one(void **state)
     (void)state;
     struct door d;
     door_open(&d, door_rung);
-    loop_notify_ring(&d.bell);
-    loop_notify_ring(&d.bell);
+    loop_notify_ring(&d.notify);
+    loop_notify_ring(&d.notify);
     (void)uv_run(&d.loop, UV_RUN_DEFAULT);
     assert_int_equal(d.heard_count, 1);
     assert_true(d.is_closed);
-    loop_notify_ring(&d.bell); /* harmless until it is done */
+    loop_notify_ring(&d.notify); /* harmless until it is done */
     door_done(&d);
 }
 
@@ -58,7 +58,7 @@ static void ring_much(void *arg)
 {
     struct door *d = arg;
     for (int i = 0; i < RINGS; i++)
-        loop_notify_ring(&d->bell);
+        loop_notify_ring(&d->notify);
 }
 
 static void door_heard(void *arg)
@@ -81,10 +81,10 @@ static void the_last_ring_is_heard(void **state)
         assert_int_equal(uv_thread_join(&ringers[i]), 0);
     }
     const int before = d.heard_count;
-    loop_notify_ring(&d.bell);
+    loop_notify_ring(&d.notify);
     (void)uv_run(&d.loop, UV_RUN_ONCE);
     assert_int_equal(d.heard_count, before + 1);
-    loop_notify_close(&d.bell, NULL);
+    loop_notify_close(&d.notify, NULL);
     (void)uv_run(&d.loop, UV_RUN_DEFAULT);
     door_done(&d);
 }
@@ -96,15 +96,15 @@ static void held_rings_are_made_later(void **state)
     struct door d;
     door_open(&d, door_heard);
     loop_notify_hold_rings(true);
-    loop_notify_ring(&d.bell);
-    loop_notify_ring(&d.bell);
+    loop_notify_ring(&d.notify);
+    loop_notify_ring(&d.notify);
     (void)uv_run(&d.loop, UV_RUN_NOWAIT);
     assert_int_equal(d.heard_count, 0);
     loop_notify_make_rings();
     (void)uv_run(&d.loop, UV_RUN_NOWAIT);
     assert_int_equal(d.heard_count, 1);
-    loop_notify_ring(&d.bell);
-    loop_notify_close(&d.bell, NULL);
+    loop_notify_ring(&d.notify);
+    loop_notify_close(&d.notify, NULL);
     (void)uv_run(&d.loop, UV_RUN_DEFAULT);
     door_done(&d); /* does not wait for a ring that is this thread's own */
     loop_notify_hold_rings(false);

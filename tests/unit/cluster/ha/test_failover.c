@@ -270,7 +270,7 @@ static bool stage_step(struct stage *s)
 static void stage_set_health(struct failover_node *node, enum failover_health health,
                              uint64_t now_us)
 {
-    if (health == FAILOVER_HEALTH_WELL && node->health != FAILOVER_HEALTH_WELL)
+    if (health == FAILOVER_HEALTH_OK && node->health != FAILOVER_HEALTH_OK)
         node->up_us = now_us;
     node->health = health;
 }
@@ -287,11 +287,11 @@ static void stage_play(struct stage *s, enum happening h)
         {ONE_STARTS, false, FAILOVER_HEALTH_STARTING},
         {ONE_HANGS, false, FAILOVER_HEALTH_SERVICE},
         {ONE_IS_LATE, false, FAILOVER_HEALTH_STORE},
-        {ONE_IS_WELL, false, FAILOVER_HEALTH_WELL},
+        {ONE_IS_WELL, false, FAILOVER_HEALTH_OK},
         {TWO_GONE, true, FAILOVER_HEALTH_GONE},
         {TWO_HANGS, true, FAILOVER_HEALTH_SERVICE},
         {TWO_IS_LATE, true, FAILOVER_HEALTH_STORE},
-        {TWO_IS_WELL, true, FAILOVER_HEALTH_WELL},
+        {TWO_IS_WELL, true, FAILOVER_HEALTH_OK},
         {BOTH_HANG, false, FAILOVER_HEALTH_SERVICE},
         {BOTH_HANG, true, FAILOVER_HEALTH_SERVICE},
         {BOTH_GONE, false, FAILOVER_HEALTH_GONE},
@@ -372,7 +372,7 @@ static void there_is_a_way_out_of_everything(void **state)
                     (void)stage_step(&s);
                 assert_int_equal(s.two.state, health ? FAILOVER_BACKUP : FAILOVER_NORMAL);
                 assert_true(failover_is_serving(s.one.state) == (health == 0));
-                s.one.health = FAILOVER_HEALTH_WELL;
+                s.one.health = FAILOVER_HEALTH_OK;
                 s.one.up_us = s.now_us;
                 for (int i = 0; i < 1000; i++)
                     (void)stage_step(&s);
@@ -388,7 +388,7 @@ static void without_fallback_users_stay(void **state)
     stage_open(&s);
     s.one.health = FAILOVER_HEALTH_GONE;
     failover_step(&s.one, &s.two, 0, s.now_us);
-    s.one.health = FAILOVER_HEALTH_WELL;
+    s.one.health = FAILOVER_HEALTH_OK;
     failover_step(&s.one, &s.two, 0, s.now_us + 100ULL * FALLBACK_US);
     failover_step(&s.one, &s.two, 0, s.now_us + 200ULL * FALLBACK_US);
     assert_int_equal(s.one.state, FAILOVER_FAILED_OVER);
@@ -427,7 +427,7 @@ static void a_node_alone(void **state)
     n.health = FAILOVER_HEALTH_SERVICE;
     failover_step_alone(&n, false, now_us);
     assert_true(n.state == FAILOVER_FAILED_MODE && n.reason == FAILOVER_CRITICAL_SERVICE_DOWN);
-    n.health = FAILOVER_HEALTH_WELL;
+    n.health = FAILOVER_HEALTH_OK;
     failover_step_alone(&n, false, now_us);
     assert_int_equal(n.state, FAILOVER_NORMAL);
 

@@ -283,15 +283,15 @@ static void lateness_is_told(void **state)
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS), 0);
     (void)liveness_report(&l, SELF, &told, 20, START_MS);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + STEP_MS), 0);
-    assert_true(liveness_is_well(&l, SELF, START_MS + STEP_MS));
+    assert_true(liveness_is_healthy(&l, SELF, START_MS + STEP_MS));
     for (uint64_t at_ms = 0; at_ms <= 10000; at_ms += STEP_MS)
         (void)liveness_report(&l, SELF, &told, 20, START_MS + at_ms);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10000), 10000);
-    assert_false(liveness_is_well(&l, SELF, START_MS + 10000));
+    assert_false(liveness_is_healthy(&l, SELF, START_MS + 10000));
     told.applied_index = 20;
     (void)liveness_report(&l, SELF, &told, 20, START_MS + 10500);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10500), 0);
-    assert_true(liveness_is_well(&l, SELF, START_MS + 10500));
+    assert_true(liveness_is_healthy(&l, SELF, START_MS + 10500));
 }
 
 int main(void)

@@ -62,7 +62,7 @@ static void the_refuge_is_the_node_that_will_live(void **state)
         char room[32];
         const struct redirect s = three(N, rows[i].two, rows[i].three);
         const struct span user = user_of(&s, rows[i].home, rows[i].backup, room);
-        if (id_of(redirect_refuge(&s, user, rows[i].is_direct)) != rows[i].want)
+        if (id_of(redirect_failover_target(&s, user, rows[i].is_direct)) != rows[i].want)
             fail_msg("row %zu", i);
     }
 }
@@ -115,9 +115,9 @@ static void who_is_away_sends_clients_on(void **state)
             fail_msg("row %zu", i);
     }
     const struct redirect s = three(FAILOVER_IDLE, N, N);
-    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 3, 1, room), false)), 3);
-    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 1, 2, room), false)), 2);
-    assert_int_equal(id_of(redirect_detour(&s, user_of(&s, 3, 1, room), true)), 2);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, room), false)), 3);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 1, 2, room), false)), 2);
+    assert_int_equal(id_of(redirect_choose(&s, user_of(&s, 3, 1, room), true)), 2);
 }
 
 static void the_home_comes_first_while_it_serves(void **state)

@@ -242,7 +242,7 @@ static int count_closed(const struct rogue *rogues, int count)
 /* Strangers fill their own places, never those of nodes. */
 static void guests_are_few(void **state)
 {
-    enum { GUESTS = LINKSERVER_GUESTS_MAX + 4 };
+    enum { GUESTS = LINKSERVER_JOINERS_MAX + 4 };
     (void)state;
     struct linkworld w;
     struct rogue guests[GUESTS], node;
@@ -252,7 +252,7 @@ static void guests_are_few(void **state)
         rogue_dial(&guests[i], &w, &pem);
         LINKWORLD_UNTIL(&w, guests[i].opened);
     }
-    LINKWORLD_UNTIL(&w, count_closed(guests, GUESTS) == GUESTS - LINKSERVER_GUESTS_MAX);
+    LINKWORLD_UNTIL(&w, count_closed(guests, GUESTS) == GUESTS - LINKSERVER_JOINERS_MAX);
     rogue_open(&node, &w);
     rogue_greet(&node, 1);
     assert_int_equal(node.status, RPC_STATUS_OK);

@@ -21,11 +21,11 @@ static void note_answer(struct fileservice_ask *ask, void *owner)
     is_answered = true;
 }
 
-static int ask(struct clusterworld *w, size_t at, enum fileservice_wish wish,
+static int ask(struct clusterworld *w, size_t at, enum fileservice_op op,
                const struct filestore_label *label)
 {
     struct fileservice_ask wanted = {
-        .home = w->home, .wish = wish, .label = *label, .answered = note_answer};
+        .home = w->home, .op = op, .label = *label, .answered = note_answer};
     memcpy(wanted.id, ID, FILESTORE_ID_SIZE);
     is_answered = false;
     fileservice_ask(cluster_files(w->nodes[at].cluster), &wanted);

@@ -147,7 +147,7 @@ static int store_closed(void **state)
 struct asker {
     struct message message;
     struct loop *loop;
-    struct credentials_desk *desk;
+    struct credentials_context *context;
     struct credentials_check *check;
     struct sasl_exchange exchange;
     enum sasl_exchange_action next; /* the answer */
@@ -186,8 +186,8 @@ static void asker_answered(enum sasl_exchange_action next, void *arg)
     const char *password = a->more[a->answer_count++];
     if (password) {
         asker_again(a, password);
-        a->check =
-            credentials_serve(a->desk, &a->exchange, a->exchange.asked, 0, asker_answered, a);
+        a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, 0,
+                                     asker_answered, a);
     } else if (!a->is_cancelled) {
         loop_stop(a->loop);
     }
@@ -205,7 +205,7 @@ static void asker_asks(struct message *self, void *owner)
     struct asker *a = (struct asker *)self;
     (void)owner;
     a->asked_ms = loop_now_ms(a->loop);
-    a->check = credentials_serve(a->desk, &a->exchange, a->exchange.asked, a->delay_ms,
+    a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, a->delay_ms,
                                  asker_answered, a);
     assert_int_equal(a->answer_count, 0); /* never from inside the call */
     if (a->is_cancelled) {
@@ -223,8 +223,8 @@ static void asker_init(struct asker *a)
         .domain = SPAN("demo.example"), .is_tls = true, .certificate = &names};
     *a = (struct asker){.message.deliver = asker_asks};
     assert_int_equal(loop_new("asker", 16, &a->loop), 0);
-    a->desk = credentials_desk_new(credentials, a->loop);
-    credentials_offer(a->desk, &offer);
+    a->context = credentials_context_new(credentials, a->loop);
+    credentials_offer(a->context, &offer);
     sasl_exchange_init(&a->exchange, &offer);
 }
 
@@ -261,7 +261,7 @@ static void asker_done(struct asker *a)
     wait_for_the_pool();
     sasl_exchange_done(&a->exchange);
     loop_free(a->loop);
-    credentials_desk_free(a->desk);
+    credentials_context_free(a->context);
 }
 
 static void asker_begin(struct asker *a, const char *mechanism, struct span initial)

@@ -9,31 +9,31 @@
 #define ALICE "alice@" IMWORLD_DOMAIN
 
 static struct imworld world;
-static struct fast_token *desk;
+static struct fast_token *tokens;
 static struct fast_token_grant grant;
 static unsigned answer_count;
 static bool has_grant, is_old;
 static enum sasl_exchange_action next_action;
 
-static int desk_setup(void **state)
+static int tokens_setup(void **state)
 {
     (void)state;
     imworld_make(&world);
-    desk = fast_token_new(world.replica, world.loops[0]);
+    tokens = fast_token_new(world.replica, world.loops[0]);
     return 0;
 }
 
-static int desk_teardown(void **state)
+static int tokens_teardown(void **state)
 {
     (void)state;
     imworld_remove(&world);
-    fast_token_free(desk);
+    fast_token_free(tokens);
     return 0;
 }
 
 /* ---- One of each ------------------------------------------------------------------------ */
 
-static void desk_issued(const struct fast_token_grant *given, void *arg)
+static void tokens_issued(const struct fast_token_grant *given, void *arg)
 {
     (void)arg;
     has_grant = given != NULL;
@@ -45,14 +45,14 @@ static void desk_issued(const struct fast_token_grant *given, void *arg)
 static bool issue(const char *agent, enum hashed_token_kind kind, uint64_t credentials)
 {
     const unsigned before = answer_count;
-    (void)fast_token_issue(desk, SPAN(ALICE), span_text(agent), kind, credentials, desk_issued,
-                           NULL);
+    (void)fast_token_issue(tokens, SPAN(ALICE), span_text(agent), kind, credentials,
+                           tokens_issued, NULL);
     assert_int_equal(answer_count, before);
     IMWORLD_UNTIL(&world, answer_count > before);
     return has_grant;
 }
 
-static void desk_checked(enum sasl_exchange_action next, bool is_token_old, void *arg)
+static void tokens_checked(enum sasl_exchange_action next, bool is_token_old, void *arg)
 {
     (void)arg;
     next_action = next;
@@ -87,7 +87,7 @@ static enum sasl_condition show(struct shown t)
     sasl_exchange_init(&x, &offer);
     assert_int_equal(sasl_exchange_begin_token(&x, span_text(t.mechanism), strbuf_span(&text)),
                      SASL_EXCHANGE_NEED_TOKEN);
-    struct token_call *call = fast_token_check(desk, &x, &use, desk_checked, NULL);
+    struct token_call *call = fast_token_check(tokens, &x, &use, tokens_checked, NULL);
     assert_int_equal(answer_count, before); /* never from inside the call */
     if (t.is_cancelled)
         fast_token_cancel(call);
@@ -123,10 +123,10 @@ static void put_setting(const char *value)
 static void a_token_signs_in(void **state)
 {
     (void)state;
-    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     const uint64_t now_us = monoclock_wall_us(), days_us = UINT64_C(30 * 86400) * 1000000;
     assert_true(credentials > 0);
-    assert_int_equal(fast_token_credentials(desk, SPAN("nobody@" IMWORLD_DOMAIN)), 0);
+    assert_int_equal(fast_token_credentials(tokens, SPAN("nobody@" IMWORLD_DOMAIN)), 0);
     assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials + 1)); /* of others by now */
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     assert_true(grant.expires_us >= now_us + days_us);
@@ -157,19 +157,19 @@ static const struct refused_case {
 static void refused_case_holds(void **state)
 {
     const struct refused_case *t = *state;
-    (void)desk_setup(NULL);
-    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(desk, SPAN(ALICE))));
+    (void)tokens_setup(NULL);
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(tokens, SPAN(ALICE))));
     struct shown shown = t->shown;
     shown.token = shown.token ? shown.token : grant.text;
     assert_int_equal(show(shown), SASL_CONDITION_NOT_AUTHORIZED);
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
-    (void)desk_teardown(NULL);
+    (void)tokens_teardown(NULL);
 }
 
 static void a_token_is_for_its_mechanism(void **state)
 {
     (void)state;
-    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     assert_true(issue("u1", HASHED_TOKEN_EXPORTER, credentials));
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
 }
@@ -178,7 +178,7 @@ static void counts_and_the_last_use(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .count = 5};
-    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(desk, SPAN(ALICE))));
+    assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(tokens, SPAN(ALICE))));
     t.token = grant.text;
     assert_int_equal(show(t), SASL_CONDITION_NONE);
     assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED); /* a copy of it */
@@ -192,10 +192,10 @@ static void counts_and_the_last_use(void **state)
 static void the_setting_closes_the_desk(void **state)
 {
     (void)state;
-    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     put_setting("0");
-    assert_false(fast_token_is_open(desk));
+    assert_false(fast_token_is_open(tokens));
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
     put_setting("1");
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
@@ -223,15 +223,15 @@ static void nobody_waits_any_more(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .is_cancelled = true};
-    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     const unsigned before = answer_count;
     t.token = "none";
     (void)show(t); /* would ask the log */
     t.token = grant.text;
     (void)show(t); /* a first use: a command */
-    fast_token_cancel(fast_token_issue(desk, SPAN(ALICE), SPAN("u3"), HASHED_TOKEN_UNBOUND,
-                                       credentials, desk_issued, NULL));
+    fast_token_cancel(fast_token_issue(tokens, SPAN(ALICE), SPAN("u3"), HASHED_TOKEN_UNBOUND,
+                                       credentials, tokens_issued, NULL));
     assert_int_equal(answer_count, before);
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
     assert_int_equal(answer_count, before + 1);
@@ -241,7 +241,7 @@ static void the_store_takes_nothing(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .token = grant.text};
-    const uint64_t credentials = fast_token_credentials(desk, SPAN(ALICE));
+    const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     replica_close(world.replica);
     assert_int_equal(show(t), SASL_CONDITION_NONE);
@@ -256,14 +256,15 @@ static void the_store_takes_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest fixed[] = {
-        cmocka_unit_test_setup_teardown(a_token_signs_in, desk_setup, desk_teardown),
-        cmocka_unit_test_setup_teardown(a_token_is_for_its_mechanism, desk_setup,
-                                        desk_teardown),
-        cmocka_unit_test_setup_teardown(counts_and_the_last_use, desk_setup, desk_teardown),
-        cmocka_unit_test_setup_teardown(the_setting_closes_the_desk, desk_setup, desk_teardown),
+        cmocka_unit_test_setup_teardown(a_token_signs_in, tokens_setup, tokens_teardown),
+        cmocka_unit_test_setup_teardown(a_token_is_for_its_mechanism, tokens_setup,
+                                        tokens_teardown),
+        cmocka_unit_test_setup_teardown(counts_and_the_last_use, tokens_setup, tokens_teardown),
+        cmocka_unit_test_setup_teardown(the_setting_closes_the_desk, tokens_setup,
+                                        tokens_teardown),
         cmocka_unit_test(a_token_is_old_before_it_ends),
-        cmocka_unit_test_setup_teardown(nobody_waits_any_more, desk_setup, desk_teardown),
-        cmocka_unit_test_setup_teardown(the_store_takes_nothing, desk_setup, desk_teardown),
+        cmocka_unit_test_setup_teardown(nobody_waits_any_more, tokens_setup, tokens_teardown),
+        cmocka_unit_test_setup_teardown(the_store_takes_nothing, tokens_setup, tokens_teardown),
     };
     struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(refused)];
     memcpy(tests, fixed, sizeof(fixed));

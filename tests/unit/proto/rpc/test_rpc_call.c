@@ -249,7 +249,7 @@ static void a_held_call_goes_on_when_it_may(void **state)
         assert_false(f.is_over);
         if (has_gone)
             rpc_call_cancelled(&f.x);
-        rpc_call_go_on(kept);
+        rpc_call_continue(kept);
         assert_int_equal(f.is_over, !has_gone);
         assert_int_equal(ended, has_gone ? RPC_STATUS_CANCELLED : RPC_STATUS_OK);
         fake_done(&f);

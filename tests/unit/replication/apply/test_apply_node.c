@@ -124,7 +124,7 @@ static Store__Result down(struct store *s, uint64_t node_id, uint64_t epoch)
     return store_apply(s, STORE_COMMAND(NODE_DOWN, node_down, &c));
 }
 
-static void a_life_ends_once_and_may_go_on(void **state)
+static void a_life_ends_once_and_may_continue(void **state)
 {
     (void)state;
     struct store s;
@@ -359,7 +359,7 @@ int main(void)
         cmocka_unit_test(cluster_is_made_once),
         cmocka_unit_test(epochs_follow_each_other),
         cmocka_unit_test(a_start_may_be_told_twice),
-        cmocka_unit_test(a_life_ends_once_and_may_go_on),
+        cmocka_unit_test(a_life_ends_once_and_may_continue),
         cmocka_unit_test(a_name_has_one_living_node),
         cmocka_unit_test(node_says_where_it_is),
         cmocka_unit_test(join_is_let_in_or_told_why),

@@ -227,7 +227,7 @@ static void a_condemned_log_starts_no_more(void **state)
     fill(f);
     struct raftdb *db = must_open(f);
     assert_int_equal(load(db, &last, &boot), 0);
-    assert_int_equal(raftdb_condemn(db, 7), 0);
+    assert_int_equal(raftdb_mark_diverged(db, 7), 0);
     raftdb_close(db);
     db = must_open(f);
     assert_int_equal(load(db, &last, &boot), ERR_CORRUPT);

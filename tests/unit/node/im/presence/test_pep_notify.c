@@ -127,7 +127,7 @@ static void settle_all(void)
     imworld_set(&world, "fence", "");
     for (int round = 0; round < 3; round++)
         for (size_t i = 0; i < COUNT_OF(all); i++)
-            if (all[i]->line)
+            if (all[i]->channel)
                 xmppclient_settle(all[i]);
 }
 
@@ -358,7 +358,7 @@ static void resumed_client_hears_nothing_twice(void **state)
     publish(&alice, "tune", "2", "meanwhile", NULL);
     xmppclient_open(&again, &world, "bob");
     (void)snprintf(text, sizeof(text), "%s", id);
-    stream_channel_resume(again.line, span_text(text), h);
+    stream_channel_resume(again.channel, span_text(text), h);
     IMWORLD_UNTIL(&world, again.answer_count > 0);
     assert_int_equal(again.answer, STREAM_CHANNEL_RESUMED);
     xmppclient_wants(&again, ">meanwhile<");

@@ -234,7 +234,7 @@ static void resumed_client_misses_nothing(void **state)
     say(&alice, ROOM, "groupchat", "meanwhile");
     xmppclient_wants(&alice, ">meanwhile<");
     xmppclient_open(&again, &world, "bob");
-    stream_channel_resume(again.line, span_text(id), h);
+    stream_channel_resume(again.channel, span_text(id), h);
     IMWORLD_UNTIL(&world, again.answer_count > 0);
     assert_int_equal(again.answer, STREAM_CHANNEL_RESUMED);
     xmppclient_wants(&again, ">meanwhile<");

@@ -33,7 +33,7 @@ static void write_on_a_slow_way(struct test *t)
 }
 
 /* What Carol says to the client comes through the log, after all that was to come before. */
-static void let_the_log_go_on(struct test *t, struct imclient *c)
+static void let_the_log_continue(struct test *t, struct imclient *c)
 {
     char line[] = "M " CAROL "/y log 0";
     for (int i = 0; i < 3; i++) {
@@ -47,7 +47,7 @@ static void a_message_waits_for_the_live_one_before_it(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
-    let_the_log_go_on(t, &t->b);
+    let_the_log_continue(t, &t->b);
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x kept"), 0);
     imcluster_hurry(&t->c);
     imclient_await(&t->b, "M " ALICE "/x live");
@@ -72,7 +72,7 @@ static void nobody_waits_for_long(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
-    let_the_log_go_on(t, &t->b);
+    let_the_log_continue(t, &t->b);
     turnedclock_add(ORDER_BARRIER_MS);
     imclient_await(&t->b, "M " ALICE "/x kept");
     imclient_hint(&t->a, BOB, "live 2");
@@ -87,7 +87,7 @@ static void who_has_signed_off_has_said_it_all(void **state)
     struct test *t = *state;
     write_on_a_slow_way(t);
     session_close(t->a.session);
-    let_the_log_go_on(t, &t->b);
+    let_the_log_continue(t, &t->b);
     imcluster_hurry(&t->c);
     imclient_await(&t->b, "M " ALICE "/x live");
     imclient_await(&t->b, "M " ALICE "/x kept");
@@ -105,7 +105,7 @@ static void ones_other_clients_are_shown_the_same(void **state)
                                          .to = SPAN(CAROL),
                                          .body = SPAN("live")});
     imclient_say(&t->a, CAROL, "kept");
-    let_the_log_go_on(t, &t->a2);
+    let_the_log_continue(t, &t->a2);
     assert_int_equal(imclient_times(&t->a2, "M " ALICE "/x kept [sent]"), 0);
     imcluster_hurry(&t->c);
     imclient_await(&t->a2, "M " ALICE "/x live [sent]");
@@ -125,7 +125,7 @@ static void it_holds_for_those_outside(void **state)
     outsider_say(&o, PACKET_KEEP, ALICE, "kept");
     imclient_hint(&t->a, CONTACT, "live");
     imclient_say(&t->a, CONTACT, "kept");
-    let_the_log_go_on(t, &t->a);
+    let_the_log_continue(t, &t->a);
     assert_int_equal(imclient_times(&t->a, "M " CONTACT " kept"), 0);
     assert_false(outsider_knows(&o, "kept"));
     imcluster_hurry(&t->c);
@@ -145,8 +145,8 @@ static void turn_alone(struct imworld *w)
 
 static bool has_question(const struct session *s)
 {
-    for (const struct pending_op *work = s->works; work; work = work->next)
-        if (work->passage.out)
+    for (const struct pending_op *op = s->ops; op; op = op->next)
+        if (op->barrier.out)
             return true;
     return false;
 }

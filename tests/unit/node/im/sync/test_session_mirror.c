@@ -124,7 +124,7 @@ static void who_takes_over_and_says_nothing_is_gone_in_the_end(void **state)
 {
     struct test *t = *state;
     take_over_unheard_of(t);
-    turnedclock_add(LIVE_SESSION_HEIR_MS);
+    turnedclock_add(LIVE_SESSION_SUCCESSOR_MS);
     imclient_await(&t->a, "P " BOB "/y unavailable");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
 }

@@ -249,7 +249,7 @@ static void a_service_that_closes_says_so(void **state)
 /* This node is the first of two. */
 static void two_nodes(enum failover_state one, enum failover_state two)
 {
-    signpost = (struct redirect){
+    redirect = (struct redirect){
         .self = 1,
         .placement = {.nodes = {{.id = 1, .state = one}, {.id = 2, .state = two}}, .count = 2},
         .nodes = {{.id = 1, .address = "192.0.2.1", .port = 1, .tls_port = 2},

@@ -149,7 +149,7 @@ static void a_token_waits_for_no_guesser(void **state)
 
     caller_begin(&c);
     for (int i = 0; i < AUTH_PENALTY_PAIR_FREE + 2; i++)
-        auth_penalty_failed(guessing, SPAN("alice@" IMWORLD_DOMAIN),
+        auth_penalty_failed(penalty, SPAN("alice@" IMWORLD_DOMAIN),
                             &(struct sockaddr_storage){0}, loop_now_ms(world.loops[0]));
     const uint64_t began_ms = monoclock_ms();
     caller_authenticate(&c, token, "");

@@ -14,7 +14,7 @@ enum { LINE_STANZAS = 500, LINE_MAILBOX = 32 };
 /* Both ends of one line; each field belongs to the thread of its end. */
 struct lineworld {
     struct loop *lower_loop, *upper_loop;
-    struct stream_channel *line;
+    struct stream_channel *channel;
     struct message join;      /* lower to upper */
     struct message begin;     /* starts the lower end on its loop */
     struct wheel_timer again; /* retry of a full mailbox */
@@ -33,14 +33,14 @@ struct lineworld {
 
 /* ---- Upper ---------------------------------------------------------------------------- */
 
-static void upper_bind(void *arg, struct span resource, unsigned wishes)
+static void upper_bind(void *arg, struct span resource, unsigned options)
 {
     struct lineworld *w = arg;
     assert_true(span_is(resource, "desk"));
-    assert_int_equal(wishes, STREAM_CHANNEL_WISH_BIND2 | STREAM_CHANNEL_WISH_CARBONS);
+    assert_int_equal(options, STREAM_CHANNEL_OPTION_BIND2 | STREAM_CHANNEL_OPTION_CARBONS);
     const struct stream_channel_answer answer = {
         .kind = STREAM_CHANNEL_BOUND, .address = SPAN("a@d/desk"), .enabled = SPAN("<on/>")};
-    stream_channel_answer(w->line, &answer);
+    stream_channel_answer(w->channel, &answer);
 }
 
 static void upper_resume(void *arg, struct span previd, uint32_t h)
@@ -59,10 +59,10 @@ static void upper_stanza(void *arg, struct arena *arena, struct xml_node *node)
     if (!span_is(xml_node_attr(node, "id"), text))
         w->is_order_broken = true;
     w->arrived++;
-    stream_channel_write(w->line, (uint64_t)w->arrived, span_text(text));
+    stream_channel_write(w->channel, (uint64_t)w->arrived, span_text(text));
     if (w->arrived == LINE_STANZAS) {
-        stream_channel_pause(w->line, true);
-        stream_channel_shut(w->line, SPAN("bye"));
+        stream_channel_pause(w->channel, true);
+        stream_channel_shut(w->channel, SPAN("bye"));
     }
 }
 
@@ -77,7 +77,7 @@ static void upper_gone(void *arg, bool is_orderly)
     struct lineworld *w = arg;
     assert_true(is_orderly);
     w->is_gone = true;
-    stream_channel_release(w->line);
+    stream_channel_release(w->channel);
 }
 
 static const struct stream_channel_upper upper_end = {.bind = upper_bind,
@@ -91,7 +91,7 @@ static void upper_joins(struct message *message, void *owner)
     struct lineworld *w =
         (struct lineworld *)(void *)((char *)message - offsetof(struct lineworld, join));
     (void)owner;
-    stream_channel_join(w->line, &upper_end, w);
+    stream_channel_join(w->channel, &upper_end, w);
 }
 
 /* ---- Lower ---------------------------------------------------------------------------- */
@@ -104,7 +104,7 @@ static void lower_send(struct lineworld *w)
             (void)snprintf(text, sizeof(text), "<message id='%d'/>", w->sent);
             w->node = xml_text_parse(&w->arena, text);
         }
-        const int rc = stream_channel_stanza(w->line, &w->arena, w->node);
+        const int rc = stream_channel_stanza(w->channel, &w->arena, w->node);
         if (rc == ERR_FULL) { /* still ours: the same one again */
             w->full_count++;
             wheel_set(loop_wheel(w->lower_loop), &w->again, loop_now_ms(w->lower_loop) + 1);
@@ -152,8 +152,8 @@ static void lower_shut(void *arg, struct span last)
     assert_true(span_is(last, "bye"));
     assert_true(w->is_paused);
     w->is_shut = true;
-    stream_channel_drained(w->line, (uint64_t)w->written);
-    stream_channel_gone(w->line, true);
+    stream_channel_drained(w->channel, (uint64_t)w->written);
+    stream_channel_gone(w->channel, true);
 }
 
 static void lower_released(void *arg)
@@ -176,10 +176,10 @@ static void lower_begins(struct message *message, void *owner)
     struct lineworld *w =
         (struct lineworld *)(void *)((char *)message - offsetof(struct lineworld, begin));
     (void)owner;
-    w->line = stream_channel_new(w->lower_loop, &lower_end, w, w->upper_loop);
+    w->channel = stream_channel_new(w->lower_loop, &lower_end, w, w->upper_loop);
     assert_int_equal(loop_post(w->upper_loop, &w->join), 0);
-    stream_channel_bind(w->line, SPAN("desk"),
-                        STREAM_CHANNEL_WISH_BIND2 | STREAM_CHANNEL_WISH_CARBONS);
+    stream_channel_bind(w->channel, SPAN("desk"),
+                        STREAM_CHANNEL_OPTION_BIND2 | STREAM_CHANNEL_OPTION_CARBONS);
     assert_false(w->is_answered); /* never from inside */
 }
 
@@ -240,7 +240,7 @@ static void a_line_that_never_went_up(void **state)
 struct coalescing {
     struct message begin; /* first */
     struct loop *loop;
-    struct stream_channel *line;
+    struct stream_channel *channel;
     struct strbuf writes; /* each as "bytes:seq " */
 };
 
@@ -249,7 +249,7 @@ static void coalescing_written(void *arg, uint64_t seq, struct span bytes)
     struct coalescing *c = arg;
     strbuf_printf(&c->writes, "%.*s:%d ", SPAN_ARG(bytes), (int)seq);
     if (span_is(bytes, "ef"))
-        stream_channel_release(c->line);
+        stream_channel_release(c->channel);
 }
 
 static void coalescing_released(void *arg)
@@ -260,15 +260,15 @@ static void coalescing_released(void *arg)
 static void coalescing_begins(struct message *message, void *owner)
 {
     (void)owner;
-    struct stream_channel *line = ((struct coalescing *)message)->line;
-    stream_channel_write_coalesced(line, 1, SPAN("a"));
-    assert_false(stream_channel_is_coalescing(line));
-    stream_channel_write_coalesced(line, 2, SPAN("b"));
-    stream_channel_write_coalesced(line, 0, SPAN("c"));
-    stream_channel_write(line, 3, SPAN("D"));
-    stream_channel_write_coalesced(line, 4, SPAN("e"));
-    stream_channel_write_coalesced(line, 5, SPAN("f"));
-    assert_true(stream_channel_is_coalescing(line));
+    struct stream_channel *channel = ((struct coalescing *)message)->channel;
+    stream_channel_write_coalesced(channel, 1, SPAN("a"));
+    assert_false(stream_channel_is_coalescing(channel));
+    stream_channel_write_coalesced(channel, 2, SPAN("b"));
+    stream_channel_write_coalesced(channel, 0, SPAN("c"));
+    stream_channel_write(channel, 3, SPAN("D"));
+    stream_channel_write_coalesced(channel, 4, SPAN("e"));
+    stream_channel_write_coalesced(channel, 5, SPAN("f"));
+    assert_true(stream_channel_is_coalescing(channel));
 }
 
 static void coalesced_writes_keep_their_order(void **state)
@@ -278,7 +278,7 @@ static void coalesced_writes_keep_their_order(void **state)
                                                       .released = coalescing_released};
     struct coalescing c = {.begin.deliver = coalescing_begins};
     assert_int_equal(loop_new("lower", LINE_MAILBOX, &c.loop), 0);
-    c.line = stream_channel_new(c.loop, &lower, &c, c.loop);
+    c.channel = stream_channel_new(c.loop, &lower, &c, c.loop);
     assert_int_equal(loop_post(c.loop, &c.begin), 0);
     loop_run(c.loop);
     loop_free(c.loop);

@@ -21,7 +21,7 @@ static struct xmpp_metrics metrics;
 static char address[] = ALICE "/x";
 static char user[] = ALICE;
 static struct session session;
-static struct xmpp_front front;
+static struct xmpp_session xmpp;
 
 static int render_setup(void **state)
 {
@@ -30,7 +30,7 @@ static int render_setup(void **state)
     xmpp_metrics_init(&metrics);
     session = (struct session){
         .live = {.address = address, .bare = SPAN(ALICE), .resource = SPAN("x")}};
-    front = (struct xmpp_front){
+    xmpp = (struct xmpp_session){
         .im = world.im, .user = user, .metrics = &metrics, .session = &session};
     return 0;
 }
@@ -151,7 +151,7 @@ static void renders_a_packet(void **state)
     const struct packet_case *c = *state;
     const struct packet p = filled_in(&c->packet);
     struct strbuf out = {0};
-    xmpp_render_packet(&front, &p, c->wrap, c->is_delayed, &out);
+    xmpp_render_packet(&xmpp, &p, c->wrap, c->is_delayed, &out);
     assert_rendered(&out, c->want);
 }
 
@@ -187,7 +187,7 @@ static void renders_a_bounce(void **state)
     const struct packet p =
         filled_in(&(struct packet){.kind = c->kind, .body = SPAN("<body>b</body>")});
     struct strbuf out = {0};
-    xmpp_render_bounce(&front, &p, c->reason, &out);
+    xmpp_render_bounce(&xmpp, &p, c->reason, &out);
     assert_rendered(&out, c->want);
 }
 
@@ -235,7 +235,7 @@ static void renders_presence(void **state)
 {
     const struct presence_case *c = *state;
     struct strbuf out = {0};
-    xmpp_render_presence(&front, &c->presence, &out);
+    xmpp_render_presence(&xmpp, &c->presence, &out);
     assert_rendered(&out, c->want);
 }
 
@@ -281,7 +281,7 @@ static void renders_a_roster_item(void **state)
     row.is_listed = c->is_listed;
     row.groups = groups;
     row.n_groups = c->has_group ? 1 : 0;
-    xmpp_render_roster_item(&front, SPAN(BOB), c->has_row ? &row : NULL, 42, &out);
+    xmpp_render_roster_item(&xmpp, SPAN(BOB), c->has_row ? &row : NULL, 42, &out);
     strbuf_printf(&want,
                   "<iq to='%s' id='42' type='set'><query xmlns='jabber:iq:roster' ver='42'>"
                   "<item jid='%s'%s</query></iq>",
@@ -314,7 +314,7 @@ static void renders_a_block_push(void **state)
     change.added = change.removed = addresses;
     change.n_added = c->added;
     change.n_removed = c->removed;
-    xmpp_render_block_push(&front, &change, &out);
+    xmpp_render_block_push(&xmpp, &change, &out);
     strbuf_printf(&want, "<iq to='%s' id='blocked' type='set'>%s</iq>", address, c->want);
     assert_rendered(&out, want.data);
     strbuf_done(&want);

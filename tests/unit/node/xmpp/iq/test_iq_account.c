@@ -187,7 +187,7 @@ static void a_lost_stream_changes_nothing(void **state)
     poolplug_release(&plug, &world);
 
     xmppclient_open(&desk, &world, "alice");
-    stream_channel_resume(desk.line, span_text(id), 1); /* it has the ping's answer */
+    stream_channel_resume(desk.channel, span_text(id), 1); /* it has the ping's answer */
     IMWORLD_UNTIL(&world, desk.answer_count == 1);
     assert_int_equal(desk.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(desk.h, 2);

@@ -85,7 +85,7 @@ static void who_counts_and_is_cut_off_has_not(void **state)
     xmppclient_leave(&alice, false);
     strbuf_done(&alice.wire);
     xmppclient_open(&alice, &world, "alice");
-    stream_channel_resume(alice.line, span_text(id), 0);
+    stream_channel_resume(alice.channel, span_text(id), 0);
     IMWORLD_UNTIL(&world, alice.answer_count == 1);
     assert_int_equal(alice.answer, STREAM_CHANNEL_RESUMED);
     assert_true(alice.h <= QUESTIONS); /* none, where enabling took all of the share */

@@ -11,14 +11,14 @@
 static struct imworld world;
 static struct xmppclient a, b, c;
 
-static int front_setup(void **state)
+static int xmpp_session_setup(void **state)
 {
     (void)state;
     imworld_make(&world);
     return 0;
 }
 
-static int front_teardown(void **state)
+static int xmpp_session_teardown(void **state)
 {
     (void)state;
     xmppclient_done(&a);
@@ -108,7 +108,7 @@ static void a_stream_resumes(void **state)
     xmppclient_settle(&b);
 
     xmppclient_open(&c, &world, "alice");
-    stream_channel_resume(c.line, span_text(id), 1); /* it has the ping's answer */
+    stream_channel_resume(c.channel, span_text(id), 1); /* it has the ping's answer */
     IMWORLD_UNTIL(&world, c.answer_count == 1);
     assert_int_equal(c.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(c.h, 2); /* ping and message */
@@ -131,7 +131,7 @@ static void who_may_not_resume(void **state)
     const char *const ids[] = {id, "", "short", "0123456789abcdef0123456789abcdef",
                                "zz23456789abcdef0123456789abcdef"};
     for (unsigned i = 0; i < COUNT_OF(ids); i++) {
-        stream_channel_resume(b.line, span_text(ids[i]), 0);
+        stream_channel_resume(b.channel, span_text(ids[i]), 0);
         IMWORLD_UNTIL(&world, b.answer_count == i + 1);
         assert_int_equal(b.answer, STREAM_CHANNEL_RESUME_REFUSED);
         assert_int_equal(b.condition, STANZA_ERROR_ITEM_NOT_FOUND);
@@ -140,7 +140,7 @@ static void who_may_not_resume(void **state)
     xmppclient_bind(&b, "y"); /* and goes on with a session of its own */
     assert_int_equal(b.answer, STREAM_CHANNEL_BOUND);
     xmppclient_open(&c, &world, "alice"); /* hers still stands */
-    stream_channel_resume(c.line, span_text(id), 1);
+    stream_channel_resume(c.channel, span_text(id), 1);
     IMWORLD_UNTIL(&world, c.answer_count == 1);
     assert_int_equal(c.answer, STREAM_CHANNEL_RESUMED);
 }
@@ -163,7 +163,7 @@ static void ends(void **state)
     /* The connection that goes while its bind is under way. */
     xmppclient_done(&a);
     xmppclient_open(&a, &world, "carol");
-    stream_channel_bind(a.line, SPAN("x"), 0);
+    stream_channel_bind(a.channel, SPAN("x"), 0);
     xmppclient_leave(&a, false);
 }
 
@@ -202,9 +202,9 @@ static void bind2_spares_the_inbox(void **state)
     xmppclient_settle(&b);
 
     xmppclient_open(&a, &world, "alice");
-    stream_channel_bind(a.line, SPAN("t/1"),
-                        STREAM_CHANNEL_WISH_BIND2 | STREAM_CHANNEL_WISH_ACKS |
-                            STREAM_CHANNEL_WISH_RESUMABLE | STREAM_CHANNEL_WISH_CARBONS);
+    stream_channel_bind(a.channel, SPAN("t/1"),
+                        STREAM_CHANNEL_OPTION_BIND2 | STREAM_CHANNEL_OPTION_ACKS |
+                            STREAM_CHANNEL_OPTION_RESUMABLE | STREAM_CHANNEL_OPTION_CARBONS);
     IMWORLD_UNTIL(&world, a.answer_count > 0);
     assert_string_equal(a.address, "alice@" IMWORLD_DOMAIN "/t/1");
     assert_non_null(strstr(a.enabled, "<metadata xmlns='urn:xmpp:mam:2'><start id='"));
@@ -224,17 +224,21 @@ static void bind2_spares_the_inbox(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(bind_makes_a_resource, front_setup, front_teardown),
-        cmocka_unit_test_setup_teardown(a_newer_stream_takes_the_resource, front_setup,
-                                        front_teardown),
-        cmocka_unit_test_setup_teardown(acknowledgements_count_everything, front_setup,
-                                        front_teardown),
-        cmocka_unit_test_setup_teardown(a_stream_resumes, front_setup, front_teardown),
-        cmocka_unit_test_setup_teardown(who_may_not_resume, front_setup, front_teardown),
-        cmocka_unit_test_setup_teardown(ends, front_setup, front_teardown),
-        cmocka_unit_test_setup_teardown(bind2_spares_the_inbox, front_setup, front_teardown),
-        cmocka_unit_test_setup_teardown(an_inactive_client_is_spared, front_setup,
-                                        front_teardown),
+        cmocka_unit_test_setup_teardown(bind_makes_a_resource, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(a_newer_stream_takes_the_resource, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(acknowledgements_count_everything, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(a_stream_resumes, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(who_may_not_resume, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(ends, xmpp_session_setup, xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(bind2_spares_the_inbox, xmpp_session_setup,
+                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(an_inactive_client_is_spared, xmpp_session_setup,
+                                        xmpp_session_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

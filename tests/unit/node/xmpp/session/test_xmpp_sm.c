@@ -245,7 +245,7 @@ static void no_answer_detaches(void **state)
     xmppclient_leave(&a, false);
 
     xmppclient_open(&b, &world, "alice");
-    stream_channel_resume(b.line, span_text(sm_id), 0);
+    stream_channel_resume(b.channel, span_text(sm_id), 0);
     IMWORLD_UNTIL(&world, b.answer_count == 1);
     assert_int_equal(b.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(b.h, 1);

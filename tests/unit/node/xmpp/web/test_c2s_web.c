@@ -144,7 +144,7 @@ static void what_https_answers(void **state)
 {
     struct caller c;
     (void)state;
-    signpost = (struct redirect){
+    redirect = (struct redirect){
         .self = 1,
         .nodes = {{.id = 1, .name = "one", .address = "192.0.2.1", .port = 1, .tls_port = 2}},
         .count = 1};

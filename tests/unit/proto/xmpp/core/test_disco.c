@@ -65,7 +65,7 @@ static void ours_say_what_we_do(void **state)
     assert_true(offers(&disco_server, "urn:xmpp:carbons:2"));
     assert_true(offers(&disco_server, "urn:xmpp:blocking"));
     assert_true(offers(&disco_account, "urn:xmpp:mam:2#extended"));
-    assert_false(offers(&disco_stranger, "urn:xmpp:mam:2"));
+    assert_false(offers(&disco_non_subscriber, "urn:xmpp:mam:2"));
 }
 
 int main(void)

@@ -113,9 +113,10 @@ static void wishes_are_named(void **state)
     (void)state;
     struct arena a = {0};
     struct strbuf out = {0};
-    caps_wishes(xml_text_parse(&a, QUERY("<feature var='a+notify'/><feature var='b'/>"
-                                         "<feature var='+notify'/><feature var='c+notify'/>")),
-                &out);
+    caps_interests(
+        xml_text_parse(&a, QUERY("<feature var='a+notify'/><feature var='b'/>"
+                                 "<feature var='+notify'/><feature var='c+notify'/>")),
+        &out);
     assert_int_equal(out.size, 4);
     assert_memory_equal(out.data, "a\0c", 4);
     strbuf_done(&out);

@@ -10,7 +10,7 @@ static const struct wish_case {
     const char *name, *payload;
     enum extdisco_request request;
     bool is_wanted; /* turn:t.example:99 */
-} wishes[] = {
+} options[] = {
     {"all", "<services " NS "/>", EXTDISCO_SERVICES, true},
     {"all of its type", "<services " NS " type='turn'/>", EXTDISCO_SERVICES, true},
     {"all of another type", "<services " NS " type='stun'/>", EXTDISCO_SERVICES, false},
@@ -72,9 +72,9 @@ static void answer_has_credentials(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(wishes) + 1];
+    struct CMUnitTest tests[COUNT_OF(options) + 1];
     size_t n = 0;
-    XML_TEXT_ROWS(tests, n, wishes, wish_is_met);
+    XML_TEXT_ROWS(tests, n, options, wish_is_met);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(answer_has_credentials);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

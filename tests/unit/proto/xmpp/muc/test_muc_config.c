@@ -50,7 +50,7 @@ static void comes_back_as_shown(void **state)
 {
     (void)state;
     struct arena a = {0};
-    struct span people[] = {SPAN("a@b"), SPAN("c@b")};
+    struct span users[] = {SPAN("a@b"), SPAN("c@b")};
     struct muc_config again = {0};
     const struct muc_config c = {
         .name = SPAN("Heath"),
@@ -64,8 +64,8 @@ static void comes_back_as_shown(void **state)
         .can_invite = true,
         .privacy = MUC_CONFIG_MODERATORS,
         .occupants_max = 20,
-        .admins = {people, 2},
-        .owners = {people, 1},
+        .admins = {users, 2},
+        .owners = {users, 1},
     };
     assert_int_equal(muc_config_parse(muc_config_form(&a, &c), &a, &again), 0);
     assert_int_equal(again.fields, (MUC_CONFIG_HAS_IS_LOGGED << 1) - 1);
@@ -81,18 +81,18 @@ static void comes_back_as_shown(void **state)
     arena_done(&a);
 }
 
-static void bounds_texts_and_people(void **state)
+static void bounds_texts_and_users(void **state)
 {
     (void)state;
     struct arena a = {0};
-    struct span people[MUC_CONFIG_PEOPLE_MAX + 1];
+    struct span users[MUC_CONFIG_USERS_MAX + 1];
     char text[MUC_CONFIG_TEXT_MAX + 1];
     struct muc_config again;
     memset(text, 'x', sizeof(text));
-    for (size_t i = 0; i < COUNT_OF(people); i++)
-        people[i] = SPAN("a@b");
+    for (size_t i = 0; i < COUNT_OF(users); i++)
+        users[i] = SPAN("a@b");
     struct muc_config c = {.name = span_of(text, MUC_CONFIG_TEXT_MAX),
-                           .owners = {people, MUC_CONFIG_PEOPLE_MAX}};
+                           .owners = {users, MUC_CONFIG_USERS_MAX}};
     assert_int_equal(muc_config_parse(muc_config_form(&a, &c), &a, &again), 0);
     c.name.size++;
     assert_int_equal(muc_config_parse(muc_config_form(&a, &c), &a, &again), ERR_PROTOCOL);
@@ -108,6 +108,6 @@ int main(void)
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, cases, config_case_holds);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(comes_back_as_shown);
-    tests[n++] = (struct CMUnitTest)cmocka_unit_test(bounds_texts_and_people);
+    tests[n++] = (struct CMUnitTest)cmocka_unit_test(bounds_texts_and_users);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,17 +61,17 @@ static void message_case_holds(void **state)
                      t->want == FINE ? 0 : ERR_PROTOCOL);
     assert_int_equal(condition, t->want);
     assert_int_equal(m.kind, t->kind);
-    const struct span text = m.person_count ? address_full(&m.people[0].address)
+    const struct span text = m.person_count                  ? address_full(&m.users[0].address)
                              : m.kind == MUC_MESSAGE_SUBJECT ? m.subject
                                                              : m.nick;
     assert_true(span_is(text, t->text ? t->text : ""));
     arena_done(&a);
 }
 
-static void bounds_people(void **state)
+static void bounds_users(void **state)
 {
     (void)state;
-    for (size_t count = MUC_MESSAGE_PEOPLE_MAX; count <= MUC_MESSAGE_PEOPLE_MAX + 1; count++) {
+    for (size_t count = MUC_MESSAGE_USERS_MAX; count <= MUC_MESSAGE_USERS_MAX + 1; count++) {
         struct arena a = {0};
         struct muc_message m;
         enum stanza_error_condition condition = FINE;
@@ -80,8 +80,8 @@ static void bounds_people(void **state)
             xml_node_add(s.node->first_child,
                          xml_node_copy(&a, s.node->first_child->first_child));
         (void)muc_message_parse(&s, &a, &m, &condition);
-        assert_int_equal(
-            condition, count == MUC_MESSAGE_PEOPLE_MAX ? FINE : STANZA_ERROR_POLICY_VIOLATION);
+        assert_int_equal(condition,
+                         count == MUC_MESSAGE_USERS_MAX ? FINE : STANZA_ERROR_POLICY_VIOLATION);
         arena_done(&a);
     }
 }
@@ -96,7 +96,7 @@ static void writes_invitations(void **state)
         &a, USER("<invite to='a@b'><reason>why</reason><continue thread='t'/></invite>"));
     assert_int_equal(muc_message_parse(&s, &a, &m, &condition), 0);
     struct xml_node *n = xml_text_parse(&a, "<message/>");
-    muc_message_add_invite(&a, n, SPAN("r@c"), SPAN("i@b/x"), &m.people[0], SPAN("pw"));
+    muc_message_add_invite(&a, n, SPAN("r@c"), SPAN("i@b/x"), &m.users[0], SPAN("pw"));
     xml_text_assert(n, "<message><x xmlns='http://jabber.org/protocol/muc#user'>"
                        "<invite from='i@b/x'><reason>why</reason><continue thread='t'/>"
                        "</invite><password>pw</password></x><x xmlns='jabber:x:conference' "
@@ -104,7 +104,7 @@ static void writes_invitations(void **state)
                        "</message>");
 
     n = xml_text_parse(&a, "<message/>");
-    const struct muc_message_person plain = {.reason = SPAN_NONE, .thread = SPAN_NONE};
+    const struct muc_message_user plain = {.reason = SPAN_NONE, .thread = SPAN_NONE};
     muc_message_add_invite(&a, n, SPAN("r@c"), SPAN("i@b"), &plain, SPAN_NONE);
     muc_message_add_decline(&a, n, SPAN("a@b"), SPAN("busy"));
     xml_text_assert(n, "<message><x xmlns='http://jabber.org/protocol/muc#user'>"
@@ -147,7 +147,7 @@ int main(void)
     struct CMUnitTest tests[COUNT_OF(cases) + 4];
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, cases, message_case_holds);
-    tests[n++] = (struct CMUnitTest)cmocka_unit_test(bounds_people);
+    tests[n++] = (struct CMUnitTest)cmocka_unit_test(bounds_users);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(writes_invitations);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(asks_moderators);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(writes_news);

@@ -167,7 +167,7 @@ static void offer(struct span domain, struct xmpp_stream_offer *ret_offer, void 
     *ret_offer = (struct xmpp_stream_offer){0};
 }
 
-static bool detour(struct strbuf *ret_host, void *arg)
+static bool redirect_guard(struct strbuf *ret_host, void *arg)
 {
     struct xmpp_stream *const *s = (struct xmpp_stream **)arg;
     if (!span_is(xmpp_stream_from(*s), "gone@demo.example"))
@@ -204,7 +204,7 @@ static void a_framed_stream(void **state)
          "<open xmlns=",
          "<close xmlns='urn:ietf:params:xml:ns:xmpp-framing' see-other-uri='wss://e/'/>"},
     };
-    static const struct xmpp_stream_hooks hooks = {serves, offer, detour};
+    static const struct xmpp_stream_hooks hooks = {serves, offer, redirect_guard};
     const struct xmpp_stream_config config = {.hooks = &hooks,
                                               .arg = (void *)&made,
                                               .domain = SPAN("demo.example"),

@@ -360,7 +360,7 @@ static void offer(struct span domain, struct xmpp_stream_offer *ret_offer, void 
         .has_registration = span_is(xmpp_stream_from(*s), "new@demo.example")};
 }
 
-static bool detour(struct strbuf *ret_host, void *arg)
+static bool redirect(struct strbuf *ret_host, void *arg)
 {
     struct xmpp_stream *const *s = (struct xmpp_stream **)arg;
     if (!span_is(xmpp_stream_from(*s), "gone@demo.example"))
@@ -373,7 +373,7 @@ static struct xmpp_stream *stream_made;
 
 static struct xmpp_stream *stream_make(bool is_direct)
 {
-    static const struct xmpp_stream_hooks hooks = {serves, offer, detour};
+    static const struct xmpp_stream_hooks hooks = {serves, offer, redirect};
     const struct xmpp_stream_config config = {
         .hooks = &hooks,
         .arg = (void *)&stream_made,
