@@ -44,7 +44,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     return 0;
 }
 
-/* ---- Stop ----------------------------------------------------------------------------- */
+/* ---- Shutdown --------------------------------------------------------------------------- */
 
 static bool im_worker_is_reaping(const struct im_worker *w)
 {
@@ -60,7 +60,7 @@ static void im_worker_closed(struct message *m, void *owner)
     (void)owner;
     struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, closing));
     void *value = NULL;
-    if (im_worker_is_reaping(w)) { /* the loop has a message that is part of the user */
+    if (im_worker_is_reaping(w)) { /* a queued message is embedded in a user */
         loop_later(w->loop, &w->closing);
         return;
     }
@@ -92,7 +92,7 @@ static void im_worker_closed(struct message *m, void *owner)
 
 static void im_worker_close_discard(struct message *m)
 {
-    (void)m; /* part of the worker */
+    (void)m; /* embedded in the worker */
 }
 
 /* Ending a session can end others, so each is looked up again by its id. */

@@ -105,7 +105,8 @@ void actor_msg_free(struct actor_msg *n)
     free(n);
 }
 
-/* References are counted without atomics: what leaves its thread travels as a copy. */
+/* Reference counts are not atomic, so a shared packet or presence is copied before it leaves
+ * its thread. */
 static void actor_msg_own(struct actor_msg *n)
 {
     if (n->packet && n->packet->ref_count > 1) {
@@ -165,14 +166,14 @@ void actor_msg_send(struct im_worker *from, struct actor_msg *n)
 {
     n->worker = im_worker_for(from->im, actor_msg_user(n));
     if (from->outboxes[n->worker->index].count) {
-        actor_msg_keep(from, n); /* behind what waits: presence keeps its order */
+        actor_msg_keep(from, n); /* queue behind earlier presence to keep the order */
         return;
     }
     const int rc = actor_msg_post(from->im, from, n);
     if (rc == ERR_FULL)
         actor_msg_keep(from, n);
     else if (rc < 0)
-        actor_msg_free(n); /* the other worker has stopped; so has everybody on it */
+        actor_msg_free(n); /* the receiving worker has stopped and has no users */
 }
 
 bool actor_msg_flush(struct im_worker *from)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Actor message (note) from one user's actor to another's, on the same or another worker; both
- * cases share one code path.
+/* Message from one user's actor to another's, on the same or another worker; both cases share
+ * one code path.
  *
- * The receiving worker follows its feed up to after_index before it handles the note, so a
+ * The receiving worker follows its feed up to after_index before it handles the message, so a
  * transient stanza never overtakes a stored one (rules.md: M2).
  *
  * Threads: actor_msg_post() on the sending worker, or on any thread if `from` is NULL. */
@@ -60,19 +60,19 @@ enum { ACTOR_MSG_OUTBOX_MAX = 100000 }; /* beyond it presence is dropped and thi
 struct actor_msg *actor_msg_new(enum actor_msg_kind kind);
 void actor_msg_add_user(struct actor_msg *n, struct span user);
 void actor_msg_free(struct actor_msg *n); /* accepts NULL */
-/* The first recipient, which selects the worker. Points into the note. */
+/* The first recipient, which selects the worker. Points into n. */
 struct span actor_msg_user(const struct actor_msg *n);
 
 /* Posts to the worker of the first recipient; all recipients must be on it. Returns 0 and takes
- * ownership, or ERR_FULL or ERR_CLOSED and the caller keeps the note. */
+ * ownership, or ERR_FULL or ERR_CLOSED and the caller keeps n. */
 int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n);
 
 /* Posts presence or a probe, and queues it for retry if the mailbox is full. */
 void actor_msg_send(struct im_worker *from, struct actor_msg *n);
-/* Retries the queued notes. Returns false if some remain. */
+/* Retries the queued messages. Returns false if some remain. */
 bool actor_msg_flush(struct im_worker *from);
 
-/* Fan-out of one presence or event, batched into one note per worker. */
+/* Fan-out of one presence or event, batched into one actor message per worker. */
 struct actor_msg_fan {
     struct im_worker *from;
     enum actor_msg_kind kind;
@@ -84,4 +84,4 @@ struct actor_msg_fan {
 };
 void actor_msg_fan_open(struct actor_msg_fan *fan);
 void actor_msg_fan_add(struct actor_msg_fan *fan, struct span user);
-void actor_msg_fan_close(struct actor_msg_fan *fan); /* sends the notes */
+void actor_msg_fan_close(struct actor_msg_fan *fan); /* sends the messages */

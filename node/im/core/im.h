@@ -72,8 +72,8 @@ struct im_config {
     void (*load_settings)(struct im_settings *ret_settings, void *arg);
     /* Called on each worker when the node table is first read or changes. May be NULL. */
     void (*nodes_changed)(void *arg);
-    /* Sends notes to other nodes (cluster_post()); called from any thread. NULL if there will
-     * never be other nodes. */
+    /* Sends notes (Live__Note) to other nodes with cluster_post(); called from any thread. NULL
+     * if there will never be other nodes. */
     void (*post)(struct cluster_post *post, void *arg);
     void *arg;
 };
@@ -95,16 +95,17 @@ struct span im_domain(const struct im *im); /* default domain; base of room and 
 /* Whether the JID belongs to a domain of the cluster, and otherwise what serves it. */
 bool im_is_local(const struct im *im, struct span address);
 enum routing im_realm(const struct im *im, struct span address);
-/* The peer cluster that is home to a JID, or 0. Such a JID is not local. */
+/* The peer cluster that hosts a JID, or 0. Such a JID is not local. */
 uint64_t im_peer_of(const struct im *im, struct span address);
-/* From now on there may be peer clusters; until then im_peer_of() costs no read. */
+/* Enables the lookup of peer clusters; until then im_peer_of() does not read the store. */
 void im_set_peered(struct im *im);
-/* What stands for a peer where a remote domain would (remote_domain.h). No domain looks so. */
+/* The key that identifies a peer cluster in place of a remote domain (remote_domain.h). It is
+ * never a valid domain name. */
 #define IM_PEER_KEY_PREFIX "peer:"
 enum { IM_PEER_KEY_SIZE = 24 };
 struct span im_peer_key(uint64_t peer, char key[IM_PEER_KEY_SIZE]);
-/* The key that selects a JID's worker: the bare JID if it is local, otherwise its domain or its
- * peer's key. And that worker. */
+/* The key that selects a JID's worker, and that worker. The key is the bare JID if it is local,
+ * otherwise its domain or its peer's key. */
 struct span im_actor(const struct im *im, struct span address, char key[IM_PEER_KEY_SIZE]);
 struct im_worker *im_worker_for(struct im *im, struct span address);
 /* Parts of a normalized JID. */

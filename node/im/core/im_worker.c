@@ -44,10 +44,10 @@ void im_worker_load_settings(struct im_worker *w)
 
 struct im_worker_nodes {
     uint64_t self;
-    bool has_other;           /* that serves users, up or not */
-    bool has_failover_target; /* another one serves them now */
+    bool has_other;           /* another full node exists, up or down */
+    bool has_failover_target; /* another full node is up and serving */
     bool is_drained;
-    size_t up_count; /* of the others */
+    size_t up_count; /* other full nodes that are up */
 };
 
 static bool im_worker_look_at_node(const Store__NodeRow *row, void *arg)

@@ -103,10 +103,10 @@ void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change
 /* Whether the JID is local, or belongs to a peer cluster or a reachable domain. */
 bool im_worker_reaches(const struct im_worker *w, struct span address);
 
-/* A node accepts clients before its live streams are open. For that short time, what needs
- * another node waits instead of assuming that there is none. This tells whether the node has
- * just started and fewer than `wanted` of the other running nodes have a stream, of which there
- * are `open`. Any thread. */
+/* Whether the node has just started and fewer than `wanted` of the other running nodes have a
+ * live stream; `open` is the number of streams. A node accepts clients before its live streams
+ * are open. For that short time, operations that need another node wait instead of assuming
+ * that there is none. Any thread. */
 enum { IM_WORKER_START_MS = 3000 };
 bool im_worker_awaits_streams(const struct im *im, size_t open, size_t wanted);
 

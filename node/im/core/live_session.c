@@ -36,7 +36,8 @@ void live_session_done(struct live_session *l)
     l->events = NULL;
 }
 
-/* Its place: where it stands, a free one, or that of the oldest, which has to be older. */
+/* Returns the slot for an event: its existing one, a free one, or that of the oldest event.
+ * NULL if the array is full and all its events are newer. */
 static struct live_session_event *live_session_event_place(struct live_session *l,
                                                            uint64_t number)
 {
@@ -94,7 +95,7 @@ void live_session_inherit(struct live_session *l, struct live_session *former)
     l->last_put = former->last_put > l->last_put ? former->last_put : l->last_put;
 }
 
-/* ---- On the wire ------------------------------------------------------------------------ */
+/* ---- Wire format ------------------------------------------------------------------------ */
 
 void live_session_fill_presence(const struct presence *p, Live__Presence *ret)
 {

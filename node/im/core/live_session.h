@@ -90,8 +90,8 @@ enum { LIVE_SESSION_SUCCESSOR_MS = 30000 };
 
 /* ---- Wire format (presenced.live.v1) --------------------------------------------------- */
 
-/* What the receiver must have applied before it processes a note: a log index, and stanza n of
- * the session concerned. */
+/* The log index, and the session's stanza n, that the receiver must have applied before it
+ * processes a note. */
 struct live_session_after {
     uint64_t index, n;
 };

@@ -10,7 +10,7 @@
 #include "base/util/strbuf.h"
 #include "node/im/message/delivery.h"
 
-enum { SPANS = 9 }; /* of a packet */
+enum { SPANS = 9 }; /* span fields in a packet */
 
 enum {
     KIND_MASK = 0xff,
@@ -19,8 +19,8 @@ enum {
     KIND_IMPORTANT = 0x400,
 };
 
-/* Moves one span into the packet's own memory, which is zeroed, and leaves a zero byte behind
- * it; what is absent stays absent. */
+/* Copies a span into the packet's zeroed memory and leaves a NUL after it. SPAN_NONE is
+ * unchanged. */
 static char *packet_place(char *at, struct span *s)
 {
     if (span_is_none(*s))
@@ -59,7 +59,7 @@ static enum packet_class packet_class_of(Store__MessageClass stored)
     return stored == STORE__MESSAGE_CLASS__QUEUE ? PACKET_QUEUE : PACKET_PASS;
 }
 
-/* The room is that of the address it was sent to. */
+/* Fills in the room fields. The room is the bare JID that the stanza was addressed to. */
 static void packet_take_room(const Store__MessageRow *row, struct packet *fields)
 {
     if (!row->room)

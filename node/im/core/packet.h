@@ -104,7 +104,7 @@ bool packet_was_early(const struct packet *p, struct span session_id);
 struct packet *packet_ref(struct packet *p);
 void packet_unref(struct packet *p); /* accepts NULL */
 
-/* What MessagePut.kind holds: the kind and the eligibility flags. */
+/* The value of MessagePut.kind: the kind and the eligibility flags. */
 uint32_t packet_stored_kind(const struct packet *p);
 /* Extracts the kind from a stored value; PACKET_NORMAL if it is unknown. */
 enum packet_kind packet_kind_of(uint32_t stored);

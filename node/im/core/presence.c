@@ -7,9 +7,9 @@
 
 #include "base/util/mem.h"
 
-enum { SPANS = 5 }; /* of a presence */
+enum { SPANS = 5 }; /* span fields in a presence */
 
-/* A zero byte stays behind each. */
+/* Copies a span into the presence's zeroed memory and leaves a NUL after it. */
 static char *presence_place(char *at, struct span *s)
 {
     if (span_is_none(*s))

@@ -7,8 +7,8 @@
 #include "node/im/core/im.h"
 
 struct recent_changes_departure {
-    struct recent_changes_departure *newer;  /* of all */
-    struct recent_changes_departure *former; /* of the same user */
+    struct recent_changes_departure *newer;  /* next departure of any user */
+    struct recent_changes_departure *former; /* previous one of the same user */
     uint64_t ms;
     size_t size;
     char address[];
@@ -76,7 +76,7 @@ void recent_changes_done(struct recent_changes *r)
     r->items = NULL;
 }
 
-/* ---- What was published ----------------------------------------------------------------- */
+/* ---- Published items -------------------------------------------------------------------- */
 
 void recent_changes_published(struct recent_changes *r, uint64_t index,
                               const Store__FeedRow *row)
@@ -111,7 +111,7 @@ bool recent_changes_each_item(const struct recent_changes *r, uint64_t after,
     return true;
 }
 
-/* ---- Places of the log ------------------------------------------------------------------ */
+/* ---- Log index samples ------------------------------------------------------------------ */
 
 void recent_changes_note(struct recent_changes *r, uint64_t index, uint64_t now_ms)
 {

@@ -12,6 +12,6 @@ struct span session_info_id(const struct session *s); /* SESSION_ID_SIZE bytes *
 
 struct span session_info_address(const struct session *s); /* full JID */
 
-uint64_t session_info_safe(const struct session *s); /* h */
+uint64_t session_info_safe(const struct session *s); /* the safe count (h) */
 
 uint32_t session_info_resume_window_ms(const struct session *s);

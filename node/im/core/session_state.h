@@ -35,7 +35,7 @@ struct session {
     void *arg;
     uint64_t attached_ms; /* loop time when this front end attached */
 
-    /* From the client. */
+    /* Input from the client. */
     struct inbound_seq inbound;
     struct pending_op *ops, *ops_tail; /* pending operations, ordered by n */
     struct order_barrier_log said;
@@ -46,7 +46,7 @@ struct session {
     uint32_t window_told_ms;
     struct fanout_limit reach;
 
-    /* To the client. */
+    /* Output to the client. */
     struct outbound_queue outbound;
     struct early_delivery early;
     struct pep_notify eventing;

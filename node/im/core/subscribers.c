@@ -12,7 +12,7 @@
 struct subscribers {
     uint32_t size;
     bool has_blocks;
-    char names[]; /* each ends with NUL; a final '@' stands for the user's domain */
+    char names[]; /* each ends with NUL; a final '@' abbreviates the user's domain */
 };
 
 struct subscribers_builder {

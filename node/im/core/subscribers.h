@@ -20,7 +20,7 @@ int subscribers_load(const struct statedb_view *view, struct span user,
 /* Whether the user's block list has any entry. */
 bool subscribers_has_blocks(const struct subscribers *s);
 
-/* user: the one that it was loaded for. contact: a bare JID, borrowed for the call. */
+/* user: the user that the list was loaded for. contact: a bare JID, borrowed for the call. */
 typedef void (*subscribers_fn)(struct span contact, void *arg);
 void subscribers_each(const struct subscribers *s, struct span user, subscribers_fn each,
                       void *arg);

@@ -106,14 +106,14 @@ static int user_load(struct user *u)
 {
     if (u->is_loaded)
         return 0;
-    struct subscribers *kept = STEAL(u->subscribers); /* a caller may be walking it */
+    struct subscribers *kept = STEAL(u->subscribers); /* a caller may be iterating it */
     u->is_loaded = true;
     const int rc = user_refresh(u);
     u->subscribers = kept;
     return rc;
 }
 
-/* For a question about a user without a client here. */
+/* Loads the caches of a user without a local session until the end of the loop iteration. */
 static void user_load_for_turn(struct user *u)
 {
     struct im_worker *w = u->worker;
@@ -171,7 +171,7 @@ size_t user_contact_count(struct user *u)
     return hashmap_count(&u->roster);
 }
 
-/* NULL: use the roster instead. */
+/* Returns NULL if the caller must use the roster instead. */
 static const struct subscribers *user_subscribers(struct user *u)
 {
     if (u->is_loaded)
@@ -231,7 +231,7 @@ bool user_blocks(struct user *u, struct span address)
            hashmap_find(&u->blocks, domain);
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 static bool user_is_needed(const struct user *u)
 {
@@ -386,7 +386,7 @@ void user_remove_session(struct user *u, struct session *s)
     user_remove_live(u, &s->live);
 }
 
-/* ---- Inbox rows on their way ---------------------------------------------------------- */
+/* ---- Inbox rows in flight --------------------------------------------------------------- */
 
 static struct span user_row_key(const uint64_t *index)
 {

@@ -10,18 +10,18 @@
 #include "node/im/record/record_channel.h"
 #include "node/im/record/record_table_core.h"
 
-/* The small requests and events of this file. */
+/* The call object for the small requests and events of this file. */
 struct hub_link_note {
-    struct hub_link_call call; /* first */
+    struct hub_link_call call; /* must be first */
     struct presence_state *state;
     struct message *detached;
     struct record_peers_node node;
     bool is_on, is_dnd;
-    struct span first, second; /* in `text` */
+    struct span first, second; /* point into `text` */
     char text[];
 };
 
-/* The values of hub_link.observed and the sets. */
+/* Their addresses are the values in hub_link.observed and in the sets. */
 static char hub_link_plain, hub_link_dnd;
 
 static void hub_link_note_release(struct hub_link_call *call)
@@ -113,8 +113,8 @@ void hub_link_return(struct hub_link_call *call)
 
 /* ---- Other nodes ------------------------------------------------------------------------ */
 
-/* One worker gets the notes of the hubs' tables, and with them passes on what is not specific
- * to a user. */
+/* Whether w is the one worker that receives the notes for the hubs' tables. It also relays all
+ * other input that is not specific to a user. */
 static bool hub_link_is_relay(struct im_worker *w)
 {
     return w == im_worker_of(w->im, SPAN(RECORD_CHANNEL_UNSHARDED));
@@ -272,7 +272,7 @@ static void hub_link_reauthorize_done(struct hub_link_call *call, bool is_closed
 void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact)
 {
     for (const struct hub_link *link = w->hubs; link; link = link->next) {
-        /* A change of the account also concerns what the user watches. */
+        /* An account change also affects the watchers that have this user as subscriber. */
         if (!hashmap_find(&link->watched, user) &&
             (contact.size || w != im_worker_of(w->im, user)))
             continue;

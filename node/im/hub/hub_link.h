@@ -24,9 +24,9 @@ struct hub_link {
     struct im_worker *worker;
     struct im_hub *hub; /* NULL once it is detached */
     struct loop *hub_loop;
-    struct hub_link *next;    /* of the worker */
+    struct hub_link *next;    /* in the worker's list */
     struct hashmap watched;   /* set of bare JIDs */
-    struct hashmap observed;  /* signed-in users, to whether they have set DND */
+    struct hashmap observed;  /* signed-in user to whether DND is set */
     struct hashmap receivers; /* id to struct hub_receiver_session */
     size_t call_count;        /* running calls; the link outlives them */
     bool is_observing;
@@ -41,25 +41,25 @@ struct hub_link_call {
     /* On the hub's loop; may be NULL. is_closed: the hub is closing, and the worker may still
      * be writing the results. */
     void (*done)(struct hub_link_call *call, bool is_closed);
-    /* Frees what the object holds, on either thread. May be NULL. */
+    /* Frees the object's members, on either thread. May be NULL. */
     void (*release)(struct hub_link_call *call);
     struct hub_link *link;               /* for run() */
     struct im_hub *hub;                  /* for done() */
     struct hub_link_call *next, *former; /* the hub's unanswered requests */
 };
 
-/* ---- The hub's loop --------------------------------------------------------------------- */
+/* ---- On the hub's loop ------------------------------------------------------------------ */
 
 struct hub_link *hub_link_attach(struct im_hub *hub, struct loop *loop, struct im_worker *w);
 /* The hub must not use the link afterwards. Delivers `detached` after the link's last event. */
 void hub_link_detach(struct hub_link *link, struct message *detached);
 /* Passes a request to the worker, which takes ownership. */
 void hub_link_post(struct hub_link *link, struct hub_link_call *call);
-/* Starts or stops the composed states of a user; the current one comes first. */
+/* Starts or stops reporting a user's composed state. The current state is reported first. */
 void hub_link_watch(struct hub_link *link, struct span user, bool is_watched);
 void hub_link_observe(struct hub_link *link, bool is_observing);
 
-/* ---- The worker ------------------------------------------------------------------------- */
+/* ---- On the worker ---------------------------------------------------------------------- */
 
 /* Takes ownership of the call: a finished request, or a new event. */
 void hub_link_return(struct hub_link_call *call);

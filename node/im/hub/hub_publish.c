@@ -10,13 +10,13 @@
 #include "node/im/hub/im_hub_core.h"
 
 struct hub_publish_call {
-    struct hub_link_call call; /* first */
+    struct hub_link_call call; /* must be first */
     struct publication_request request;
     hub_publish_done_fn done;
     void *arg;
     int rc;
     char etag[PUBLICATION_ETAG_SIZE + 1];
-    char text[]; /* of the request */
+    char text[]; /* the request's strings */
 };
 
 static void hub_publish_applied(void *arg, int rc, const char *etag)
@@ -84,11 +84,11 @@ struct hub_publish_listing {
     hub_publish_each_fn each;
     void (*done)(void *arg);
     void *arg;
-    size_t missing_count; /* of workers */
+    size_t missing_count; /* workers that have not answered */
 };
 
 struct hub_publish_list_call {
-    struct hub_link_call call; /* first */
+    struct hub_link_call call; /* must be first */
     struct hub_publish_listing *listing;
     struct arena arena;
     struct span user;

@@ -9,7 +9,7 @@
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/message/delivery.h"
 
-/* The first byte of what the session renders. Other stanzas render as nothing. */
+/* The type byte that starts a rendered stanza. Other stanzas render as empty. */
 enum { HUB_RECEIVER_MESSAGE = 'M', HUB_RECEIVER_REQUEST = 'R' };
 
 /* A stanza that waits on the hub's loop. The session limits their number. */
@@ -30,7 +30,7 @@ struct hub_receiver {
     bool is_pumping, is_stopped; /* if both, hub_receiver_pump() frees it */
 };
 
-/* The worker's half. */
+/* The part of a receiver that the worker owns. */
 struct hub_receiver_session {
     struct hub_link *link;
     struct session_request *request;
@@ -42,7 +42,7 @@ struct hub_receiver_session {
 
 /* A request or an event. */
 struct hub_receiver_call {
-    struct hub_link_call call; /* first */
+    struct hub_link_call call; /* must be first */
     uint64_t id, seq;
     const char *protocol;
     size_t size;
@@ -164,7 +164,8 @@ static void hub_receiver_bound(void *arg, int rc, struct session *session)
 
 static void hub_receiver_start_run(struct hub_link_call *call)
 {
-    /* Roster and block list pushes go only to sessions that ask for them. */
+    /* No renderers for roster and block list pushes: only sessions that request them get
+     * any. */
     static const struct frontend frontend = {.describe = hub_receiver_describe,
                                              .render_packet = hub_receiver_render_packet,
                                              .render_presence = hub_receiver_render_presence,

@@ -2,8 +2,8 @@
 /* Receives a user's messages and subscription requests on a hub's loop, one at a time, for a
  * client without a stream, such as a SIP registration.
  *
- * A receiver is a session that takes messages without showing presence. It first gets what
- * waits in the inbox. A stored message leaves the inbox only after hub_receiver_next().
+ * A receiver is a session that takes messages without showing presence. It first gets the
+ * messages in the inbox. A stored message leaves the inbox only after hub_receiver_next().
  *
  * Threads: the hub's loop. Callbacks are asynchronous, and may stop the receiver. */
 #pragma once
@@ -17,7 +17,7 @@ struct im_hub;
 struct hub_receiver_config {
     struct span user, resource; /* a session with that resource on any node is replaced */
     const char *protocol;       /* static; for the session list */
-    struct span address;        /* of the client; likewise */
+    struct span address;        /* of the client; for the session list */
     /* Their arguments are borrowed until hub_receiver_next(). p->stamp_us is set only if the
      * message was delayed. */
     void (*message)(void *arg, const struct packet *p);

@@ -15,10 +15,10 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-/* It runs on the recipient's worker, which knows whether the recipient is online. */
+/* Runs on the recipient's worker, which knows whether the recipient is online. */
 struct hub_send_call {
-    struct hub_link_call call; /* first */
-    struct packet *packet;     /* one of the two */
+    struct hub_link_call call; /* must be first */
+    struct packet *packet;     /* either packet or presence is set */
     struct presence *presence;
     struct proposal proposal;
     hub_send_done_fn done;
@@ -111,7 +111,7 @@ static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
     }
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
     actor_msg_add_user(n, im_bare(p->to));
-    n->packet = packet_new(p); /* this call's is freed on the hub's thread */
+    n->packet = packet_new(p); /* a copy: p is freed on the hub's thread */
     n->after_index = replica_applied(im_replica(w->im));
     actor_msg_send(w, n);
     hub_send_finish(c, HUB_SEND_DELIVERED, NULL);

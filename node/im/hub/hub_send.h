@@ -19,8 +19,8 @@ enum { HUB_SEND_DELIVERED = 0, HUB_SEND_STORED = 1 /* the recipient is offline o
  *   ERR_CLOSED   the same, because the hub closes */
 typedef void (*hub_send_done_fn)(void *arg, int rc, const char *reason);
 
-/* Each copies its stanza. done() is called once, asynchronously; for what is stored, after the
- * commit. It may be NULL. */
+/* Each function copies its stanza. done() is called once, asynchronously, and for a stored
+ * stanza after the commit. It may be NULL. */
 void hub_send_message(struct im_hub *hub, const struct packet *fields, hub_send_done_fn done,
                       void *arg);
 void hub_send_subscription(struct im_hub *hub, const struct presence *fields,

@@ -105,7 +105,7 @@ void im_hub_observe(struct im_hub *hub, const struct im_hub_observer *observer)
 /* ---- Closing ---------------------------------------------------------------------------- */
 
 struct im_hub_detached {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im_hub *hub;
 };
 

@@ -20,12 +20,12 @@ struct loop;
 
 struct im_hub *im_hub_open(struct im *im, struct loop *loop);
 
-/* Completes the outstanding calls with ERR_CLOSED and the tables' waits, and then calls
- * closed() asynchronously, with the hub and its tables freed. No other callback follows. Stop
- * all watchers and receivers first, and free the records' data. Records stay on other nodes. */
+/* Completes the outstanding calls with ERR_CLOSED, completes the tables' waits, frees the hub
+ * and its tables, and then calls closed() asynchronously. No other callback follows. Stop all
+ * watchers and receivers first, and free the records' data. Records stay on other nodes. */
 void im_hub_close(struct im_hub *hub, void (*closed)(void *arg), void *arg);
 
-/* Opens a table that lives as long as the hub, and fills it from the other nodes. */
+/* Opens a table for the lifetime of the hub, and fills it from the other nodes. */
 struct record_table *im_hub_open_table(struct im_hub *hub,
                                        const struct record_table_config *config);
 
@@ -34,8 +34,8 @@ struct record_table *im_hub_open_table(struct im_hub *hub,
 bool im_hub_is_responsible(const struct im_hub *hub, struct span key);
 
 struct im_hub_observer {
-    /* A user on any node signed in or out, or the user's clients set or cleared DND. What
-     * phones publish does not count. Called on every node. */
+    /* A user on any node signed in or out, or the user's clients set or cleared DND. Phone
+     * publications are ignored. Called on every node. */
     void (*user_changed)(void *arg, struct span user, bool is_signed_in, bool is_dnd);
     /* The answers of im_hub_is_responsible() may have changed. May be NULL. */
     void (*nodes_changed)(void *arg);

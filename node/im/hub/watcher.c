@@ -13,7 +13,7 @@
 #include "node/im/hub/im_hub_core.h"
 #include "replication/read/read.h"
 
-/* A sweep visits every watcher, so changes of accounts are collected for a while. */
+/* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
 
 /* The watchers of one presentity. */
@@ -72,7 +72,8 @@ static void watcher_each(struct im_hub *hub, struct span presentity,
 
 /* ---- Authorization ---------------------------------------------------------------------- */
 
-/* What the store says. REJECTED also if the subscriber has not asked yet. */
+/* The permission according to the store. Also REJECTED if the subscriber has not sent a request
+ * yet. */
 static enum watcher_permission watcher_read_permission(const struct watcher *w)
 {
     const struct im *im = w->group->hub->im;

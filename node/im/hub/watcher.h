@@ -39,7 +39,7 @@ struct watcher {
     bool wants_roster; /* report changes of the presentity's roster and pending requests */
     bool is_approved;  /* needs no roster entry and sends no request; blocking still applies */
 
-    /* The hub's. */
+    /* Private to the hub. */
     bool is_asking;
     enum watcher_permission permission; /* valid from watcher_start() on */
     struct watcher_group *group;
@@ -51,8 +51,8 @@ struct watcher {
 void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity);
 void watcher_stop(struct watcher *w); /* harmless if it is not started */
 
-/* What the watcher may see: the composed state if it is active, otherwise offline. NULL while
- * it is not known yet. Borrowed until the next change; equal pointers mean equal states for as
- * long as the caller holds a reference. */
+/* The state that the watcher may see: the composed state if it is active, otherwise offline.
+ * NULL while it is not known yet. Borrowed until the next change; equal pointers mean equal
+ * states for as long as the caller holds a reference. */
 struct presence_state *watcher_state(const struct watcher *w);
 struct span watcher_presentity(const struct watcher *w);

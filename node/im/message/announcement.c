@@ -50,8 +50,8 @@ static void announcement_greet_with(struct session *s, Store__Announce__Kind kin
     store__announcement_row__free_unpacked(row, NULL);
 }
 
-/* Who is there with another session, or was when it was said, has heard it: so nobody has to
- * remember who was told. */
+/* A user has already received an announcement if another session is available, or if it was
+ * made before the user was last seen. No per-user delivery record is needed. */
 void announcement_greet(struct session *s)
 {
     Store__UserRow *row = NULL;

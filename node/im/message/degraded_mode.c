@@ -10,7 +10,7 @@
 #include "node/im/stream/session_input.h"
 #include "replication/replica.h"
 
-/* Those too that have ended since: what they sent still counts. */
+/* Includes ended sessions, because their input must still take effect. */
 static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct session *s))
 {
     void *value = NULL;
@@ -52,7 +52,7 @@ static void degraded_mode_look(struct wheel_timer *t, void *arg)
     replica_status(im_replica(w->im), &status);
     wheel_set(loop_wheel(w->loop), t, now_ms + DEGRADED_MODE_LOOK_MS);
     degraded_mode_trim(o, now_ms);
-    if (o->is_on && w->im->config.nodes_changed) /* no log entry reports what is observed */
+    if (o->is_on && w->im->config.nodes_changed) /* no log entry can report node changes now */
         w->im->config.nodes_changed(w->im->config.arg);
     if (status.leader_id != 0) {
         const bool is_over = o->is_on || o->has_stalled;
@@ -105,7 +105,7 @@ void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
     struct replica_status status;
     replica_status(im_replica(w->im), &status);
     o->worker = w;
-    if (status.epoch == 0 && status.leader_id == 0) /* the node has started without a quorum */
+    if (status.epoch == 0 && status.leader_id == 0) /* the node started without a quorum */
         degraded_mode_begin(o);
     o->timer = (struct wheel_timer){.expired = degraded_mode_look, .arg = o};
     wheel_set(loop_wheel(w->loop), &o->timer, im_worker_now_ms(w) + DEGRADED_MODE_LOOK_MS);

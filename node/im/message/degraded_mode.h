@@ -32,9 +32,9 @@ struct degraded_mode {
     struct hashmap failed_resumes; /* set of bare JIDs */
     uint64_t failed_resume_ms;     /* the last addition to it */
     bool is_on;
-    bool is_total;    /* it is on, and the other nodes cannot have a quorum either */
-    bool is_lasting;  /* it is total, or has lasted long: stop waiting for the log */
-    bool has_stalled; /* sessions are waiting for something that does not notify them */
+    bool is_total;    /* is_on, and the other nodes cannot have a quorum either */
+    bool is_lasting;  /* is_total, or a long outage: stop waiting for the log */
+    bool has_stalled; /* some sessions need a retry at the next check */
 };
 
 void degraded_mode_open(struct degraded_mode *o, struct im_worker *w);
@@ -45,7 +45,7 @@ void degraded_mode_begin(struct degraded_mode *o);
 /* A session cannot continue now. All sessions try again at the next check. */
 void degraded_mode_stalled(struct degraded_mode *o);
 
-/* A resumption failed without telling the client what had arrived, so its next session may
- * start by resending messages. */
+/* A resumption failed without reporting h to the client, so its next session may start by
+ * resending messages. */
 void degraded_mode_resume_failed(struct degraded_mode *o, struct span user);
 bool degraded_mode_may_resend(const struct degraded_mode *o, struct span user);

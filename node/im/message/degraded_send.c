@@ -15,13 +15,13 @@
 
 enum { DEGRADED_SEND_AGAIN_MS = 1000 };
 
-/* The log will refuse the others. */
+/* Whether a message gets an early copy. Messages that the log would refuse get none. */
 static bool degraded_send_may_send(const struct pending_op *op)
 {
     const struct session *s = op->session;
     return im_is_local(s->worker->im, op->target) && span_is_none(op->packet->room) &&
            !user_blocks(s->user, op->packet->to) &&
-           !span_equal(op->target, s->live.bare); /* notes to oneself can wait */
+           !span_equal(op->target, s->live.bare); /* messages to oneself can wait */
 }
 
 static void degraded_send_send(struct pending_op *op)
@@ -47,12 +47,12 @@ static void degraded_send_early_copies(struct session *s)
             !degraded_send_may_send(op))
             continue;
         op->early_ms =
-            now_ms + DEGRADED_SEND_AGAIN_MS; /* nobody may have been there to take it */
+            now_ms + DEGRADED_SEND_AGAIN_MS; /* retry: the recipient may be offline */
         degraded_send_send(op);
     }
 }
 
-/* ---- To the spool ----------------------------------------------------------------------- */
+/* ---- Spooling --------------------------------------------------------------------------- */
 
 static bool degraded_send_is_spoolable(const struct pending_op *op)
 {
@@ -65,7 +65,7 @@ bool degraded_send_is_acknowledged(const struct session *s)
     return w->has_spool && w->outage.is_on && (w->outage.is_total || s->live.epoch == 0);
 }
 
-/* Completes a work that will not be proposed, or whose proposal nobody waits for any more. */
+/* Completes an operation that will not be proposed, or whose proposal is no longer awaited. */
 static void degraded_send_complete(struct pending_op *op)
 {
     struct session *s = op->session;
@@ -77,7 +77,7 @@ static void degraded_send_complete(struct pending_op *op)
 static void degraded_send_bounce(struct pending_op *op, const char *reason)
 {
     struct session *s = op->session;
-    if (op->packet->kind != PACKET_FAULT) /* nothing answers an error */
+    if (op->packet->kind != PACKET_FAULT) /* never reply to an error */
         session_output_bounce(s, op->packet, reason, 0);
     inbound_seq_note_refusal(&s->inbound, op->n);
 }
@@ -187,7 +187,8 @@ static bool degraded_send_must_divert(const struct pending_op *op, bool is_spool
 void degraded_send_divert(struct session *s)
 {
     const struct im_worker *w = s->worker;
-    /* The log takes nothing from a provisional session, and its claim may never be made. */
+    /* The log accepts no commands from a provisional session, and its claim may never
+     * commit. */
     const bool is_spool_required =
         spool_send_is_required(w) || (w->has_spool && s->live.epoch == 0);
 
@@ -195,7 +196,7 @@ void degraded_send_divert(struct session *s)
         s->is_dropped)
         return;
     s->is_diverting = true;
-    /* Completing a work may free others, so the search starts anew each time. */
+    /* Completing an operation may free others, so the search restarts each time. */
     for (struct pending_op *op = s->ops; op;) {
         if (!degraded_send_must_divert(op, is_spool_required)) {
             op = op->next;

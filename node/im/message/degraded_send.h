@@ -12,13 +12,15 @@ struct pending_op;
 struct sendmarks_mark;
 struct session;
 
-enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* after a login, in which a client resends */
+enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* time after a login in which a client may resend */
 
-/* Spools and refuses whatever cannot go to the log now. Does nothing in normal operation. */
+/* Spools or refuses the stanzas that cannot go to the log now. Does nothing in normal
+ * operation. */
 void degraded_send_divert(struct session *s);
 /* Whether the session's XEP-0198 count must not be stored until its spooled messages are
  * committed. Otherwise a client that resumed on another node would not resend them, and its
- * next messages would overtake them. Always false in a pair, which acknowledges them early. */
+ * next messages would overtake them. Always false in a two-node cluster, which acknowledges
+ * them early. */
 bool degraded_send_awaits_commit(const struct session *s);
 /* Whether a stanza must wait until the session's spooled messages are committed. */
 bool degraded_send_holds(const struct pending_op *op);

@@ -14,9 +14,9 @@
 
 enum { PLACES_MAX = 256 }; /* above any sessions_max */
 
-/* ---- The choice ----------------------------------------------------------------------- */
+/* ---- Choosing the recipients ------------------------------------------------------------ */
 
-/* RFC 6121, 8.5.2 and 8.5.3.2: what is to happen when nobody takes it. */
+/* RFC 6121, 8.5.2 and 8.5.3.2: the outcome when no session receives the stanza. */
 static enum delivery_end delivery_nobody(const struct packet *p)
 {
     switch (p->kind) {
@@ -48,7 +48,7 @@ static bool delivery_has_addressee(const struct delivery_place *places, size_t c
     return false;
 }
 
-/* Whether everybody there takes what no single resource was meant or found for. */
+/* Whether a stanza that matches no resource goes to all available resources. */
 static bool delivery_is_for_all(const struct packet *p, bool is_bare)
 {
     if (p->kind == PACKET_NORMAL || p->kind == PACKET_CHAT)
@@ -72,7 +72,7 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
     }
     if (!is_taken)
         return delivery_nobody(p);
-    /* XEP-0280, 6.1: the enabled rest gets carbons. */
+    /* XEP-0280, 6.1: the remaining sessions get a carbon if they have enabled carbons. */
     for (size_t i = 0; i < count; i++)
         if (ret_shares[i] == DELIVERY_SKIP && places[i].has_carbons && p->is_carbon_received &&
             !p->is_private)
@@ -80,10 +80,10 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
     return DELIVERY_DONE;
 }
 
-/* ---- Carrying it out ------------------------------------------------------------------ */
+/* ---- Delivery --------------------------------------------------------------------------- */
 
-/* Hands one copy of a live packet to a session, wherever it is served. False: it cannot be
- * reached. */
+/* Sends one copy of a transient packet to a session on any node. Returns false if the session
+ * is unreachable. */
 static bool delivery_pass(struct im_worker *w, struct live_session *to, struct packet *p,
                           enum packet_wrap wrap, uint64_t after_index)
 {
@@ -98,15 +98,15 @@ static bool delivery_pass(struct im_worker *w, struct live_session *to, struct p
     return is_sent;
 }
 
-/* What is handed out, beside the packet. */
+/* The parameters of one delivery, apart from the packet. */
 struct delivery_job {
-    const struct session *only; /* NULL: all */
-    uint64_t after_index;       /* of a live packet */
-    bool is_row;     /* stored: each node hands out the copies for its own sessions */
-    bool is_delayed; /* it waited */
+    const struct session *only; /* NULL: all sessions */
+    uint64_t after_index;       /* for a transient packet */
+    bool is_row;                /* a stored message: each node delivers to its own sessions */
+    bool is_delayed;            /* it waited in the inbox */
 };
 
-/* What is remembered of a copy for a session. */
+/* The trace entry for a copy to a session. s: NULL if it is on another node. */
 static enum trace_what delivery_trace(enum delivery_share share, const struct packet *p,
                                       const struct session *s)
 {
@@ -118,7 +118,7 @@ static enum trace_what delivery_trace(enum delivery_share share, const struct pa
 }
 
 /* A spooled message skips sessions without a connection: they cannot be resumed without a
- * quorum, so their clients will log in anew. */
+ * quorum, so their clients will log in again. */
 static bool delivery_is_candidate(const struct im_worker *w, const struct live_session *l,
                                   const struct packet *p)
 {
@@ -173,7 +173,7 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
 void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)
 {
     if (p->kind == PACKET_FAULT || p->kind == PACKET_REPLY || p->kind == PACKET_REPLY_FAULT)
-        return; /* nothing ever answers an error */
+        return; /* never bounce an error or a reply */
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_BOUNCE);
     actor_msg_add_user(n, im_bare(p->from));
     n->packet = packet_ref(p);
@@ -192,8 +192,8 @@ void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
         live_send_bounce(w, l, p, reason);
 }
 
-/* Nobody by that name is told apart from somebody who is away only by what an unknown
- * recipient of a message would be told. */
+/* Whether the account exists. A transient chat message is bounced for an unknown user, as a
+ * stored one is, but dropped for an offline user. */
 static bool delivery_is_known(struct im_worker *w, struct span user)
 {
     Store__UserRow *row = NULL;
@@ -236,7 +236,7 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
 void delivery_stored(struct user *u, struct packet *p, bool is_delayed)
 {
     if (user_row(u, p->index))
-        return; /* on its way already: the sign-in flush took it */
+        return; /* already in flight from the inbox flush at login */
     delivery_hand_out(u, p, &(struct delivery_job){.is_row = true, .is_delayed = is_delayed});
 }
 
@@ -286,5 +286,5 @@ const char *delivery_refusal(const char *word)
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
         if (strcmp(word, words[i][0]) == 0)
             return words[i][1];
-    return "service-unavailable"; /* no such user looks the same as blocked (M7) */
+    return "service-unavailable"; /* an unknown user looks like a block (M7) */
 }

@@ -36,7 +36,7 @@ struct delivery_place {
     bool has_carbons;
 };
 
-/* Fills in one share per place. */
+/* Fills in ret_shares[i], the decision for the session places[i]. */
 enum delivery_end delivery_choose(const struct packet *p, const struct delivery_place *places,
                                   size_t count, enum delivery_share *ret_shares);
 
@@ -46,8 +46,8 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
 void delivery_live(struct im_worker *w, struct span user, struct packet *p,
                    uint64_t after_index);
 
-/* The same for an early copy that is not obsolete. Returns whether a session takes it. It is
- * never bounced: the log decides what becomes of the message. */
+/* The same for an early copy that is not obsolete. Returns whether a session receives it. It is
+ * never bounced: the log decides the outcome of the message. */
 bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index);
 
 /* Delivers a stored message from the change feed. is_delayed: it waited in the inbox. */

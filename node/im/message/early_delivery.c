@@ -21,8 +21,8 @@ enum { EARLY_DELIVERY_REQUEST_MS = 1000 }; /* until an unanswered request is rep
 struct early_delivery_source {
     struct early_delivery_source *next;
     uint64_t node;
-    uint64_t sequence;       /* of the last copy that came in order */
-    uint64_t request_due_ms; /* a gap before this time was already reported */
+    uint64_t sequence;       /* of the last copy that arrived in order */
+    uint64_t request_due_ms; /* earliest time to report a gap again */
 };
 
 struct early_delivery_identity {
@@ -33,7 +33,7 @@ struct early_delivery_identity {
 struct early_delivery_copy {
     struct early_delivery_identity identity;
     uint64_t row; /* log index of the message; 0: it is not stored yet */
-    uint64_t seq; /* its number; 0: not written */
+    uint64_t seq; /* its outbound sequence number; 0: not written */
     bool is_confirmed;
 };
 
@@ -104,14 +104,16 @@ bool early_delivery_follows(struct session *s, const struct packet *p, uint64_t 
     return false;
 }
 
-/* The one before it was shown, as a copy or as the message itself: else it waits for that. */
+/* Whether the preceding message was already sent to the session, as an early copy or from the
+ * log. If not, this copy must wait for it. */
 static bool early_delivery_is_next(const struct session *s, const struct packet *p)
 {
     struct packet former = *p;
     former.n = p->former_n;
     if (p->former_n == 0 || early_delivery_find(s, &former))
         return true;
-    /* From the log it comes first; until then the copy is refused, and said again. */
+    /* The stored predecessor must come through the feed first. Until then this copy is refused,
+     * and its sender retransmits it. */
     return early_delivery_has_stanza(s->worker, p, p->former_n, true) &&
            s->worker->feed.position >= replica_applied(im_replica(s->worker->im));
 }
@@ -131,8 +133,8 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
     return true;
 }
 
-/* The message was stored before its sender knew who had the copy: the log is told by a mark, or
- * the next node would send it again. */
+/* The message was stored before its sender knew which session had the early copy. Record that
+ * with a send mark, or a node that resumes the session would send it again. */
 static void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy)
 {
     if (copy->row && copy->seq && !copy->is_confirmed && s->outbound.has_marks)
@@ -154,7 +156,7 @@ void early_delivery_written(struct session *s, const struct outbound_queue_item 
     n->n = copy->identity.n;
     memcpy(n->by.session_id, s->live.id, SESSION_ID_SIZE);
     n->by.epoch = s->live.epoch;
-    n->by.seq = s->outbound.has_marks ? item->seq : 0; /* 0: no number will tell */
+    n->by.seq = s->outbound.has_marks ? item->seq : 0; /* 0: no send mark */
     actor_msg_send(s->worker, n);
 }
 
@@ -164,7 +166,7 @@ static void early_delivery_forget(struct session *s, struct early_delivery_copy 
     free(copy);
 }
 
-/* copy: NULL when another node had sent it. */
+/* copy: NULL if another node sent the early copy. */
 static void early_delivery_settle(struct session *s, struct early_delivery_copy *copy,
                                   uint64_t row)
 {
@@ -190,7 +192,7 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
 bool early_delivery_stored(struct session *s, const struct packet *p)
 {
     struct early_delivery_copy *copy = p->n ? early_delivery_find(s, p) : NULL;
-    const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* says the log */
+    const bool is_confirmed = packet_was_early(p, session_info_id(s)); /* per the log */
     if (!copy && !is_confirmed)
         return false;
     if (copy && copy->row)

@@ -13,11 +13,12 @@
 
 struct inbox_walk {
     struct user *user;
-    struct session *session; /* of a flush */
+    struct session *session; /* the session being flushed */
     uint64_t position;
 };
 
-/* M6: what the client read from the archive before its first presence is with it. */
+/* M6: a message that the client fetched from the archive before its initial presence counts as
+ * delivered. */
 static bool inbox_is_read(const struct session *s, uint64_t index)
 {
     if (index > s->queried_to)
@@ -30,8 +31,8 @@ static bool inbox_is_read(const struct session *s, uint64_t index)
     return is_kept;
 }
 
-/* Is the row on its way to the session, or to another client that is there? One that waits in a
- * lost stream does not keep it from a device at which the user is now. */
+/* Whether the row is queued for this session, or for another session with a connected client. A
+ * row queued for a detached session is still sent to the device that the user is on now. */
 static bool inbox_is_held(const struct session *wants, uint64_t index)
 {
     if (!user_row(wants->user, index))
@@ -51,7 +52,8 @@ static bool inbox_flush_row(uint64_t index, const Store__InboxRow *row, void *ar
     if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE)
         return true;
     const struct user_row *known = user_row(walk->user, index);
-    if (known && known->is_done) { /* who was to tell the store may have ended before */
+    /* The confirming session may have ended before it stored the confirmation. */
+    if (known && known->is_done) {
         progress_confirm(walk->session, index, false);
         return true;
     }

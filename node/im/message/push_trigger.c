@@ -79,7 +79,7 @@ static void push_trigger_look_at_all(const struct push_trigger *u, const struct 
     }
 }
 
-/* ---- Whose turn it is ------------------------------------------------------------------- */
+/* ---- Leader changes --------------------------------------------------------------------- */
 
 static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
                                   const Store__MessageRow *message, void *arg)
@@ -168,7 +168,7 @@ void push_trigger_close(struct push_trigger *u)
     if (!u->worker)
         return;
     wheel_cancel(loop_wheel(u->worker->loop), &u->timer);
-    u->is_leading = false; /* the feed may be followed once more */
+    u->is_leading = false; /* the feed may still be read once more */
     for (int i = 0; i <= PUSH_TRIGGER_SLOTS; i++)
         strbuf_done(&u->slots[i]);
 }

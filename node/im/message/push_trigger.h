@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Trigger for push notifications: detects messages that no client has acknowledged some time
  * after their commit, because the user is offline, disconnected or on a sleeping device. A
- * metric counts them, and the push service is told (node/push/push_service.h).
+ * metric counts them, and the push service is notified (node/push/push_service.h).
  *
  * Only the leader checks, so each message is checked once per cluster. When a message is due,
  * it looks for the inbox row, which is deleted on acknowledgement. A new leader counts the
- * messages due in the last PUSH_TRIGGER_GAP_MS, and tells the push service of those due in the
- * last PUSH_TRIGGER_REPEAT_MS.
+ * messages due in the last PUSH_TRIGGER_GAP_MS, and notifies the push service of those due in
+ * the last PUSH_TRIGGER_REPEAT_MS.
  *
  * Cost: a few bytes of memory and one read per message. Each worker checks its own users.
  *

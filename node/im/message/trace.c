@@ -54,7 +54,7 @@ void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
               resource);
 }
 
-/* ---- What is remembered of a user ------------------------------------------------------- */
+/* ---- Collecting a user's entries -------------------------------------------------------- */
 
 static bool trace_is_about(const struct trace_entry *e, struct span user)
 {
@@ -62,7 +62,8 @@ static bool trace_is_about(const struct trace_entry *e, struct span user)
            span_equal(im_bare(span_text(e->to)), user);
 }
 
-/* The newest last; those of the arena borrow the ring's texts. */
+/* Collects the user's entries, newest first. The steps are allocated in the arena and borrow
+ * the ring's strings. */
 static void trace_gather(const struct im_worker *w, struct span user, struct arena *arena,
                          Live__Trace *out)
 {
@@ -86,10 +87,10 @@ static void trace_gather(const struct im_worker *w, struct span user, struct are
     }
 }
 
-/* ---- Questions -------------------------------------------------------------------------- */
+/* ---- Requests --------------------------------------------------------------------------- */
 
 struct trace_question {
-    struct message message; /* first: the way to the worker */
+    struct message message; /* must be first; posted to the worker */
     struct im *im;
     struct admin_hooks_trace *ask;
     struct trace_question *next;
@@ -131,7 +132,7 @@ static void trace_take(struct admin_hooks_trace *ask, const Live__Trace *answer)
     }
 }
 
-/* Is in the list no more. */
+/* Answers and frees a request that is already unlinked. */
 static void trace_close(struct trace_question *q)
 {
     wheel_cancel(loop_wheel(q->worker->loop), &q->timer);
@@ -155,7 +156,7 @@ static void trace_overdue(struct wheel_timer *timer, void *arg)
     trace_finish(arg);
 }
 
-/* To a node, or with 0 to all. */
+/* Sends to one node, or to all if `to` is 0. */
 static void trace_say(struct im_worker *w, uint64_t to, struct span user, Live__Trace *trace)
 {
     Live__Note note = LIVE__NOTE__INIT;
@@ -190,7 +191,7 @@ void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
         trace_finish(q);
 }
 
-/* On the user's worker. */
+/* Runs on the user's worker. */
 static void trace_begin(struct message *message, void *owner)
 {
     struct trace_question *q = (struct trace_question *)(void *)message;
@@ -214,7 +215,7 @@ static void trace_begin(struct message *message, void *owner)
     trace_say(w, 0, span_text(q->ask->user), &question);
 }
 
-/* The worker's loop has ended. */
+/* Called if the worker's loop has ended. */
 static void trace_dropped(struct message *message)
 {
     struct trace_question *q = (struct trace_question *)(void *)message;
@@ -241,5 +242,5 @@ void trace_done(struct im_worker *w)
         trace_close(q);
     }
     free(w->trace.entries);
-    w->trace = (struct trace){0}; /* a question may still come */
+    w->trace = (struct trace){0}; /* a request may still arrive */
 }

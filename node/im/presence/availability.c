@@ -30,7 +30,8 @@ static const struct live_session *availability_resources(const struct user *u)
     return u->published;
 }
 
-/* Presence of the session; p NULL: unavailable without a word. */
+/* Builds presence from the session. If p is NULL, it is unavailable presence without a
+ * payload. */
 static struct presence *availability_made(const struct live_session *l,
                                           const struct presence *p, struct span to)
 {
@@ -42,7 +43,8 @@ static struct presence *availability_made(const struct live_session *l,
     return presence_new(&fields);
 }
 
-/* To somebody who is served here, if he is: each node serves its own. */
+/* Sends presence to one recipient. Only its sessions on this node get it: each node notifies
+ * its own. */
 static void availability_send(struct user *u, const struct live_session *l, struct span to,
                               const struct presence *p, uint64_t after_index, bool is_directed)
 {
@@ -87,8 +89,8 @@ static void availability_fan_out(struct span contact, void *arg)
     }
 }
 
-/* To everybody here who is subscribed and to the user's own resources. Where a message of this
- * session to a contact is not committed yet, the presence waits behind it (M2). */
+/* Broadcasts to the subscribers on this node and to the user's own resources. Presence to a
+ * contact waits behind the session's uncommitted messages to that contact (M2). */
 static void availability_broadcast(struct user *u, struct live_session *l, uint64_t n,
                                    struct presence *p)
 {
@@ -116,7 +118,7 @@ static void availability_undirect(struct user *u, struct live_session *l,
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&directed, &position, NULL, &value);) {
         const struct span to = span_text(value);
-        /* A subscriber has been told by the broadcast, unless it was to one resource. */
+        /* Subscribers already got the broadcast. */
         if (!user_has_subscriber(u, im_bare(to)))
             availability_send(u, l, to, p, 0, true);
     }
@@ -125,8 +127,8 @@ static void availability_undirect(struct user *u, struct live_session *l,
     hashmap_done(&directed);
 }
 
-/* Another session of the same address that is shown: it is, while the log is yet to say that
- * one of the two has ended. What contacts see is the newer one's. */
+/* Whether another session with the same full JID hides this one. Both exist until the log ends
+ * one of them, and contacts see the presence of the newer one. */
 static bool availability_has_successor(const struct user *u, const struct live_session *l)
 {
     for (const struct live_session *other = u->live_sessions; other; other = other->next)
@@ -217,7 +219,8 @@ void availability_ask_since(struct session *s, uint64_t since_ms)
     presence_unref(asker);
 }
 
-/* Shows what waits, asks the contacts, shows the user's other resources. */
+/* Handles initial presence: sends the presence of the user's other resources and the pending
+ * subscription requests, and probes the contacts. */
 static void availability_arrived(struct session *s)
 {
     const struct presence fields = {.kind = PRESENCE_AVAILABLE,
@@ -235,8 +238,9 @@ static void availability_arrived(struct session *s)
     presence_unref(asker);
 }
 
-/* Shows another presence of it (takes over the reference), or none: then `left` is how it
- * leaves; NULL: without a word. */
+/* Sets and broadcasts the session's presence, and takes over the reference to `shown`. If
+ * `shown` is NULL, `left` is the unavailable presence to send, or NULL for one without a
+ * payload. */
 static void availability_show(struct user *u, struct live_session *l, uint64_t n,
                               struct presence *shown, const struct presence *left)
 {
@@ -297,7 +301,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
     const bool is_first = !l->is_available, is_new = l->presence_n == 0;
     const bool took_messages = live_session_takes_messages(l);
     if (n <= l->presence_n)
-        return; /* the client says again what another node had heard */
+        return; /* a resent stanza that another node already handled */
     l->presence_n = n;
     l->is_available = p->kind == PRESENCE_AVAILABLE;
     if (l->is_available) {
@@ -314,7 +318,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
         availability_show(s->user, l, n, NULL, p);
     }
     if (!live_session_takes_messages(l))
-        s->flushed_to = 0; /* what comes from here on waits for the next sign-in */
+        s->flushed_to = 0; /* flush the inbox again at the next login */
     live_send_tell(s, n, l->is_available ? NULL : p);
 }
 
@@ -325,7 +329,7 @@ void availability_show_again(struct session *s, struct span body)
         return;
     struct presence fields = *l->shown;
     fields.body = body;
-    fields.stamp_us = 0; /* of now */
+    fields.stamp_us = 0; /* use the current time */
     availability_show(s->user, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
     live_send_tell(s, 0, NULL);
 }
@@ -392,7 +396,7 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
     const struct span bare = im_bare(p->from);
     if (!u || !u->sessions || user_blocks(u, p->from))
         return;
-    /* The last unavailable of who was removed finds no subscription any more. */
+    /* Unavailable presence needs no subscription: it follows the removal of one. */
     if (!is_directed && p->kind == PRESENCE_AVAILABLE && !user_contact(u, bare).is_to &&
         !span_equal(bare, user))
         return;
@@ -418,7 +422,7 @@ static void availability_answer_left(struct span address, void *arg)
     const struct availability_question *q = arg;
     for (const struct live_session *l = availability_resources(q->user); l; l = l->next)
         if (l->shown && span_equal(l->resource, im_resource(address)))
-            return; /* it has come back */
+            return; /* the resource is available again */
     const struct presence gone = {.kind = PRESENCE_UNAVAILABLE, .from = address, .to = q->from};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(q->from));
@@ -427,7 +431,8 @@ static void availability_answer_left(struct span address, void *arg)
     actor_msg_send(q->worker, n);
 }
 
-/* RFC 6121, 4.3.2: somebody abroad takes himself for a subscriber, of nobody perhaps. */
+/* RFC 6121, 4.3.2: answers a probe from a remote entity that has no subscription with
+ * `unsubscribed`, whether or not the user exists. */
 static void availability_turn_away(struct im_worker *w, struct span user, struct span from)
 {
     const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
@@ -480,7 +485,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     user_release(u);
 }
 
-/* ---- Changes of rights ---------------------------------------------------------------- */
+/* ---- Subscription and block list changes ------------------------------------------------ */
 
 void availability_granted(struct user *u, struct span contact, uint64_t index)
 {
@@ -498,7 +503,7 @@ void availability_revoked(struct user *u, struct span contact, uint64_t index)
             availability_send(u, l, contact, NULL, index, true);
 }
 
-/* XEP-0191, 3.1: does the entry of a block list cover the bare address? */
+/* XEP-0191, 3.1: whether a block list entry matches the bare JID. */
 static bool availability_covers(struct span entry, struct span bare)
 {
     if (span_equal(entry, bare))
@@ -509,7 +514,7 @@ static bool availability_covers(struct span entry, struct span bare)
 
 struct availability_change {
     struct user *user;
-    struct span entry; /* of the block list */
+    struct span entry; /* a block list entry */
     uint64_t index;
 };
 
@@ -521,7 +526,8 @@ static void availability_hide(struct span contact, struct user_contact c, void *
         availability_revoked(change->user, contact, change->index);
 }
 
-/* Who has been let in again since, by a later row, sees no gap. */
+/* Sends unavailable presence to the JIDs that a new entry blocks. A JID that a later feed row
+ * has already unblocked is skipped, so it sees no gap. */
 static void availability_block_one(struct user *u, struct span entry, uint64_t index)
 {
     struct availability_change change = {u, entry, index};

@@ -2,16 +2,16 @@
 #include "node/im/presence/composition.h"
 
 enum {
-    /* Holds whichever source says it. */
+    /* These activities apply if any source reports them. */
     COMPOSITION_OCCUPIED = PRESENCE_STATE_ALERTING | PRESENCE_STATE_BUSY |
                            PRESENCE_STATE_MEETING | PRESENCE_STATE_ON_THE_PHONE |
                            PRESENCE_STATE_DND,
-    /* Holds only if no client is more reachable. A smaller number is more reachable. */
+    /* These apply only if no client is more reachable. A smaller number is more reachable. */
     COMPOSITION_ABSENT =
         PRESENCE_STATE_IDLE | PRESENCE_STATE_AWAY | PRESENCE_STATE_EXTENDED_AWAY,
 };
 
-/* What one input contributes. */
+/* The contribution of one input. */
 struct composition_part {
     const struct composition_input *input;
     uint32_t shown;      /* one bit for each tuple that is part of the result */

@@ -25,7 +25,7 @@ enum composition_origin {
     COMPOSITION_PHONE = 1,  /* a trunk, gateway or PBX */
     COMPOSITION_CALENDAR = 2,
     COMPOSITION_SESSION = 3,  /* an XMPP session; not for publications */
-    COMPOSITION_OVERRIDE = 4, /* a state that the user has set by hand */
+    COMPOSITION_OVERRIDE = 4, /* a state that the user has set manually */
 };
 
 struct composition_input {
@@ -35,8 +35,8 @@ struct composition_input {
 
 struct composition {
     struct presence_state *state; /* the caller's reference */
-    /* The publications alone, also the caller's. NULL if they say nothing, like an idle phone.
-     */
+    /* The publications alone; also the caller's reference. NULL if they carry no information,
+     * like an idle phone. */
     struct presence_state *published;
     bool is_signed_in;  /* a session or client is open */
     bool is_client_dnd; /* and one of them has set DND */

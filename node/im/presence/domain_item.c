@@ -12,7 +12,7 @@
 #include "replication/replica.h"
 
 struct domain_item {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct im_worker *worker;
 };
 

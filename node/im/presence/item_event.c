@@ -6,7 +6,7 @@
 #include "node/im/core/packet.h"
 #include "replication/read/read_item.h"
 
-/* Owner, node and item: an event takes the place of a former one about the same that waits. */
+/* Builds the key of owner, node and item. An event replaces a queued one with the same key. */
 static void item_event_subject(const Store__FeedRow *row, struct strbuf *out)
 {
     const bool has_item = row->step <= STORE__ITEM_STEP__KIND__RETRACT;
@@ -18,7 +18,7 @@ static void item_event_subject(const Store__FeedRow *row, struct strbuf *out)
     if (has_item)
         strbuf_add_text(out, row->item);
     else
-        strbuf_printf(out, "%c%d", '\1', (int)row->step); /* no id has such a letter */
+        strbuf_printf(out, "%c%d", '\1', (int)row->step); /* cannot occur in an item id */
 }
 
 struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us)

@@ -13,11 +13,12 @@
 #include "node/im/core/user.h"
 #include "replication/read/read.h"
 
-/*     lastseen_ask -> lastseen_look -> lastseen_answer      one message, there and back */
+/* One message carries the query to the user's worker and the answer back:
+ *     lastseen_ask -> lastseen_look -> lastseen_answer */
 struct lastseen {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im *im;
-    struct im_worker *home; /* of who asks */
+    struct im_worker *home; /* the requester's worker */
     bool has_session;
     char session_id[SESSION_ID_SIZE];
     char *user;
@@ -56,7 +57,7 @@ static bool lastseen_is_there(const struct user *u)
     return false;
 }
 
-/* Who never was there is away since the account was made. */
+/* Seconds since the user was last seen or, without any login, since the account was created. */
 static uint64_t lastseen_away_s(const struct lastseen *l)
 {
     Store__UserRow *row = NULL;

@@ -20,7 +20,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
 
-/* ---- Rights ----------------------------------------------------------------------------- */
+/* ---- Access control --------------------------------------------------------------------- */
 
 static bool pep_notify_is_in_group(const Store__RosterRow *row,
                                    const Store__ItemOptions *options)
@@ -32,7 +32,7 @@ static bool pep_notify_is_in_group(const Store__RosterRow *row,
     return false;
 }
 
-/* options: whose groups count; NULL: any. */
+/* options: the roster groups that are allowed; NULL for any. */
 static bool pep_notify_is_contact(const struct statedb_view *view, struct span owner,
                                   struct span reader, const Store__ItemOptions *options)
 {
@@ -88,7 +88,7 @@ static struct span pep_notify_node(const struct packet *p)
     return span_first(node, span_index(node, '\0'));
 }
 
-/* ---- What a client wishes --------------------------------------------------------------- */
+/* ---- +notify interests ------------------------------------------------------------------ */
 
 static bool pep_notify_has(struct span nodes, struct span node)
 {
@@ -101,7 +101,7 @@ static bool pep_notify_has(struct span nodes, struct span node)
     return false;
 }
 
-/* Whether one of the nodes is not among those that are known. */
+/* Whether `nodes` has a name that is not in `known`. */
 static bool pep_notify_has_new(struct span nodes, struct span known)
 {
     while (nodes.size) {
@@ -152,13 +152,13 @@ static void pep_notify_wait(struct pep_notify *e, struct packet *p)
     e->waiting[e->waiting_count++] = packet_ref(p);
 }
 
-/* Hands an event that its user may see to a session. */
+/* Offers a session an event that its user has access to. */
 static void pep_notify_offer(struct session *s, struct packet *p, bool is_delayed)
 {
     struct pep_notify *e = &s->eventing;
 
     if (!s->live.is_available || s->is_ending || p->event_number <= e->told_number ||
-        live_session_has_event(&s->live, p->event_number, UINT64_MAX)) /* as a last item */
+        live_session_has_event(&s->live, p->event_number, UINT64_MAX)) /* sent as a last item */
         return;
     if (e->state == PEP_NOTIFY_ASKING)
         pep_notify_wait(e, p);
@@ -167,14 +167,14 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
         session_output_event(s, p, is_delayed);
 }
 
-/* ---- The last items --------------------------------------------------------------------- */
+/* ---- Last published items --------------------------------------------------------------- */
 
-/* One session that is told the last items of one user. */
+/* State for sending one owner's last items to one session. */
 struct pep_notify_last {
     struct session *session;
     struct span owner;
-    struct span known;  /* nodes of which it has been told before */
-    bool is_subscribed; /* it sees the owner since just now */
+    struct span known;  /* nodes whose last items it was already sent */
+    bool is_subscribed; /* it has just subscribed to the owner */
     const char *node;
 };
 
@@ -276,7 +276,7 @@ static void pep_notify_last_contact(struct span contact, struct user_contact c, 
         pep_notify_tell_last_of(last->session, contact, last->known, false);
 }
 
-/* Of all whom the session's user sees, the user's own first. */
+/* Sends the last items of the user, and then of the contacts that the user is subscribed to. */
 static void pep_notify_tell_last(struct session *s, struct span known)
 {
     struct pep_notify_last last = {.session = s, .known = known};
@@ -295,7 +295,7 @@ void pep_notify_subscribed(struct user *u, struct span contact)
             pep_notify_tell_last_of(s, contact, SPAN(""), true);
 }
 
-/* ---- A session goes on here ------------------------------------------------------------- */
+/* ---- Resumption on this node ------------------------------------------------------------ */
 
 static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
 {
@@ -331,7 +331,7 @@ static void pep_notify_replay(struct session *s)
 {
     if (!recent_changes_each_item(&s->worker->recent, s->eventing.since_index,
                                   pep_notify_replay_row, s))
-        pep_notify_tell_last(s, SPAN("")); /* too much has been published since */
+        pep_notify_tell_last(s, SPAN("")); /* the history is incomplete */
 }
 
 void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms)
@@ -346,7 +346,7 @@ void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since
     s->eventing.resumed_h = s->outbound.acked_seq;
 }
 
-/* ---- Of a session ----------------------------------------------------------------------- */
+/* ---- Session state ---------------------------------------------------------------------- */
 
 void pep_notify_ask(struct session *s)
 {
@@ -396,7 +396,7 @@ void pep_notify_tell_written(struct session *s)
     live_send_tell(s, 0, NULL);
 }
 
-/* ---- What is published ------------------------------------------------------------------ */
+/* ---- Publishing ------------------------------------------------------------------------- */
 
 struct pep_notify_audience {
     struct user *owner;
@@ -415,7 +415,8 @@ static void pep_notify_tell_contact(struct span contact, void *arg)
         actor_msg_fan_add(&a->fan, contact);
 }
 
-/* Those who see the owner's presence have been told. */
+/* Notifies explicit subscribers of the pubsub node. Presence subscribers were already
+ * notified. */
 static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
 {
     const Store__ItemOptions *options = a->options;
@@ -431,7 +432,7 @@ static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
 static void pep_notify_tell(struct im_worker *w, struct span owner,
                             const Store__ItemOptions *options, struct packet *p, uint64_t index)
 {
-    struct user *u = user_made(w, owner); /* nobody need be there for others to be told */
+    struct user *u = user_made(w, owner); /* the owner may be offline */
     struct pep_notify_audience a = {
         .owner = u,
         .options = options,
@@ -446,7 +447,7 @@ static void pep_notify_tell(struct im_worker *w, struct span owner,
     user_release(u);
 }
 
-/* The owner's clients are served here: their front ends may have something to say of it. */
+/* Notifies the front ends of the owner's local sessions, which may react to the publication. */
 static void pep_notify_tell_fronts(struct im_worker *w, const Store__FeedRow *row)
 {
     const struct user *u = user_find(w, span_text(row->user));
@@ -471,7 +472,7 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
         return;
     pep_notify_tell_fronts(w, row);
     if (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1)
-        return; /* it was deleted, which a later row says */
+        return; /* the node was deleted; a later row reports that */
     struct packet *p = item_event_of_change(view, row);
     if (p)
         pep_notify_tell(w, owner, row->options ? row->options : node->options, p, index);
@@ -506,7 +507,7 @@ void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event
     row.step = event->step;
     row.item = event->item;
     row.body = event->payload;
-    /* Above every local number, and apart from those of other peers. */
+    /* The number is above every local one, and distinct from those of other peers. */
     row.item_number = (event->number ^ im_peer_of(w->im, span_text(event->from))) | 1ULL << 63;
     struct packet *p = item_event_new(&row, 0);
     for (struct session *s = u->sessions; s; s = s->next)

@@ -22,7 +22,7 @@ enum {
 
 /* The data of a record, whose key is the user, a NUL, and a random id or the source. */
 struct publication {
-    struct publication *next; /* of the user, in the order of modified_us */
+    struct publication *next; /* the user's list, ordered by modified_us */
     struct record *record;
     struct presence_state *state; /* NULL: withdrawn */
     enum composition_origin origin;
@@ -32,7 +32,7 @@ struct publication {
 };
 
 struct publication_job {
-    struct record_table_wait wait; /* first */
+    struct record_table_wait wait; /* must be first */
     struct im_worker *worker;
     const struct publication_request *request;
     publication_done_fn done;
@@ -45,7 +45,7 @@ static struct span publication_user(const struct record *r)
     return span_first(r->key, span_index(r->key, '\0'));
 }
 
-/* ---- A user's list ---------------------------------------------------------------------- */
+/* ---- Per-user lists --------------------------------------------------------------------- */
 
 static void publication_unlink(struct im_worker *w, const struct publication *p)
 {
@@ -94,7 +94,8 @@ static void publication_attach(struct im_worker *w, struct record *r, struct pub
         p->record = r;
         publication_link(w, p);
     }
-    /* Only while the user is listed does this schedule a composition. */
+    /* presentity_changed() schedules a composition only while the user is listed, so call it
+     * before unlinking. */
     if ((former ? former->state : NULL) != (p ? p->state : NULL))
         presentity_changed(w, publication_user(r));
     if (former) {
@@ -158,7 +159,8 @@ static void publication_record_changed(void *arg, struct record *r)
         p->state = presence_state_ref(former->state); /* a refresh */
     else if (!m->is_withdrawn)
         p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
-    /* An origin of a later version is shown like a calendar: only while signed in. */
+    /* An origin from a later version is treated like a calendar: shown only while the user is
+     * signed in. */
     p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE
                     ? (enum composition_origin)m->origin
                     : COMPOSITION_CALENDAR;
@@ -228,7 +230,7 @@ static int publication_admit(struct im_worker *w, const struct publication_reque
     return 0;
 }
 
-/* Later than the user's other publications, even if the clocks of the nodes differ. */
+/* Returns a time after all the user's other publications, even if the nodes' clocks differ. */
 static uint64_t publication_time(const struct im_worker *w, struct span user)
 {
     uint64_t time_us = wallclock_us();

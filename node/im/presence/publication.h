@@ -25,7 +25,8 @@ enum {
 struct publication_request {
     struct span user;
     enum composition_origin origin;
-    /* Who publishes, and what. An entity tag is valid only with the same source. */
+    /* The presentity and the source of the state. An entity tag is valid only with the same
+     * source. */
     struct span source;
     /* The entity tag of the publication to refresh, modify or remove. Empty: a new one. */
     struct span etag;

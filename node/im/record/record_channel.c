@@ -18,7 +18,7 @@ enum {
 };
 
 struct record_channel_batch {
-    struct cluster_post post; /* first */
+    struct cluster_post post; /* must be first */
     struct record_channel *channel;
     struct record_table_wait *waits, *last_wait;
 };
@@ -54,7 +54,7 @@ static void record_channel_turn(struct message *m, void *owner)
 
 static void record_channel_turn_discard(struct message *m)
 {
-    (void)m; /* part of the channel */
+    (void)m; /* embedded in the channel */
 }
 
 static void record_channel_ask_turn(struct record_channel *c)

@@ -14,11 +14,12 @@
 
 enum {
     RECORD_TOMBSTONE_MS = 32000,
-    /* When a node fails, the others first exchange what it changed this recently. */
+    /* When a node fails, the others first exchange the records that it changed within this
+     * time. */
     RECORD_RECENT_MS = 10000,
     RECORD_ADOPT_MS = 200,
-    /* Then any node adopts what the node that ranks first has not, as it may lack the record.
-     */
+    /* After this time any node adopts an orphaned record, because the node that ranks first may
+     * not have it. */
     RECORD_ADOPT_ANY_MS = 3000,
     RECORD_FLIGHT_MAX = 16 << 20,
 };
@@ -52,7 +53,7 @@ static void record_table_expired(struct wheel_timer *timer, void *arg)
 {
     struct record_table *t = arg;
     struct record *r = (struct record *)((char *)timer - offsetof(struct record, timer));
-    /* A node that is unreachable may still have what the tombstone removed. */
+    /* Keep the tombstone while an unreachable node may still have the removed record. */
     if (r->is_removed && r->expires_ms > record_table_now(t) &&
         record_peers_has_unreachable(&t->channel.peers)) {
         record_table_wake(t, timer, record_table_now(t) + RECORD_TOMBSTONE_MS);
@@ -241,7 +242,8 @@ static void record_table_adopt_later(struct record_table *t)
     record_table_wake(t, &t->adopt_any, record_table_now(t) + RECORD_ADOPT_ANY_MS);
 }
 
-/* To a node, what this node owns and all tombstones. To all, the recently changed orphans. */
+/* Sends one node this node's records and all tombstones. With to = 0, sends all nodes the
+ * recently changed orphans. */
 static void record_table_send_all(struct record_table *t, uint64_t to)
 {
     const uint64_t now_ms = record_table_now(t);

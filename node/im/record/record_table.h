@@ -40,7 +40,7 @@ struct record {
     uint64_t owner_node, owner_epoch;
     void *data; /* for the table's user, on this node only; NULL at first */
 
-    /* The table's. */
+    /* Private to the table. */
     uint64_t version, changed_ms;
     struct wheel_timer timer;
     bool is_removed;
@@ -90,7 +90,7 @@ struct record_table_wait {
 void record_table_sync(struct record_table *t, struct record_table_wait *wait);
 
 /* Waits until this node has everything that the reachable nodes have changed so far, for at
- * most a second. Use it before telling a client that a record is unknown: the client may be
- * faster than the copy. */
+ * most a second. Use it before reporting to a client that a record is unknown: the client may
+ * be faster than the copy. */
 void record_table_catch_up(struct record_table *t, struct span key,
                            struct record_table_wait *wait);

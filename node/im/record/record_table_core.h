@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the host of a record table calls: a worker for its publications, or a hub.
+/* The interface for the host of a record table: a worker for its publications, or a hub.
+ *
  * Threads: the table's loop. */
 #pragma once
 

@@ -7,7 +7,7 @@
 #include "replication/replica.h"
 
 struct remote_command {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct im_worker *worker;
     remote_command_fn done;
     void *arg;

@@ -17,18 +17,19 @@
 #include "node/im/remote/remote_presence.h"
 #include "replication/read/read.h"
 
-/* A domain as its worker knows it. Those that are gone stay: there are few. */
+/* A worker's state for one remote domain. Entries of removed domains are not freed, because
+ * there are few. */
 struct gate_place {
     char *domain;
     struct gate *here; /* NULL: this node has no connection */
     struct {
         uint64_t id, epoch;
-    } nodes[REMOTE_DOMAIN_NODES_MAX]; /* that have one; id 0: free */
+    } nodes[REMOTE_DOMAIN_NODES_MAX]; /* the nodes with a connection; id 0: free slot */
     struct remote_input_queue ops;    /* from the gate */
-    struct remote_outbox queue;       /* to it */
+    struct remote_outbox queue;       /* to the gate */
     bool is_held;
     bool is_reached; /* some node has a connection */
-    bool is_serving; /* ours is the one */
+    bool is_serving; /* this node's connection is the active one */
 };
 
 struct gate {
@@ -38,7 +39,7 @@ struct gate {
     void *arg;
 };
 
-/* ---- Who has what ----------------------------------------------------------------------- */
+/* ---- Connection state ------------------------------------------------------------------- */
 
 struct remote_domain_walk {
     bool (*each)(struct span domain, void *arg);
@@ -111,7 +112,7 @@ void remote_domain_tell(struct im_worker *w, uint64_t to)
         remote_domain_tell_place(w, to, value);
 }
 
-/* The node whose connection serves; 0: nobody can be reached. */
+/* The node with the active connection, or 0 if the domain is unreachable. */
 static uint64_t remote_domain_node(const struct im_worker *w, const struct gate_place *place)
 {
     uint64_t node = place->here ? w->im->config.node_id : 0;
@@ -135,7 +136,8 @@ static bool remote_domain_is_peer(const char *key)
     return span_has_prefix(span_text(key), SPAN(IM_PEER_KEY_PREFIX));
 }
 
-/* A connection has come at a node, or one has gone (0): tells the users here. */
+/* Updates the domain's state and notifies local users. opened_at: the node with a new
+ * connection, or 0 if one was closed. */
 static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
                                   uint64_t opened_at)
 {
@@ -168,7 +170,7 @@ static void remote_domain_hear_news(struct im_worker *w, uint64_t from, const Li
             free_at = at;
     at = at < REMOTE_DOMAIN_NODES_MAX ? at : free_at;
     if (at == REMOTE_DOMAIN_NODES_MAX)
-        return; /* enough others have one */
+        return; /* the table is full; the other connections suffice */
     place->nodes[at].id = news->is_open ? from : 0;
     place->nodes[at].epoch = news->node_epoch;
     remote_domain_changed(w, place, news->is_open ? from : 0);
@@ -176,7 +178,8 @@ static void remote_domain_hear_news(struct im_worker *w, uint64_t from, const Li
 
 /* ---- To a gate -------------------------------------------------------------------------- */
 
-/* after_index: what has to come before it. may_pass: to another node. */
+/* Sends a packet to the gate. may_pass: it may be forwarded to the active node, which first
+ * applies the log up to n->after_index. */
 static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
                                  const struct actor_msg *n, bool may_pass)
 {
@@ -203,7 +206,7 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
 static void remote_domain_presence(struct im_worker *w, struct gate_place *place,
                                    struct presence *p, bool may_pass)
 {
-    /* Every node knows who is there, and tells its own gate. */
+    /* Every node has all presence, and sends it to its own gate. */
     const bool is_told = p->kind == PRESENCE_AVAILABLE || p->kind == PRESENCE_UNAVAILABLE;
     const uint64_t node = may_pass && !is_told ? remote_domain_node(w, place) : 0;
     if (place->here && (node == 0 || node == w->im->config.node_id)) {
@@ -217,7 +220,7 @@ static void remote_domain_presence(struct im_worker *w, struct gate_place *place
     }
 }
 
-/* One that was sent to many, or asks: as it is for this contact. */
+/* Addresses a broadcast presence or a probe to one contact, and sends it. */
 static void remote_domain_presence_to(struct im_worker *w, struct gate_place *place,
                                       struct span to, const struct actor_msg *n)
 {
@@ -233,7 +236,7 @@ static void remote_domain_presence_to(struct im_worker *w, struct gate_place *pl
     presence_unref(p);
 }
 
-/* Every node reads the event from its feed, and tells its own gate. */
+/* Every node reads the event from its feed, and sends it to its own gate. */
 static void remote_domain_event(const struct gate *gate, struct span to,
                                 const struct packet *event)
 {
@@ -246,7 +249,7 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
 {
     char key[IM_PEER_KEY_SIZE];
     const struct span domain = im_actor(w->im, to, key);
-    /* What somebody writes to any other domain leaves nothing behind. */
+    /* Allocate no state for a domain that is not configured. */
     const bool is_known =
         hashmap_find(&w->gates, domain) || im_realm(w->im, to) != ROUTING_ELSEWHERE;
     struct gate_place *place = is_known ? remote_domain_place(w, domain) : NULL;
@@ -313,7 +316,7 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
 
 /* ---- From other nodes ------------------------------------------------------------------- */
 
-/* For a user of ours, from a gate or on behalf of its contact. */
+/* Handles presence or a probe for a local user from another node's gate. */
 static void remote_domain_heard_for_user(struct im_worker *w, struct span user,
                                          struct presence *p)
 {
@@ -360,7 +363,8 @@ static void remote_domain_counted(void *arg)
     place->is_held = is_held;
 }
 
-/* Its turn has come. Presence the user's clients at all nodes are shown. */
+/* Routes a transient stanza that the input queue has released. Presence goes to the user's
+ * sessions on all nodes. */
 static void remote_domain_pass(void *arg, struct actor_msg *n)
 {
     const struct gate_place *place = arg;
@@ -407,7 +411,7 @@ void remote_domain_send_presence(struct gate *g, struct presence *p)
     remote_input_live(&g->place->ops, msg);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 struct gate *remote_domain_open(struct im_worker *w, struct span domain,
                                 const struct gate_frontend *frontend, void *arg)

@@ -76,7 +76,7 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
                              struct span contact);
 /* Handles a note about gates from another node. */
 void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *note);
-/* Tells a node which gates are open here. */
+/* Sends a node the list of gates that are open here. */
 void remote_domain_tell(struct im_worker *w, uint64_t to);
 /* Another node, and with it its gates, was lost or has returned. */
 void remote_domain_peers_changed(struct im_worker *w);

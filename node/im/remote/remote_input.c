@@ -15,15 +15,15 @@
 #include "replication/replica.h"
 
 struct remote_input {
-    struct proposal proposal; /* first; filled, unless it is live */
+    struct proposal proposal; /* must be first; unused for a transient stanza */
     struct remote_input *next;
     struct remote_input_queue *queue;
-    struct span target;        /* bare address of whom it is for, a part of it */
-    struct packet *packet;     /* a message to be kept; or NULL */
-    struct presence *presence; /* a subscription; or NULL */
-    struct actor_msg *msg;     /* live; or NULL */
+    struct span target;        /* bare recipient JID; points into the stanza */
+    struct packet *packet;     /* a persistent message, or NULL */
+    struct presence *presence; /* a subscription stanza, or NULL */
+    struct actor_msg *msg;     /* a transient stanza, or NULL */
     struct order_barrier_wait barrier;
-    bool is_flying, is_done; /* of what goes into the log: proposed, answered */
+    bool is_flying, is_done; /* durable stanzas: proposed, answered */
 };
 
 static struct remote_input *remote_input_new(struct remote_input_queue *q)
@@ -59,12 +59,12 @@ static void remote_input_free(struct remote_input *op)
     free(op);
 }
 
-/* ---- What the log takes ----------------------------------------------------------------- */
+/* ---- Durable stanzas -------------------------------------------------------------------- */
 
-/* Why it was not taken, or NULL. */
+/* The stanza error for a failed proposal, or NULL. */
 static const char *remote_input_refusal(const struct proposal *p)
 {
-    if (p->rc < 0) /* of ERR_UNKNOWN it may still come true */
+    if (p->rc < 0) /* after ERR_UNKNOWN it may still commit */
         return p->rc == ERR_UNKNOWN ? NULL : "resource-constraint";
     return p->result->outcome == STORE__RESULT__OUTCOME__REFUSED
                ? delivery_refusal(p->result->reason)
@@ -89,7 +89,7 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
     actor_msg_send(w, n);
 }
 
-/* It has its effect, or never will. */
+/* Finishes a durable stanza that was applied or has failed. */
 static void remote_input_finish(struct remote_input *op)
 {
     struct remote_input_queue *q = op->queue;
@@ -105,7 +105,7 @@ static void remote_input_finish(struct remote_input *op)
 static void remote_input_answered(struct proposal *proposal, void *owner);
 static void remote_input_passed(struct order_barrier_wait *wait);
 
-/* What was said live to the same user before it is on its way to him still. */
+/* Whether earlier transient stanzas to the same user are still in flight. */
 static bool remote_input_is_held(struct remote_input *op)
 {
     const struct remote_input_queue *q = op->queue;
@@ -127,11 +127,13 @@ static bool remote_input_propose(struct remote_input *op)
     return op->is_flying;
 }
 
-/* For one address what is live goes when nothing is before it, and into the log goes what has
- * nothing live before it. Nobody else waits (rules.md: M2). */
+/* Advances the stanzas for one JID. A transient stanza is sent when no earlier stanza is
+ * pending. A durable one is proposed when no earlier transient one is pending. Other JIDs do
+ * not wait (rules.md: M2). */
 static void remote_input_advance(struct remote_input_queue *q, struct span address)
 {
-    CLEANUP(mem_release) char *text = mem_text(address.ptr, address.size); /* a work's */
+    /* Copy the JID: it points into an entry that the loop may free. */
+    CLEANUP(mem_release) char *text = mem_text(address.ptr, address.size);
     const struct span target = span_text(text);
     bool is_behind = false;
     struct remote_input *next = NULL;
@@ -199,7 +201,7 @@ void remote_input_subscription(struct remote_input_queue *q, const struct presen
     remote_input_advance(q, op->target);
 }
 
-/* ---- What is live ----------------------------------------------------------------------- */
+/* ---- Transient stanzas ------------------------------------------------------------------ */
 
 void remote_input_live(struct remote_input_queue *q, struct actor_msg *n)
 {

@@ -19,8 +19,8 @@ struct actor_msg;
 struct packet;
 struct presence;
 
-/* Initialize worker and the callbacks. The queue must outlive what is in flight; the worker
- * waits for that. */
+/* Initialize `worker` and the callbacks. The queue must outlive its proposals in flight; the
+ * worker waits for them. */
 struct remote_input_queue {
     struct im_worker *worker;
     struct remote_input *first, *last;

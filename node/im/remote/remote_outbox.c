@@ -10,9 +10,10 @@
 
 enum { REMOTE_OUTBOX_AGAIN_MS = 1000 };
 
-/* ---- The log ---------------------------------------------------------------------------- */
+/* ---- Recording the position ------------------------------------------------------------- */
 
-/* One proposal at a time: under load each tells of many. */
+/* Proposes the position. Only one proposal is in flight, so under load each covers many
+ * messages. */
 static void remote_outbox_tell(struct remote_outbox *q);
 
 static void remote_outbox_told(struct proposal *p, void *owner)
@@ -64,7 +65,7 @@ static void remote_outbox_due(struct wheel_timer *t, void *arg)
     remote_outbox_tell(arg);
 }
 
-/* ---- Handing over ----------------------------------------------------------------------- */
+/* ---- Delivery --------------------------------------------------------------------------- */
 
 static void remote_outbox_hand(struct remote_outbox *q, const struct packet *p)
 {
@@ -80,7 +81,7 @@ void remote_outbox_put(struct remote_outbox *q, const struct packet *p)
     remote_outbox_tell(q);
 }
 
-/* What the feed has yet to show comes from there. */
+/* Stops at the feed position: later messages arrive through the feed. */
 static bool remote_outbox_row(uint64_t index, const Store__InboxRow *inbox, void *arg)
 {
     struct remote_outbox *q = arg;
@@ -106,7 +107,7 @@ void remote_outbox_begin(struct remote_outbox *q)
     remote_outbox_tell(q);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 void remote_outbox_open(struct remote_outbox *q, struct im_worker *w, const char *domain)
 {

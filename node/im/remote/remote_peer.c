@@ -20,7 +20,7 @@ struct remote_shown {
 
 struct remote_peer {
     uint64_t id;
-    struct hashmap shown; /* user NUL resource's JID, to struct remote_shown */
+    struct hashmap shown; /* key: user, NUL, remote full JID; value: struct remote_shown */
     uint64_t heard_ms;
     uint64_t snapshot, swept; /* the peer's current one, and its last complete one */
     uint64_t own_snapshot;
@@ -28,7 +28,7 @@ struct remote_peer {
 };
 
 struct remote_peer_frame {
-    struct message message; /* must stay first */
+    struct message message; /* must be first */
     struct im_worker *worker;
     uint64_t peer, after_index;
     size_t size;
@@ -68,7 +68,7 @@ struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t ind
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
-/* Returns false for a repetition. */
+/* Records the presence that the user is shown. Returns false for a duplicate. */
 static bool remote_peer_note(struct remote_peer *peer, struct user *u, const struct presence *p)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
@@ -104,7 +104,7 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
     struct user *u = user_find(w, user);
 
     if (from->kind == PEERING__PRESENCE__KIND__PROBE) {
-        if (u) /* only the answers of the node with the link go out */
+        if (u) /* only the node with the link sends its answers */
             availability_probed(w, user, span_text(from->from), 0);
         return;
     }
@@ -162,7 +162,8 @@ static void remote_peer_probe(struct span contact, struct user_contact c, void *
         availability_ask(probes->user, contact);
 }
 
-/* The peer has not noticed the silence, so it sends no snapshot. */
+/* Probes all contacts at the peer. The peer has not noticed the outage, so it sends no
+ * snapshot. */
 static void remote_peer_probe_all(struct im_worker *w, uint64_t peer)
 {
     void *value = NULL;

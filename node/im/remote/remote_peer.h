@@ -20,7 +20,7 @@ struct packet;
 
 enum { REMOTE_PEER_SHOWN_MAX = 2000000 }; /* per worker and peer; the excess is not withdrawn */
 
-/* index: of the stored message, or 0 for a transient packet. */
+/* index: the log index of the stored message, or 0 for a transient packet. */
 struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t index);
 
 /* Passes a packed Frame to all workers of the cluster. Its items are valid, and their senders
@@ -31,7 +31,8 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
 void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span frame,
                              uint64_t after_index);
 
-/* Call several times a second. Withdraws the presence of peers that were silent for so long. */
+/* Call several times a second. Withdraws the presence of peers that were silent for
+ * outage_ms. */
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);
 
 /* Whether the peer has asked for a snapshot since the last call. */

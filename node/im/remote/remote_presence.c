@@ -12,11 +12,11 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 
-/* ---- What was seen ---------------------------------------------------------------------- */
+/* ---- Remote resources seen -------------------------------------------------------------- */
 
 void remote_presence_seen(struct user *u, const struct presence *p)
 {
-    if (im_peer_of(u->worker->im, p->from)) /* remote_peer.h keeps those */
+    if (im_peer_of(u->worker->im, p->from)) /* tracked by remote_peer.h */
         return;
     if (p->kind == PRESENCE_UNAVAILABLE)
         hashmap_remove(&u->seen_remote, p->from);
@@ -25,7 +25,8 @@ void remote_presence_seen(struct user *u, const struct presence *p)
         hashmap_set(&u->seen_remote, p->from, u);
 }
 
-/* Whoever was seen at the domain has left, as far as anybody here can know. */
+/* The domain is unreachable: sends the user unavailable presence for each of its resources that
+ * was seen. */
 static void remote_presence_part(struct user *u, struct span domain)
 {
     struct hashmap seen = u->seen_remote;
@@ -45,10 +46,10 @@ static void remote_presence_part(struct user *u, struct span domain)
     hashmap_done(&seen);
 }
 
-/* ---- What can be reached ---------------------------------------------------------------- */
+/* ---- Reachability ----------------------------------------------------------------------- */
 
 struct remote_presence_news {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im_worker *worker;
     char *domain;
     uint64_t node;

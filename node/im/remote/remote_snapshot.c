@@ -11,7 +11,7 @@
 enum { SNAPSHOT_USERS_PER_TURN = 100 };
 
 struct remote_snapshot {
-    struct message message; /* must stay first */
+    struct message message; /* must be first */
     struct im_worker *home, *worker;
     uint64_t peer, number;
     struct strbuf users; /* of this worker, NUL-terminated */
@@ -33,7 +33,7 @@ static void remote_snapshot_contact(struct span contact, struct user_contact c, 
         availability_granted(s->user, contact, 0);
 }
 
-/* Returns whether this worker has sent all. */
+/* Returns true when this worker has sent all its presence. */
 static bool remote_snapshot_step(struct remote_snapshot *s)
 {
     struct span name;

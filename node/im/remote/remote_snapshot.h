@@ -9,5 +9,5 @@
 
 struct im_worker;
 
-/* When the gate has all of it, remote_peer_snapshot() returns the number. */
+/* Once the gate has the whole snapshot, remote_peer_snapshot() returns the number. */
 void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number);

@@ -15,7 +15,7 @@
 #include "node/im/stream/session_output.h"
 #include "replication/read/read_room.h"
 
-/* ---- Who is where ----------------------------------------------------------------------- */
+/* ---- Room and occupant lookup ----------------------------------------------------------- */
 
 struct occupancy_room *occupancy_find_room(const struct im_worker *w, struct span room)
 {
@@ -121,9 +121,9 @@ void occupancy_restore(struct session *s)
         log_error("im: rooms of a session cannot be read", LOG_SPAN("user", s->live.bare));
 }
 
-/* ---- Telling ---------------------------------------------------------------------------- */
+/* ---- Notifying occupants ---------------------------------------------------------------- */
 
-/* What one occupant may see of a row. */
+/* The view that one occupant has of a row. */
 struct occupancy_sight {
     bool is_own, is_address_shown;
 };
@@ -152,7 +152,7 @@ static struct packet *occupancy_packet(const Store__FeedRow *row, struct occupan
     const bool is_news =
         row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && !sight.is_own && row->room;
 
-    if (is_news) { /* of an occupant the newest is enough for who takes nothing now */
+    if (is_news) { /* keyed by occupant, so that a backlog keeps only the newest presence */
         const bool is_former = row->room->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
         strbuf_printf(&subject, "%s/%s", row->user,
                       is_former ? row->room->former_nick : row->room->occupant->nick);
@@ -188,8 +188,9 @@ void occupancy_tell_occupant(const struct occupancy *at, const Store__RoomOccupa
     occupancy_tell(at, &feed);
 }
 
-/* To all here but one; who sees the same is handed the same packet. Of who is not inside only
- * those hear who may see addresses: there is nothing else to be said of him. */
+/* Sends a row to all local occupants but `except`. Occupants with the same view share one
+ * packet. An affiliation change of a non-occupant consists of a real JID, so it goes only to
+ * occupants who may see those. */
 static void occupancy_tell_all(const struct occupancy_room *room, const Store__FeedRow *row,
                                const struct session *except)
 {
@@ -210,7 +211,8 @@ static void occupancy_tell_all(const struct occupancy_room *room, const Store__F
 
 /* ---- Occupants -------------------------------------------------------------------------- */
 
-/* One of several sessions with a nick is out of it: the others are shown what remains. */
+/* One of several sessions that share a nick has left it: sends the occupants the presence of a
+ * remaining one. */
 static void occupancy_tell_rest(const struct im_worker *w, const struct occupancy_room *room,
                                 const char *nick, const struct session *except)
 {
@@ -241,7 +243,8 @@ static void occupancy_left(const struct im_worker *w, const struct occupancy_roo
         occupancy_remove(own);
 }
 
-/* Two things are told: nobody has the former nick any more, and somebody has the new one. */
+/* A nick change is sent as unavailable presence for the old nick, then presence for the new
+ * one. */
 static void occupancy_renamed(const struct im_worker *w, const struct occupancy_room *room,
                               const struct occupancy *own, const Store__FeedRow *row)
 {
@@ -271,7 +274,7 @@ static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
     const bool enters = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED;
 
     if (own && !is_out)
-        (void)occupancy_add(s, name, occupant); /* it has another nick or role now */
+        (void)occupancy_add(s, name, occupant); /* update its nick and role */
     if (room && is_out)
         occupancy_left(w, room, own, row);
     else if (room && event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED)
@@ -284,7 +287,7 @@ static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-/* Each is told of its own nick, and nobody of others: all are out. */
+/* The room is destroyed: each occupant gets unavailable presence for its own nick only. */
 static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRow *row)
 {
     for (struct occupancy *at = room->first, *next = NULL; at; at = next) {
@@ -299,7 +302,7 @@ static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRo
         event.occupant = &occupant;
         own.room = &event;
         occupancy_tell(at, &own);
-        occupancy_remove(at); /* the last one frees the room */
+        occupancy_remove(at); /* removing the last one frees the room */
     }
 }
 

@@ -17,7 +17,7 @@
 #include "replication/read/read_feed.h"
 #include "replication/read/read_room.h"
 
-/* ---- Who has left ----------------------------------------------------------------------- */
+/* ---- Departures ------------------------------------------------------------------------- */
 
 static bool room_catchup_is_departure(const Store__FeedRow *row)
 {
@@ -86,15 +86,15 @@ static void room_catchup_tell_departure(struct session *s, const Store__FeedRow 
     if (at && !room_catchup_has_nick(
                   s, room, span_text(is_renamed ? row->room->former_nick : who->nick))) {
         occupancy_tell(at, row);
-    } else if (!at && is_own && !is_renamed) { /* it was put out, and is not in again */
+    } else if (!at && is_own && !is_renamed) { /* it was removed and has not rejoined */
         struct occupancy_room former = {.name = row->user};
         occupancy_tell(&(struct occupancy){.room = &former, .session = s, .nick = who->nick},
                        row);
     }
 }
 
-/* Departures after a log index. newcomer: from its room alone, those before it came in; NULL:
- * all others. */
+/* Sends the departures after a log index. If the last argument is an occupancy, only those from
+ * its room before it joined; if it is NULL, all others. */
 static void room_catchup_departures(struct session *s, uint64_t after,
                                     const struct occupancy *joined)
 {
@@ -115,7 +115,7 @@ static void room_catchup_departures(struct session *s, uint64_t after,
     }
 }
 
-/* ---- Who is there ----------------------------------------------------------------------- */
+/* ---- Current occupants ------------------------------------------------------------------ */
 
 struct room_catchup_walk {
     const struct occupancy *at;
@@ -142,7 +142,7 @@ void room_catchup_changes(struct session *s, uint64_t after)
     }
 }
 
-/* ---- What was said ---------------------------------------------------------------------- */
+/* ---- Messages --------------------------------------------------------------------------- */
 
 static void room_catchup_add(struct room_catchup *a, uint64_t message)
 {
@@ -170,7 +170,8 @@ static bool room_catchup_archive_row(const struct read_archive_row *row, void *a
     return room_catchup_feed_row(row->index, NULL, row->message, arg);
 }
 
-/* After so long an absence that the feed was trimmed the archive knows the rest. */
+/* Collects the room's messages after a log index: from the feed, or from the archive if the
+ * feed was trimmed. */
 static int room_catchup_read(struct room_catchup *a, struct span room, uint64_t after)
 {
     const struct statedb_view *view = im_view(a->session->worker->im);
@@ -185,7 +186,8 @@ static int room_catchup_read(struct room_catchup *a, struct span room, uint64_t 
     return read_archive(view, room, &query, room_catchup_archive_row, a, &is_complete);
 }
 
-/* Messages that were about to be sent when newer ones were with the client already. */
+/* Adds the messages that have a send mark but were not received, although the client has newer
+ * ones. */
 static void room_catchup_add_overtaken(struct room_catchup *a)
 {
     for (size_t i = a->sent->had_count; i < a->sent->count; i++) {
@@ -196,7 +198,7 @@ static void room_catchup_add_overtaken(struct room_catchup *a)
             continue;
         const struct occupancy *at =
             row->room ? occupancy_find(a->session, im_bare(span_text(row->to))) : NULL;
-        if (at && message > at->entered) /* else it was of the welcome */
+        if (at && message > at->entered) /* otherwise it is join history */
             room_catchup_add(a, message);
         store__message_row__free_unpacked(row, NULL);
     }
@@ -217,7 +219,7 @@ void room_catchup_open(struct room_catchup *a, struct session *s,
     for (struct occupancy *at = s->attendances; at && rc >= 0; at = at->next_entered) {
         const bool knows = at->entered <= sent->position || takeover_has(sent, at->entered);
         const uint64_t after = at->entered > sent->position ? at->entered : sent->position;
-        if (!knows) { /* it may have been inside before, and know those who were there */
+        if (!knows) { /* after an earlier join the client may still list departed occupants */
             room_catchup_departures(s, changes_after, at);
             room_join_again(at, sent);
             at->is_welcomed = true;
@@ -256,14 +258,14 @@ void room_catchup_close(struct room_catchup *a)
     *a = (struct room_catchup){0};
 }
 
-/* ---- Everybody -------------------------------------------------------------------------- */
+/* ---- Resynchronization ------------------------------------------------------------------ */
 
 void room_catchup_resync(struct im_worker *w)
 {
     const struct takeover_sent sent = {.position = w->feed.position};
     const uint64_t position = w->feed.position;
     void *value = NULL;
-    w->feed.position = UINT64_MAX; /* all there is is meant */
+    w->feed.position = UINT64_MAX; /* include all rows in the store */
     for (size_t at = 0; hashmap_next(&w->sessions, &at, NULL, &value);) {
         struct session *s = value;
         struct room_catchup missed;

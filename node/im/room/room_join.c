@@ -19,12 +19,12 @@ static const struct statedb_view *room_join_view(const struct occupancy *at)
     return im_view(at->session->worker->im);
 }
 
-/* ---- Who is inside ---------------------------------------------------------------------- */
+/* ---- Occupant list ---------------------------------------------------------------------- */
 
 struct room_join_roll {
     const struct occupancy *at;
-    uint64_t limit;       /* who came later the feed will tell */
-    struct hashmap nicks; /* that were told: several sessions of a user may share one */
+    uint64_t limit;       /* later joins arrive through the feed */
+    struct hashmap nicks; /* already sent; a user's sessions may share a nick */
 };
 
 static bool room_join_occupant(const Store__RoomOccupantRow *row, void *arg)
@@ -48,7 +48,7 @@ static void room_join_occupants(const struct occupancy *at, uint64_t limit)
     hashmap_done(&roll.nicks);
 }
 
-/* Oneself, with what is to be known of the room. */
+/* Sends the self-presence, with the room's status codes. */
 static void room_join_self(const struct occupancy *at, const Store__RoomEvent *event)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
@@ -70,11 +70,11 @@ static void room_join_self(const struct occupancy *at, const Store__RoomEvent *e
         store__room_occupant_row__free_unpacked(occupant, NULL);
 }
 
-/* ---- What was said ---------------------------------------------------------------------- */
+/* ---- History and subject ---------------------------------------------------------------- */
 
 struct room_join_history {
-    const struct takeover_sent *sent; /* what the client has; or NULL */
-    struct packet **packets;          /* the newest first */
+    const struct takeover_sent *sent; /* messages that the client has, or NULL */
+    struct packet **packets;          /* newest first */
     size_t count, size, size_max;
 };
 
@@ -120,7 +120,7 @@ static void room_join_history(const struct occupancy *at, const Store__RoomHisto
     free((void *)history.packets);
 }
 
-/* XEP-0045, 7.2.15: also when there is none. */
+/* XEP-0045, 7.2.15: the subject is sent even if it is empty. */
 static void room_join_subject(const struct occupancy *at)
 {
     const struct span room = span_text(at->room->name);
@@ -135,7 +135,7 @@ static void room_join_subject(const struct occupancy *at)
     Store__RoomRow *row = NULL;
     (void)read_room(room_join_view(at), room, &row);
     const Store__RoomSubject *subject = row ? row->subject : NULL;
-    if (subject && subject->message < at->entered) { /* else the feed will tell it */
+    if (subject && subject->message < at->entered) { /* a later one arrives through the feed */
         fields.body = span_of(subject->body.data ? (const char *)subject->body.data : "",
                               subject->body.len);
         fields.nick = packet_optional(subject->nick);

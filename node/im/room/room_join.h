@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Room join sequence (XEP-0045, 7.1): occupant list, self-presence, history, then the subject.
- * The subject's send mark stands for the whole sequence, since a client that has the subject
+ * The subject's send mark covers the whole sequence, since a client that has the subject
  * has all of it.
  *
  * Threads: the owning worker. */

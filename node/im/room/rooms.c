@@ -32,7 +32,7 @@ bool rooms_is(const struct im *im, struct span address)
             im_peer_of(im, address) > ROUTING_FEDERATION);
 }
 
-/* ---- What changes the log --------------------------------------------------------------- */
+/* ---- Commands --------------------------------------------------------------------------- */
 
 static Store__Command *rooms_command(Store__Command__BodyCase body_case)
 {
@@ -80,7 +80,7 @@ void rooms_enter(struct session *s, uint64_t n, const struct rooms_entry *entry,
     enter->entered_max = settings->rooms_entered_max;
     if (entry->history) {
         enter->history = mem_zeroed(1, sizeof(*enter->history));
-        *enter->history = *entry->history; /* numbers only */
+        *enter->history = *entry->history; /* it has no pointers */
     }
     command->room_enter = enter;
     rooms_reach(s, entry->room, 1);
@@ -104,7 +104,7 @@ void rooms_leave(struct session *s, uint64_t n, struct span room, struct span bo
 void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change,
                   struct span ticket, session_done_fn done)
 {
-    CLEANUP(strbuf_wipe) struct strbuf packed = {0}; /* there may be a password in it */
+    CLEANUP(strbuf_wipe) struct strbuf packed = {0}; /* may contain a password */
     Store__Command *command = rooms_command(STORE__COMMAND__BODY_ROOM_CHANGE);
     const size_t size = store__room_change__get_packed_size(change);
     rooms_reach(s, span_text(change->room), change->n_steps ? change->n_steps : 1);
@@ -114,17 +114,18 @@ void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change
     session_input_command(s, n, command, ticket, done);
 }
 
-/* ---- From occupant to occupant ---------------------------------------------------------- */
+/* ---- Requests between occupants --------------------------------------------------------- */
 
 struct rooms_question {
     struct session *session;
     uint64_t n;
     const struct packet *packet;
-    struct span nick; /* of the session */
-    size_t count;     /* told so far */
+    struct span nick; /* the sender's nick */
+    size_t count;     /* recipients so far */
 };
 
-/* The answer goes to all sessions with the nick: only the one that asked knows its id. */
+/* A request goes to one session with the nick. A reply goes to all of them; only the requester
+ * recognizes its id. */
 static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
 {
     struct rooms_question *q = arg;
@@ -157,7 +158,7 @@ int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
     return 0;
 }
 
-/* ---- What is known ---------------------------------------------------------------------- */
+/* ---- Queries ---------------------------------------------------------------------------- */
 
 struct span rooms_nick(const struct session *s, struct span room)
 {

@@ -51,7 +51,7 @@ static struct session *binding_session(struct session_request *r, const Store__S
     s->live.node_id = row->node_id;
     s->live.node_epoch = row->node_epoch;
     s->live.has_client = true;
-    s->live.last_put = row->claim_index; /* nothing of it is shown before the claim */
+    s->live.last_put = row->claim_index; /* its presence must follow the claim */
     s->live.bound_us = wallclock_us();
     s->live.bound_index = row->claim_index;
     s->frontend = r->frontend;
@@ -61,7 +61,8 @@ static struct session *binding_session(struct session_request *r, const Store__S
     return s;
 }
 
-/* A newer session has the resource: contacts see no gap (M14). */
+/* Replaces the former session of the resource. The new one inherits its presence, so contacts
+ * see no gap (M14). */
 static void binding_succeed(struct session *s, struct live_session *former)
 {
     struct im_worker *w = s->worker;
@@ -93,9 +94,9 @@ static void binding_add(struct session *s)
     im_worker_count(w, IM_WORKER_SESSIONS, 1);
 }
 
-/* Who has given up takes nothing from a client that is there: unless the log has put the claim
- * in its place already, which it does not say of one that is newer, or that it does not know
- * yet. */
+/* Whether the new session replaces `former` now. A cancelled bind does not displace a connected
+ * client, unless the applied claim has already replaced that session. That is not assumed for a
+ * local session, a provisional one, or one bound after the claim. */
 static bool binding_takes_over(const struct session_request *r,
                                const struct live_session *former, const Store__SessionRow *row)
 {
@@ -117,13 +118,13 @@ static void binding_bound(struct session_request *r)
     struct live_session *former = user_live(r->user, s->live.resource);
     if (former && binding_takes_over(r, former, row))
         binding_succeed(s, former);
-    /* Everything up to the claim is behind us before the session is shown anything. */
+    /* Process the feed up to the claim before the session receives anything. */
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
     store__session_row__free_unpacked(row, NULL);
     binding_add(s);
     if (w->is_closing) {
-        /* The worker has ended all others; nobody has heard of this one yet. */
+        /* The worker has already ended its other sessions, and this one was never announced. */
         s->frontend = NULL;
         im_worker_count(w, IM_WORKER_DETACHED, 1);
         session_teardown_end(s, SESSION_END_SHUTDOWN);
@@ -135,13 +136,13 @@ static void binding_bound(struct session_request *r)
     claim_answer_bind(r, 0, s);
 }
 
-/* ---- Provisional ------------------------------------------------------------------------ */
+/* ---- Provisional sessions --------------------------------------------------------------- */
 
-/* The claim of a provisional session holds: it is one like any other from here on. */
+/* The claim of a provisional session was applied: it becomes a regular session. */
 static void binding_settle(struct session *s, const Store__SessionRow *row)
 {
     struct im_worker *w = s->worker;
-    user_remove_live(s->user, &s->live); /* so that the former one is found */
+    user_remove_live(s->user, &s->live); /* so that the lookup finds the former session */
     struct live_session *former = user_live(s->user, s->live.resource);
     user_add_live(s->user, &s->live);
     s->live.epoch = row->epoch;
@@ -171,7 +172,7 @@ static void binding_confirmed(struct session_request *r)
     s->claim_count--;
     s->is_resuming = false;
     if (!row)
-        session_teardown_fence(s); /* the user was removed, say */
+        session_teardown_fence(s); /* for example, the user was removed */
     else if (s->is_ending)
         s->live.epoch = row->epoch;
     else
@@ -197,7 +198,7 @@ static void binding_timed_out(struct wheel_timer *t, void *arg)
     row.node_epoch = config->node_epoch;
     row.claim_index = w->feed.position;
     struct session *s = binding_session(r, &row);
-    s->is_resuming = true; /* nothing of it goes into the log before the claim */
+    s->is_resuming = true; /* propose nothing before the claim */
     s->claim_count++;
     r->session = s;
     r->claimed = binding_confirmed;
@@ -236,8 +237,8 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
         return;
     }
     claim_attach_user(r, u);
-    /* What a session that is about to be replaced knows goes before the claim: the store
-     * listens to it no more after that. */
+    /* Flush the sessions' progress before the claim, because the store rejects the commands of
+     * a replaced session. */
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->is_in_progress)
             progress_flush_session(s);

@@ -19,7 +19,7 @@ enum {
     CLAIM_RETRY_MS = 100,
     CLAIM_OUTAGE_RETRY_MS = 1000, /* for a provisional session */
     CLAIM_TRIES_MAX = 100,        /* for 10 s */
-    CLAIM_DETACHED_MAX = 64,      /* named in one claim */
+    CLAIM_DETACHED_MAX = 64,      /* session ids in one claim */
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,
@@ -63,7 +63,7 @@ void claim_free(struct session_request *r)
     im_worker_settled(w);
 }
 
-/* Answers, from wherever, and frees. */
+/* Answers the request and frees it. Safe in any context. */
 void claim_answer_bind(struct session_request *r, int rc, struct session *s)
 {
     const session_bound_fn bound = r->bound;
@@ -115,7 +115,7 @@ void claim_answer_later(struct session_request *r)
     loop_later(r->worker->loop, &r->later);
 }
 
-/* ---- The proposal ----------------------------------------------------------------------- */
+/* ---- Proposing -------------------------------------------------------------------------- */
 
 static void claim_retry(struct wheel_timer *t, void *arg)
 {
@@ -123,20 +123,22 @@ static void claim_retry(struct wheel_timer *t, void *arg)
     claim_send(arg);
 }
 
-/* Not known whether it was committed: the same again, and the row says. */
+/* Whether to propose the claim again. That is safe after an unknown outcome: the session row
+ * shows whether it committed. */
 static bool claim_may_go_again(const struct proposal *p)
 {
     return p->rc == ERR_UNKNOWN || p->rc == ERR_NOT_LEADER || p->rc == ERR_FULL;
 }
 
-/* Whether somebody still waits for it. */
+/* Whether a client still waits for the claim. */
 static bool claim_is_wanted(const struct session_request *r)
 {
     return !r->is_cancelled &&
            (!r->session || (r->session->frontend && !r->session->is_ending));
 }
 
-/* A bind that found a newer session of its resource: the client that is there now wins. */
+/* Whether a bind was refused because the resource has a newer session. It is retried, so the
+ * client that is connecting now wins. */
 static bool claim_is_contested(const struct proposal *p)
 {
     return p->rc == 0 && p->result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
@@ -148,7 +150,8 @@ static void claim_answered(struct proposal *p, void *owner)
     (void)owner;
     struct session_request *r = (struct session_request *)p;
     struct im_worker *w = r->worker;
-    const bool is_urgent = r->resumed && w->outage.is_on; /* the client may sign in anew */
+    /* A resume in degraded mode fails fast, so that the client can log in again. */
+    const bool is_urgent = r->resumed && w->outage.is_on;
     const bool is_provisional = r->bound && r->session && claim_is_wanted(r);
     const bool may_wait = is_provisional || (!r->is_cancelled && r->tries < CLAIM_TRIES_MAX);
     if (claim_may_go_again(p) && r->is_claim && may_wait && !is_urgent && !w->is_closing) {
@@ -194,7 +197,8 @@ void claim_propose(struct session_request *r, const Store__Command *command)
     loop_later(r->worker->loop, &r->later);
 }
 
-/* The user's sessions without a client: over the limit they go before the others. */
+/* Lists the user's detached sessions, which are ended first when the session limit is
+ * exceeded. */
 static size_t claim_detached(const struct session_request *r, ProtobufCBinaryData *ids,
                              size_t count_max)
 {
@@ -206,8 +210,9 @@ static size_t claim_detached(const struct session_request *r, ProtobufCBinaryDat
     return count;
 }
 
-/* A node that started without a quorum had to guess its epoch. The log's replaces the guess, or
- * the leader would end the session as one of an earlier process. */
+/* A node that started without a quorum has only assumed its epoch. Use the epoch from the log
+ * once it is known, or the leader would end the session as an orphan of an earlier
+ * incarnation. */
 static uint64_t claim_node_epoch(const struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
@@ -241,8 +246,8 @@ void claim_send(struct session_request *r)
     claim_propose(r, &command);
 }
 
-/* The row of the claim, if it holds: by its answer, or, for one whose outcome was unknown,
- * because the store shows it. */
+/* The session row if the claim succeeded, according to its result or, after a retry, according
+ * to the store. */
 Store__SessionRow *claim_row(struct session_request *r)
 {
     Store__SessionRow *row = NULL;

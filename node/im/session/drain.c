@@ -34,7 +34,7 @@ static void drain_due(struct wheel_timer *t, void *arg)
     void *value = NULL;
     drain_later(d);
     if (w->peer_count == 0)
-        return; /* nobody could go on with them now */
+        return; /* no other node could resume the sessions now */
     while (count < (share ? share : 1) && hashmap_next(&w->sessions, &position, NULL, &value))
         if (drain_is_due(d, value))
             chosen[count++] = value;

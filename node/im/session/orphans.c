@@ -15,31 +15,31 @@
 
 enum {
     ORPHANS_LOOK_MS = 2000,
-    ORPHANS_NODES_MAX = 64, /* rows of the node table that are looked at */
+    ORPHANS_NODES_MAX = 64, /* node table rows that are examined */
 };
 
-/* One node's present life, and since when its former sessions are orphans. */
+/* A node's current incarnation, and since when its sessions are orphans. */
 struct orphans_node {
     uint64_t id, epoch;
-    uint64_t since_us; /* of those of former lives: of its start */
-    uint64_t down_us;  /* of those of this life; 0: it is up */
+    uint64_t since_us; /* start time: sessions of earlier incarnations are orphans since then */
+    uint64_t down_us;  /* when this incarnation went down; 0: it is up */
 };
 
 struct orphans_search {
     struct orphans_node nodes[ORPHANS_NODES_MAX];
     size_t node_count;
-    uint64_t due_us;      /* whose node was lost before that ends */
-    uint64_t searched_us; /* whose node was lost before that has ended */
+    uint64_t due_us;      /* end the sessions of nodes lost before this time */
+    uint64_t searched_us; /* sessions of nodes lost before this time have already ended */
     struct orphans *found;
 };
 
-/* ---- Looking ---------------------------------------------------------------------------- */
+/* ---- Scanning --------------------------------------------------------------------------- */
 
 static bool orphans_add_node(const Store__NodeRow *row, void *arg)
 {
     struct orphans_search *search = arg;
     const bool is_gone = row->is_down || row->is_removed;
-    /* A row of an earlier build does not tell since when: then from the first stamp on. */
+    /* Rows from earlier versions have no timestamps: assume the earliest time, 1. */
     search->nodes[search->node_count++] =
         (struct orphans_node){.id = row->node_id,
                               .epoch = row->epoch,
@@ -77,7 +77,8 @@ static bool orphans_is_news(const struct orphans_search *search, uint64_t lost_u
     return lost_us > search->searched_us && lost_us <= search->due_us;
 }
 
-/* Whether a node's loss has become due since: else there is no need to look at all sessions. */
+/* Whether the resume window of a lost node has expired since the last scan. If not, the scan of
+ * all sessions is skipped. */
 static bool orphans_may_be_there(const struct orphans_search *search)
 {
     for (size_t i = 0; i < search->node_count; i++)
@@ -104,7 +105,7 @@ static void orphans_search(struct orphans *o)
         o->searched_us = search.due_us;
 }
 
-/* ---- Ending ----------------------------------------------------------------------------- */
+/* ---- Ending sessions -------------------------------------------------------------------- */
 
 static void orphans_later(struct orphans *o)
 {
@@ -150,7 +151,7 @@ static int orphans_end(struct orphans *o, struct orphans_session *s)
     return rc;
 }
 
-/* One after the other: there is no hurry, and the log has better things to do. */
+/* Ends one session at a time: it is not urgent, and must not load the log. */
 static void orphans_next(struct orphans *o)
 {
     const struct im_worker *w = o->worker;

@@ -29,15 +29,14 @@ enum {
     READS_MAX = 40, /* refused linearizable reads, also LOOK_MS apart */
 };
 
-/* ---- Of a session that is served here -----------------------------------------------------
- */
+/* ---- Resuming a local session ----------------------------------------------------------- */
 
 void resumption_complete(struct session *s)
 {
     struct session_request *r = s->resume;
     s->resume = NULL;
     if (r->is_cancelled) {
-        live_send_tell(s, 0, NULL); /* it is here all the same */
+        live_send_tell(s, 0, NULL); /* this node owns the session anyway */
         session_teardown_wait(s);
         claim_free(r);
         return;
@@ -67,7 +66,8 @@ void resumption_failed(struct session *s)
     claim_answer_resume(r, SESSION_RESUME_UNKNOWN, NULL, 0);
 }
 
-/* The claim held: the marks up to h left the inbox with it, later ones are forgotten. */
+/* The claim was applied. It deleted the inbox rows of the send marks up to h, and dropped the
+ * later marks. */
 static void resumption_renumber(struct session *s, uint64_t h)
 {
     struct outbound_queue_item *items = outbound_queue_resume(&s->outbound, h);
@@ -109,7 +109,7 @@ static void resumption_claimed(struct session_request *r)
             session_teardown_wait(s);
             return;
         }
-        session_teardown_moved(s); /* it has gone on elsewhere, or is over */
+        session_teardown_moved(s); /* it was resumed on another node, or has ended */
         claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         return;
     }
@@ -126,7 +126,8 @@ static void resumption_claimed(struct session_request *r)
 
 /* ---- Takeover ------------------------------------------------------------------------- */
 
-/* h modulo 2^32 against what the row knows; the store forgets marks up to it. */
+/* Expands h, which is modulo 2^32, using the count in the session row. The store deletes the
+ * send marks up to the result. */
 static uint64_t resumption_full_h(uint64_t known, uint32_t h)
 {
     const uint32_t ahead = h - (uint32_t)known;
@@ -141,23 +142,24 @@ static void resumption_heard(void *arg)
     resumption_taken_over(arg);
 }
 
-/* The claim of a session that another node has served is answered. */
+/* Handles the answer to the claim of a session that another node served. */
 static void resumption_taken_over(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     const struct span id = span_of(r->id, SESSION_ID_SIZE);
     Store__SessionRow *row = claim_row(r);
-    if (row && w->is_closing) { /* all others have ended by now: it goes on elsewhere */
+    if (row && w->is_closing) { /* shutting down: the client must resume elsewhere */
         store__session_row__free_unpacked(row, NULL);
         row = NULL;
     }
-    if (row && !r->echo.is_done) { /* or it would show its client yesterday's presence */
+    /* Wait for the other nodes' mirrors, or presence may be stale. */
+    if (row && !r->echo.is_done) {
         r->echo.done = resumption_heard;
         r->echo.arg = r;
         store__session_row__free_unpacked(row, NULL);
         return;
     }
-    if (!row) { /* no leader; or somebody else has claimed it since, or ended it */
+    if (!row) { /* no leader, or the session was claimed again or has ended */
         claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         return;
     }
@@ -200,7 +202,7 @@ static void resumption_take_over(struct session_request *r, const Store__Session
         claim_attach_user(r, u);
     r->epoch = row->epoch;
     r->h = resumption_full_h(row->client_h, r->client_h);
-    if (r->sent.position == 0) /* else it was claimed for this request before */
+    if (r->sent.position == 0) /* otherwise read before this request's earlier claim */
         takeover_read_sent(r->worker, row, r->h, &r->sent);
     free(r->resource);
     r->resource = mem_text(row->resource, strlen(row->resource));
@@ -247,7 +249,8 @@ static void resumption_look_due(struct wheel_timer *t, void *arg)
     resumption_look(arg);
 }
 
-/* The mirror may be on its way, or only other nodes have it. */
+/* Waits briefly for the mirror, which may be in flight or held only by other nodes. Returns
+ * false to give up. */
 static bool resumption_may_wait(struct session_request *r)
 {
     struct im_worker *w = r->worker;
@@ -261,8 +264,8 @@ static bool resumption_may_wait(struct session_request *r)
     return true;
 }
 
-/* A session that is not served here. With a live copy it goes on, with the newest one; nobody
- * has one: it is over, but what arrived counts. */
+/* Resumes a session that this node does not serve, from the newest mirror. If no node has a
+ * mirror, the session ends, but the stanzas that were received still count. */
 static void resumption_elsewhere(struct session_request *r)
 {
     struct im_worker *w = r->worker;
@@ -312,7 +315,7 @@ static void resumption_here(struct session_request *r, struct session *s)
     claim_send(r);
 }
 
-/* Whether the log says that another node has gone on with the session. */
+/* Whether the store shows that another node has resumed the session. */
 static bool resumption_has_moved(const struct session *s)
 {
     Store__SessionRow *row = NULL;
@@ -360,8 +363,8 @@ static void resumption_inform_due(struct wheel_timer *t, void *arg)
     resumption_inform(arg);
 }
 
-/* An overloaded node can lose sight of the leader for a moment, or have a full mailbox. Only
- * degraded mode is a reason to make the client give up its session. */
+/* An overloaded node can briefly lose contact with the leader, or have a full mailbox, so the
+ * read is retried. Only degraded mode is a reason to make the client give up its session. */
 static void resumption_read_refused(struct session_request *r, int rc)
 {
     struct im_worker *w = r->worker;
@@ -386,9 +389,9 @@ static void resumption_informed(struct readindex_read *read, void *owner)
         resumption_read_refused(r, rc);
 }
 
-/* This node may be behind, and the client may give up and go on elsewhere while it is asked for
- * here. So the claim is made against what was true when the client came: whoever claims after
- * that has spoken to it later. */
+/* Starts with a linearizable read. This node may lag, and the client may give up and resume on
+ * another node meanwhile. The claim therefore expects the epoch from when the request arrived:
+ * any later claim comes from a more recent request of the client, and must win. */
 static void resumption_inform(struct session_request *r)
 {
     r->barrier.home = r->worker->loop;

@@ -20,7 +20,7 @@
 #include "node/im/sync/live_send.h"
 #include "replication/replica.h"
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 void session_bind(struct im_worker *w, const struct session_options *options,
                   const struct frontend *frontend, void *arg, session_bound_fn bound,
@@ -51,7 +51,7 @@ void session_close(struct session *s)
     session_teardown_close(s);
 }
 
-/* ---- What it is ----------------------------------------------------------------------- */
+/* ---- Accessors -------------------------------------------------------------------------- */
 
 struct span session_user(const struct session *s)
 {
@@ -167,7 +167,7 @@ void session_block(struct session *s, uint64_t n, const struct session_block_cha
     set->items_max = s->worker->settings.blocked_max;
     Store__Command *command = session_command(STORE__COMMAND__BODY_BLOCK_SET);
     command->block_set = set;
-    fanout_limit_add(s, user_contact_count(s->user)); /* each may vanish, or come back */
+    fanout_limit_add(s, user_contact_count(s->user)); /* each contact may get presence */
     session_input_command(s, n, command, ticket, done);
 }
 
@@ -268,7 +268,7 @@ void session_enable_acks(struct session *s, bool is_resumable)
     s->is_resumable = is_resumable;
     s->window_told_ms = s->worker->settings.resume_window_ms;
     s->safe_told = 0;
-    /* The store must know before the first message that is kept for a re-send. */
+    /* Store the resumable flag before the first message that is queued for resending. */
     progress_flush_session(s);
 }
 
@@ -298,7 +298,7 @@ size_t session_unacked(const struct session *s)
     return s->outbound.written_seq - s->outbound.acked_seq;
 }
 
-/* ---- Switches ------------------------------------------------------------------------- */
+/* ---- Options ---------------------------------------------------------------------------- */
 
 void session_receive(struct session *s)
 {

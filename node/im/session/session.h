@@ -85,8 +85,8 @@ void session_request_cancel(struct session_request *r);
  * callbacks. */
 void session_detach(struct session *s);
 
-/* Orderly close by the client: what is not confirmed by now stays in the inbox. The session is
- * invalid afterwards, and the front end gets no further callbacks. */
+/* Orderly close by the client: unconfirmed messages stay in the inbox. The session is invalid
+ * afterwards, and the front end gets no further callbacks. */
 void session_close(struct session *s);
 
 /* ---- Accessors ------------------------------------------------------------------------- */
@@ -176,7 +176,7 @@ size_t session_unacked(const struct session *s);
 
 /* ---- Options --------------------------------------------------------------------------- */
 
-/* Makes it take messages and subscription requests without showing presence. */
+/* Makes the session receive messages and subscription requests without showing presence. */
 void session_receive(struct session *s);
 void session_set_carbons(struct session *s, bool is_on);
 void session_set_active(struct session *s, bool is_active); /* XEP-0352 */

@@ -12,9 +12,10 @@
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
 
-/* A question under way; the ask's own message is left alone, for deliver() needs the core. */
+/* A query in progress. It has its own message instead of using the request's, because deliver()
+ * needs the struct im. */
 struct session_query {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im *im;
     struct admin_hooks_ask *ask;
     unsigned index;
@@ -31,7 +32,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
     struct frontend_description about = {"", "", "", l->is_available ? "available" : ""};
     if (s && s->frontend && s->frontend->describe)
         s->frontend->describe(s->arg, &about);
-    if (!about.show[0] && l->is_available) /* the front knows no more of it */
+    if (!about.show[0] && l->is_available) /* the front end has no <show/> value */
         about.show = "available";
     struct admin_hooks_session row = {
         .user = session_query_text(l->bare),
@@ -56,7 +57,7 @@ static void session_query_add(struct admin_hooks_ask *ask, const struct live_ses
     free(row.show);
 }
 
-/* Those of other nodes are listed here, and ended by the log. */
+/* Lists or ends one session. Sessions on other nodes are only listed; the log ends them. */
 static void session_query_live(struct admin_hooks_ask *ask, const struct user *u,
                                const struct live_session *l)
 {

@@ -65,7 +65,8 @@ static void session_teardown_answered(struct proposal *p, void *owner)
 {
     (void)owner;
     struct session *s = (struct session *)((char *)p - offsetof(struct session, teardown));
-    /* Nobody leads, and this node is to stop: some day the log ends what is left of it. */
+    /* Give up if there is no leader and this node is stopping: the session will expire as an
+     * orphan. */
     const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
     if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
         wheel_set(loop_wheel(s->worker->loop), &s->teardown_retry,
@@ -81,7 +82,8 @@ static void session_teardown_propose(struct session *s)
     end.session_id.data = (uint8_t *)s->live.id;
     end.session_id.len = SESSION_ID_SIZE;
     end.epoch = s->live.epoch;
-    /* Only an orderly close makes the count final; else a late resume may still tell more. */
+    /* Only an orderly close makes h final; otherwise a late resume may still report a higher
+     * one. */
     end.has_client_h = s->is_orderly && s->outbound.has_acks;
     end.client_h = s->outbound.acked_seq;
     Store__Command command = STORE__COMMAND__INIT;
@@ -106,8 +108,8 @@ void session_teardown_settle(struct session *s)
     if (!is_ended && !s->is_fenced)
         progress_flush_session(s);
     if (is_ended || s->is_fenced || s->end == SESSION_END_ELSEWHERE) {
-        /* The store ended it itself, or it goes on at another node. Its memory goes after the
-         * current callback. */
+        /* The store has already ended the session, or it resumes on another node. Free it after
+         * the current callback. */
         wheel_set(loop_wheel(s->worker->loop), &s->timer, im_worker_now_ms(s->worker));
         return;
     }
@@ -120,9 +122,10 @@ static void session_teardown_over(struct wheel_timer *t, void *arg)
     session_teardown_free(arg);
 }
 
-/* ---- The end -------------------------------------------------------------------------- */
+/* ---- Ending a session ------------------------------------------------------------------- */
 
-/* Returns whether a row became free. Unanswered requests are answered (M14). */
+/* Empties the outbound queue and bounces unanswered requests (M14). Returns whether an inbox
+ * row was released. */
 static bool session_teardown_unload(struct session *s)
 {
     struct outbound_queue_item *items = outbound_queue_take_all(&s->outbound);
@@ -139,7 +142,7 @@ static bool session_teardown_unload(struct session *s)
     return is_any_free;
 }
 
-/* What the store could not be told by an ended session its successor tells. */
+/* Passes the confirmations that an ended session could not store to its successor. */
 static void session_teardown_pass_progress(struct session *s, struct session *successor)
 {
     for (size_t i = 0; successor && i < s->confirmed_count; i++)
@@ -182,8 +185,8 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     im_worker_count(w, IM_WORKER_SESSIONS, -1);
 }
 
-/* The store takes nothing from it any more: does it go on at another node? That one may have
- * said so before its claim is applied here. */
+/* Whether a fenced session resumes on another node. That node may have announced it before its
+ * claim is applied here. */
 static bool session_teardown_is_taken_over(const struct session *s, enum session_end why)
 {
     Store__SessionRow *row = NULL;
@@ -203,8 +206,9 @@ void session_teardown_end(struct session *s, enum session_end why)
     const bool is_taken_over = session_teardown_is_taken_over(s, why);
     if (is_taken_over)
         session_mirror_keep(s, false);
+    /* Confirmations still held behind older messages are left to the next node. */
     if (why == SESSION_END_ELSEWHERE && !s->is_resuming)
-        s->confirmed_count = 0; /* they wait for older messages still: the next node tells */
+        s->confirmed_count = 0;
     session_teardown_leave(s, is_taken_over ? SESSION_END_RESUMED : why);
     user_remove_session(u, s);
     const bool is_any_free = session_teardown_unload(s);
@@ -229,7 +233,7 @@ void session_teardown_give_up(struct im_worker *w)
 {
     for (struct session *s = w->leaving; s && w->outage.is_on; s = s->leaving_next) {
         degraded_send_divert(s);
-        session_input_drop(s); /* its client has no acknowledgement, and sends it again */
+        session_input_drop(s); /* unacknowledged, so the client resends it */
         session_teardown_settle(s);
     }
 }
@@ -249,7 +253,8 @@ void session_teardown_moved(struct session *s)
 
 void session_teardown_replaced(struct session *s, struct session *successor)
 {
-    /* Its rows wait for the new session's first presence, not for the others. */
+    /* Its inbox rows wait for the new session's initial presence; the other sessions do not get
+     * them. */
     session_teardown_leave(s, SESSION_END_REPLACED);
     user_remove_session(s->user, s);
     session_teardown_unload(s);
@@ -265,14 +270,14 @@ void session_teardown_close(struct session *s)
         return;
     if (s->frontend)
         im_worker_count(s->worker, IM_WORKER_DETACHED,
-                        1); /* session_teardown_leave() counts it out again */
+                        1); /* session_teardown_leave() decrements it */
     s->frontend = NULL;
     s->arg = NULL;
     s->is_orderly = true;
     session_teardown_end(s, SESSION_END_CLOSED);
 }
 
-/* ---- Detached ------------------------------------------------------------------------- */
+/* ---- Detached sessions ------------------------------------------------------------------ */
 
 static void session_teardown_expired(struct wheel_timer *t, void *arg)
 {
@@ -297,7 +302,7 @@ void session_teardown_detach(struct session *s)
     s->live.has_client = false;
     im_worker_count(s->worker, IM_WORKER_DETACHED, 1);
     outbound_queue_freeze(&s->outbound);
-    const bool is_provisional = s->live.epoch == 0; /* no other node could go on with it */
+    const bool is_provisional = s->live.epoch == 0; /* no node could resume it */
     if (!s->is_resumable || !s->outbound.has_acks || is_provisional) {
         session_teardown_end(s, SESSION_END_EXPIRED);
         return;
@@ -321,7 +326,7 @@ void session_teardown_hand_over(struct session *s)
     frontend->ended(arg, SESSION_END_ELSEWHERE);
 }
 
-/* ---- Asked for ------------------------------------------------------------------------ */
+/* ---- Scheduled close -------------------------------------------------------------------- */
 
 static void session_teardown_close_due(struct message *m, void *owner)
 {

@@ -23,8 +23,8 @@ void session_teardown_detach(struct session *s);
 
 /* Schedules the session to end after the current callback. */
 void session_teardown_close_later(struct session *s, enum session_end why);
-/* The store no longer knows the session or rejects its commands. Ends it after the current
- * callback and drops what it has not proposed. */
+/* The store no longer has the session or rejects its commands. Ends it after the current
+ * callback and drops the input that it has not proposed. */
 void session_teardown_fence(struct session *s);
 
 /* Whether another node can resume it (SESSION_END_ELSEWHERE). */
@@ -35,7 +35,7 @@ void session_teardown_hand_over(struct session *s);
 /* The client has resumed the session on another node. */
 void session_teardown_moved(struct session *s);
 
-/* A newer session, heir, takes over the resource. */
+/* A newer session takes over the resource. */
 void session_teardown_replaced(struct session *s, struct session *successor);
 
 /* Continues the teardown once nothing of the session is in flight. */

@@ -19,8 +19,8 @@
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
 
-/* Behind the time after which a client that does not answer is taken for lost: what it was sent
- * before that may not have arrived. */
+/* Added to the acknowledgement timeout: stanzas sent this long before a client is considered
+ * lost may not have arrived. */
 enum { TAKEOVER_GRACE_MS = 30000 };
 
 struct session *takeover_session(struct user *u, struct live_session *copy,
@@ -67,7 +67,7 @@ uint64_t takeover_since(const struct user *u, const struct live_session *copy)
     return ms > silence_ms ? ms - silence_ms : 0;
 }
 
-/* ---- What was sent ---------------------------------------------------------------------- */
+/* ---- Send marks ------------------------------------------------------------------------- */
 
 struct takeover_marks {
     struct takeover_sent *sent;
@@ -115,12 +115,12 @@ struct takeover_walk {
     struct session *session;
     const struct takeover_sent *sent;
     uint64_t position, limit;
-    uint64_t claimed_position;   /* up to it the client was shown what its user sent */
-    bool is_behind;              /* rows behind the position are wanted, too */
-    struct room_catchup absence; /* what was said in rooms: all of it in the order of the log */
+    uint64_t claimed_position;   /* sent carbons up to this index were delivered */
+    bool is_behind;              /* also send inbox rows after `position` */
+    struct room_catchup absence; /* missed room messages, merged in log order */
 };
 
-/* What never got out of the inbox: messages from before the position, refusals. */
+/* Queues an inbox row that was never delivered: a message up to the position, or a bounce. */
 static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void *arg)
 {
     struct takeover_walk *walk = arg;
@@ -135,7 +135,7 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
         return true;
     if (takeover_was_to_get(walk->sent, index) &&
         outbound_queue_has_message(&s->outbound, index))
-        return true; /* takeover_overtaken() */
+        return true; /* already queued by takeover_overtaken() */
     if (read_message(im_view(s->worker->im), index, &message) < 1)
         return true;
     room_catchup_show(&walk->absence, index);
@@ -169,8 +169,10 @@ static bool takeover_feed_row(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-/* Messages that were about to be sent when newer ones were with the client: another device may
- * have taken them out of the inbox. What had waited for the sign-in is for one device only. */
+/* Queues the messages that have a send mark but were not received, although the client has
+ * newer ones. They are read from the feed, because another device may have removed them from
+ * the inbox. Messages from before the bind are skipped: offline messages go to one device
+ * only. */
 static int takeover_overtaken(struct takeover_walk *walk, uint64_t bind_index)
 {
     const struct session *s = walk->session;
@@ -203,7 +205,7 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
         rc = read_inbox(view, s->live.bare, 0, takeover_inbox_row, &walk);
     if (rc == 0)
         rc = read_feed_of(view, s->live.bare, walk.position, takeover_feed_row, &walk);
-    if (rc == 1) { /* it was away for so long that only the inbox knows */
+    if (rc == 1) { /* the feed was trimmed: only the inbox has the messages */
         walk.is_behind = true;
         rc = read_inbox(view, s->live.bare, walk.position, takeover_inbox_row, &walk);
     }
@@ -215,7 +217,7 @@ static void takeover_messages(struct session *s, const Store__SessionRow *row,
 
 /* ---- Roster and block list -------------------------------------------------------------- */
 
-/* A question that nobody has answered yet. */
+/* Whether the row is a subscription request that is still pending. */
 static bool takeover_is_open(const struct session *s, const Store__FeedRow *row)
 {
     Store__RosterRow *item = NULL;
@@ -248,8 +250,9 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-/* What is older than its bind the client has asked for itself. That spares most of them the
- * walk through everybody's changes, also where nobody knows how the log stood then. */
+/* Replays roster and block list changes. The client has fetched the state before its bind
+ * itself. That bound spares most sessions the scan of all users' changes, even if the log index
+ * at since_ms is unknown. */
 static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t since_ms)
 {
     const struct im_worker *w = s->worker;
@@ -262,7 +265,7 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
         log_error("im: changes of a roster cannot be read", LOG_SPAN("user", s->live.bare));
 }
 
-/* ---- All of it -------------------------------------------------------------------------- */
+/* ---- Catch-up --------------------------------------------------------------------------- */
 
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms)

@@ -38,8 +38,8 @@ struct takeover_sent {
 void takeover_read_sent(const struct im_worker *w, const Store__SessionRow *row, uint64_t h,
                         struct takeover_sent *ret_sent);
 
-/* Queues what the client lacks. row: the session row after the claim. since_ms: loop time, from
- * takeover_since() of the mirror. */
+/* Queues the stanzas that the client has missed. row: the session row after the claim.
+ * since_ms: loop time, from takeover_since() of the mirror. */
 void takeover_catch_up(struct session *s, const Store__SessionRow *row,
                        const struct takeover_sent *sent, uint64_t since_ms);
 

@@ -109,7 +109,7 @@ Store__MessagePut *spool_read(const struct spool *spool, const struct spool_entr
 
 static void spool_keep_message(struct message *message)
 {
-    (void)message; /* part of the spool, or of a request that its sender frees */
+    (void)message; /* embedded in the spool, or in a request that its sender frees */
 }
 
 static void spool_answer_arrived(struct message *message, void *owner)
@@ -228,7 +228,7 @@ void spool_append(struct spool *spool, struct spool_request *request)
     loop_reply(spool->loop, &request->message);
 }
 
-/* ---- Confirmation and replay ------------------------------------------------------------- */
+/* ---- Confirmation and replay ------------------------------------------------------------ */
 
 struct spool_call {
     struct message message; /* must be first */
@@ -324,7 +324,7 @@ bool spool_is_catching_up(const struct spool *spool)
     return spool_committed(spool) < atomic_cell_get(&spool->outage_sequence);
 }
 
-/* ---- Opening and closing ----------------------------------------------------------------- */
+/* ---- Opening and closing ---------------------------------------------------------------- */
 
 static void spool_load_record(const struct spool_file_record *record, void *arg)
 {

@@ -22,8 +22,8 @@ struct packet;
 struct replica;
 struct spool;
 
-/* Reads the spool in data_dir and starts its thread. Blocks. On failure a sentence is added to
- * why. The replica is borrowed until spool_halt(). */
+/* Reads the spool in data_dir and starts its thread. Blocks. On failure the reason is appended
+ * to `why`. The replica is borrowed until spool_halt(). */
 int spool_open(const char *data_dir, struct replica *replica, struct spool **ret_spool,
                struct strbuf *why);
 /* On the opening thread, once no request is unanswered: ends the thread. Accepts NULL. */
@@ -34,9 +34,9 @@ void spool_free(struct spool *spool);
 struct spool_request {
     struct message message; /* must be first */
     struct loop *home;
-    void (*answered)(struct spool_request *request); /* on home */
-    /* What they point to stays valid until the answer. The spool links the two, and sets the
-     * node, the sequence numbers, the time and the applied index. */
+    void (*answered)(struct spool_request *request); /* called on the `home` loop */
+    /* Both must stay valid until the answer. The spool links them, and sets the node, the
+     * sequence numbers, the time and the applied index. */
     Store__MessagePut put;
     Store__Spooled spooled;
     uint64_t size_max; /* of the file */
@@ -58,5 +58,6 @@ void spool_replay(struct spool *spool, void (*each)(struct packet *p, void *arg)
 
 /* The sequence number up to which all messages are committed. */
 uint64_t spool_committed(const struct spool *spool);
-/* Whether messages from an outage are still uncommitted. New ones must then go behind them. */
+/* Whether messages from an outage are still uncommitted. New ones must then be spooled after
+ * them. */
 bool spool_is_catching_up(const struct spool *spool);

@@ -16,7 +16,7 @@
 #include "node/im/sync/feed.h"
 
 struct spool_backlog_item {
-    struct message message; /* must be first; on the way to the worker */
+    struct message message; /* must be first; posted to the worker */
     struct im_worker *worker;
     struct packet *packet;
     struct spool_backlog_item *next;
@@ -144,7 +144,7 @@ static void spool_backlog_arrived(struct message *message, void *owner)
     *user->tail = item;
     user->tail = &item->next;
     struct packet *copy = packet_new(item->packet);
-    copy->stamp_us = 0; /* only a message that has waited is shown with its time */
+    copy->stamp_us = 0; /* only a message that has waited gets a delay stamp */
     feed_follow(w, UINT64_MAX);
     if (!user->unsent)
         (void)spool_backlog_send(w, copy);

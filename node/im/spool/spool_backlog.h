@@ -18,8 +18,8 @@ struct im_worker;
 struct packet;
 
 enum {
-    /* Of a flush; the next batch follows when this one is confirmed. Both are well below the
-     * default limits of a client's queue. */
+    /* Limits of one flush batch; the next batch follows when this one is confirmed. Both are
+     * well below the default limits of a client's queue. */
     SPOOL_BACKLOG_BATCH_COUNT = 1000,
     SPOOL_BACKLOG_BATCH_SIZE = 1 << 20,
 };

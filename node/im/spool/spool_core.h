@@ -26,7 +26,7 @@ struct spool {
     struct spool_file file;
     struct spool_entry *entries; /* the file's messages, in order */
     size_t count, capacity;
-    size_t synced_count, committed_count; /* of the entries, from the first */
+    size_t synced_count, committed_count; /* counted from the first entry */
     uint64_t last_sequence;
     struct hashmap contents; /* hash of sender, recipient, ID and body to entry number + 1 */
 
@@ -34,7 +34,7 @@ struct spool {
     struct message sync;
     bool is_sync_asked, is_refusing;
 
-    struct proposal *batch; /* SPOOL_DRAIN_BATCH of them, while the spool is not empty */
+    struct proposal *batch; /* SPOOL_DRAIN_BATCH proposals, while the spool is not empty */
     size_t flight_count;
     struct wheel_timer retry;
 
@@ -49,9 +49,9 @@ enum { SPOOL_DRAIN_BATCH = 512 };
  */
 Store__MessagePut *spool_read(const struct spool *spool, const struct spool_entry *entry);
 
-/* Notes what the store has committed, and proposes the next messages if there is a quorum.
- * Repeats itself until the spool is empty. */
+/* Records which messages the store has committed, and proposes the next ones if there is a
+ * quorum. Repeats until the spool is empty. */
 void spool_drain_start(struct spool *spool);
-/* Only the first of these. */
+/* Only records which messages are committed; proposes nothing. */
 void spool_drain_advance(struct spool *spool);
 void spool_drain_done(struct spool *spool);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commits the spooled messages, one batch of proposals at a time. The answers are not examined:
- * the store's sequence number says how far the batch got, and the rest is proposed again. */
+ * the store's sequence number shows how far the batch got, and the rest is proposed again. */
 #include <stdlib.h>
 
 #include "base/event/loop.h"

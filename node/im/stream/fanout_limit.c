@@ -6,7 +6,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/stream/session_input.h"
 
-/* The window opens again, if nothing else keeps it shut. */
+/* Resumes reading from the client, unless another limit still applies. */
 static void fanout_limit_over(struct wheel_timer *timer, void *arg)
 {
     (void)timer;

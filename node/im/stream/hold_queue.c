@@ -9,8 +9,7 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
 
-/* ---- What other nodes are told ------------------------------------------------------------
- */
+/* ---- Changes sent to other nodes -------------------------------------------------------- */
 
 static struct pending_op *hold_queue_told(const struct session *s, uint64_t n)
 {
@@ -50,16 +49,17 @@ void hold_queue_stop_telling(struct session *s)
     }
 }
 
-/* ---- Live stanzas --------------------------------------------------------------------- */
+/* ---- Transient stanzas ------------------------------------------------------------------ */
 
 bool hold_queue_is_behind(const struct session *s, struct span bare)
 {
     return pending_op_barrier(s, bare, 0) != 0;
 }
 
-/* What the session showed was held up so long that its address shows something newer: the same,
- * when it goes on elsewhere, is news to who has not heard it. Who was blocked meanwhile hears
- * nothing; what he is shown when he is let in again is the newest. */
+/* Whether held broadcast presence is obsolete, because the full JID now shows newer presence or
+ * the recipient was blocked meanwhile. Unblocking sends the current presence. Presence of a
+ * session that resumed on another node is not obsolete: the recipient has not received it
+ * yet. */
 static bool hold_queue_is_old_news(const struct session *s, const struct actor_msg *msg)
 {
     if (msg->kind != ACTOR_MSG_PRESENCE || msg->is_directed)
@@ -130,7 +130,7 @@ bool hold_queue_holds(struct pending_op *op)
             return true;
         is_behind_one = is_behind_one || (is_to_same && at->packet);
     }
-    if (is_behind_one) /* it has waited for both */
+    if (is_behind_one) /* the earlier message has already passed the barrier */
         return false;
     op->barrier.over = hold_queue_passed;
     return order_barrier_holds(&op->barrier, &s->said, s->worker, s->live.bare, op->target);
@@ -144,7 +144,7 @@ static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)
     return op;
 }
 
-/* Posting may end the session, and with it other works: so each is looked for anew. */
+/* Posting may end the session and free other operations, so the search restarts each time. */
 void hold_queue_release(struct session *s, uint64_t n)
 {
     for (struct pending_op *op = hold_queue_behind(s, n); op; op = hold_queue_behind(s, n)) {

@@ -18,16 +18,16 @@ struct pending_op;
 
 /* Whether the session has an uncommitted message to the bare JID. */
 bool hold_queue_is_behind(const struct session *s, struct span bare);
-/* Posts the note as soon as no message to its user is uncommitted. Takes ownership. n is 0 for
- * a note caused by the session's end. */
+/* Posts the actor message as soon as the session has no uncommitted message to its user. Takes
+ * ownership. n is 0 if the session's end caused it. */
 void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg);
 /* Whether a message must wait for earlier transient stanzas to the same JID. If so, the
  * session's messages are proposed when the wait ends. */
 bool hold_queue_holds(struct pending_op *op);
-/* Sends a note that is no longer held. Takes ownership. */
+/* Sends an actor message that is no longer held. Takes ownership. */
 void hold_queue_post(struct session *s, struct actor_msg *msg);
-/* Message n has committed or finally failed. Releases what waited for it, unless an earlier
- * message is still pending. */
+/* Message n has committed or finally failed. Releases the stanzas that waited for it, unless an
+ * earlier message is still pending. */
 void hold_queue_release(struct session *s, uint64_t n);
 /* Invalidates presence that is already held for the JID. */
 void hold_queue_outdate(struct session *s, struct span bare);

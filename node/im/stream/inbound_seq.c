@@ -7,7 +7,7 @@
 
 #include "base/util/mem.h"
 
-enum { INBOUND_SEQ_SMALLEST = 4 }; /* most sessions never have more under way */
+enum { INBOUND_SEQ_SMALLEST = 4 }; /* enough for most sessions */
 
 void inbound_seq_done(struct inbound_seq *in)
 {
@@ -20,8 +20,8 @@ static struct inbound_seq_entry *inbound_seq_at(struct inbound_seq *in, size_t i
     return &in->entries[in->first + i];
 }
 
-/* Appends; the effective ones at the front have been dropped, so the array moves to its
- * start now and then instead of growing for ever. */
+/* Appends an entry. Effective entries are dropped from the front, so the rest is moved to the
+ * start of the array when that avoids growing it. */
 static struct inbound_seq_entry *inbound_seq_append(struct inbound_seq *in, uint64_t n)
 {
     if (in->first + in->count == in->capacity) {
@@ -42,7 +42,7 @@ static struct inbound_seq_entry *inbound_seq_append(struct inbound_seq *in, uint
     return e;
 }
 
-/* The position of the first entry from n on. */
+/* The position of the first entry whose number is at least n. */
 static size_t inbound_seq_search(struct inbound_seq *in, uint64_t n)
 {
     size_t low = 0;
@@ -57,7 +57,7 @@ static size_t inbound_seq_search(struct inbound_seq *in, uint64_t n)
     return low;
 }
 
-/* NULL when n is effective and forgotten. */
+/* Returns NULL if n is effective and was dropped. */
 static struct inbound_seq_entry *inbound_seq_find(struct inbound_seq *in, uint64_t n)
 {
     const size_t low = inbound_seq_search(in, n);
@@ -137,7 +137,7 @@ void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, voi
     inbound_seq_advance(in);
 }
 
-/* The first that waits, unless one before it is still to become durable. */
+/* The first WAITING entry, or NULL if a DEFERRED one precedes it. */
 static struct inbound_seq_entry *inbound_seq_waiting(struct inbound_seq *in)
 {
     for (size_t i = 0; i < in->count; i++) {
@@ -150,7 +150,7 @@ static struct inbound_seq_entry *inbound_seq_waiting(struct inbound_seq *in)
     return NULL;
 }
 
-/* The count up to which all is effective or stands before n in the log. */
+/* The count up to which every stanza is effective or precedes n in the log. */
 static uint64_t inbound_seq_safe_with(struct inbound_seq *in, uint64_t n)
 {
     uint64_t safe = in->safe;
@@ -171,7 +171,8 @@ void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_or
     struct inbound_seq_entry *e = inbound_seq_waiting(in);
     if (!e)
         return NULL;
-    /* One that was in the log before a takeover says again what it said there, about. */
+    /* A resent stanza that was in the log before a takeover has n <= proposed_n. n - 1
+     * approximates its original prev. */
     *ret_origin =
         (struct inbound_seq_origin){.n = e->n,
                                     .prev = in->proposed_n < e->n ? in->proposed_n : e->n - 1,
@@ -196,7 +197,7 @@ void inbound_seq_proposed(struct inbound_seq *in, uint64_t n)
     e->state = INBOUND_SEQ_FLIGHT;
     e->tries++;
     in->flight_count++;
-    /* One whose outcome was unknown may lie behind what is known to be applied. */
+    /* A retry after an unknown outcome may have a lower n than the last applied stanza. */
     in->proposed_n = n > in->proposed_n ? n : in->proposed_n;
 }
 

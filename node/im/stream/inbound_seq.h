@@ -59,15 +59,16 @@ struct inbound_seq {
     bool is_repairing;
 };
 
-/* What a proposal carries besides session and epoch. */
+/* The fields that a proposal carries besides session and epoch. */
 struct inbound_seq_origin {
     uint64_t n, prev, safe;
 };
 
-/* Frees the state; a zeroed struct is valid. The caller owns the works of waiting entries. */
+/* Frees the state; a zeroed struct is valid. The caller owns the operations of waiting
+ * entries. */
 void inbound_seq_done(struct inbound_seq *in);
 
-/* Continues from another node's state. The client resends what follows safe; its durable
+/* Continues from another node's state. The client resends the stanzas after `safe`; its durable
  * stanzas up to durable_n are already in the log. */
 void inbound_seq_restore(struct inbound_seq *in, uint64_t safe, uint64_t durable_n);
 
@@ -87,9 +88,9 @@ void inbound_seq_wait(struct inbound_seq *in, uint64_t n, void *op);
 void inbound_seq_abandon(struct inbound_seq *in, bool (*is_kept)(uint64_t n, void *arg),
                          void *arg);
 
-/* The next work to propose and its origin, or NULL. It stays WAITING until
- * inbound_seq_proposed() or inbound_seq_refused(). A work that has used INBOUND_SEQ_TRIES_MAX
- * tries is still returned: see inbound_seq_is_stuck(). */
+/* The next operation to propose and its origin, or NULL. It stays WAITING until
+ * inbound_seq_proposed() or inbound_seq_refused(). An operation that has used
+ * INBOUND_SEQ_TRIES_MAX tries is still returned: see inbound_seq_is_stuck(). */
 void *inbound_seq_next(struct inbound_seq *in, struct inbound_seq_origin *ret_origin);
 bool inbound_seq_is_stuck(const struct inbound_seq *in);
 void inbound_seq_proposed(struct inbound_seq *in, uint64_t n);
@@ -98,8 +99,9 @@ void inbound_seq_refused(struct inbound_seq *in, uint64_t n);
 /* Takes a durable stanza off the log's path: it is OPEN again, and its answer is not awaited.
  */
 void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n);
-/* Records a refusal that the log does not know of. The log takes every resent stanza before its
- * last one for applied, so no later one may be proposed with a safe count below the refusal. */
+/* Records a refusal that is not in the log. The applier treats every resent stanza before the
+ * session's last logged one as applied, so no later one may be proposed with a safe count below
+ * the refusal. */
 void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n);
 static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
                                              const struct inbound_seq_origin *origin)
@@ -107,7 +109,7 @@ static inline bool inbound_seq_hides_refusal(const struct inbound_seq *in,
     return origin->n > in->refused_n && origin->safe < in->refused_n;
 }
 /* The highest count, from `after` on, up to which every stanza is effective or is WAITING with
- * a work for which may_wait() is true. */
+ * an operation for which may_wait() is true. */
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
                                bool (*may_wait)(const void *op));
 /* Records the answer for an entry in FLIGHT. */

@@ -18,9 +18,9 @@ uint64_t input_order_pending(const struct session *s, uint64_t after)
     return 0;
 }
 
-/* Names the session by id, because reading the feed may end it. */
+/* Refers to the session by id, because reading the feed may end it. */
 struct input_order_reply {
-    struct message message; /* must stay first */
+    struct message message; /* must be first */
     struct im_worker *worker;
     char session_id[SESSION_ID_SIZE];
     uint64_t index;

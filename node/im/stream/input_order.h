@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a front end needs to process a client's stanzas in order (RFC 6120, 10.1). A durable
+/* Support for front ends that process a client's stanzas in order (RFC 6120, 10.1). A durable
  * change takes effect when its entry is applied and this worker has read it from the change
  * feed; frontend.change_finished() reports the former.
  *
@@ -16,5 +16,5 @@ struct session;
  * count. Nor does leaving a room, which waits for a quorum instead of being refused. */
 uint64_t input_order_pending(const struct session *s, uint64_t after);
 
-/* Like session_write(), but behind the stanzas that the log entry at index causes. */
+/* Like session_write(), but queued after the stanzas that the log entry at index causes. */
 void input_order_write_after(struct session *s, uint64_t index, struct span wire);

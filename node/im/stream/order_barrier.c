@@ -14,7 +14,7 @@
 #include "node/im/remote/remote_domain.h"
 #include "node/im/sync/live_send.h"
 
-/* ---- What was said ---------------------------------------------------------------------- */
+/* ---- Recent transient stanzas ----------------------------------------------------------- */
 
 static size_t order_barrier_slot(struct span to)
 {
@@ -35,19 +35,20 @@ static bool order_barrier_is_fresh(uint32_t said_ms, const struct im_worker *w)
     return said_ms && (uint32_t)im_worker_now_ms(w) - (said_ms & ~1U) < ORDER_BARRIER_MS;
 }
 
-/* ---- The question ----------------------------------------------------------------------- */
+/* ---- The barrier request ---------------------------------------------------------------- */
 
-/* It belongs to the worker where it is, but for what home alone touches. */
+/* Owned by the worker that it is currently at, except for the fields of the originating worker,
+ * `home`. */
 struct order_barrier {
-    struct message message; /* first: on its way */
+    struct message message; /* must be first */
     struct im_worker *home, *worker;
-    char *own, *to;             /* own: until its other clients were looked after, at home */
-    bool is_local_only;         /* it does not wait for other nodes */
-    uint64_t last_post;         /* of the worker's outlet, when the question came there */
-    struct live_send_wait wait; /* for one of these */
-    /* Home's. */
+    char *own, *to;             /* own: set while waiting for the sender's carbons, on `home` */
+    bool is_local_only;         /* do not wait for other nodes */
+    uint64_t last_post;         /* the worker's last batch when the request arrived */
+    struct live_send_wait wait; /* for a batch up to last_post */
+    /* Only `home` uses these. */
     struct wheel_timer timer;
-    void (*over)(void *arg); /* NULL: nobody waits any more */
+    void (*over)(void *arg); /* NULL: no longer awaited */
     void *arg;
 };
 
@@ -59,7 +60,7 @@ static void order_barrier_free(struct message *m)
     free(p);
 }
 
-/* Nobody waits any more. */
+/* Detaches the waiter and cancels the timeout. */
 static void order_barrier_release(struct order_barrier *p)
 {
     p->over = NULL;
@@ -98,7 +99,8 @@ static void order_barrier_go_home(struct message *m)
     loop_reply(((struct order_barrier *)m)->home->loop, m);
 }
 
-/* Whether a node that serves the address lacks something yet. */
+/* Whether a node that serves the JID has yet to acknowledge a batch. If so, starts waiting for
+ * it. */
 static bool order_barrier_is_under_way(struct order_barrier *p)
 {
     struct im_worker *w = p->worker;
@@ -124,7 +126,7 @@ static void order_barrier_came(struct message *m, void *owner)
     p->wait.taken(&p->wait);
 }
 
-/* Behind the live stanza, to the worker that hands it out. */
+/* Sends the request after the transient stanza, to the recipient's worker. */
 static void order_barrier_leave(struct order_barrier *p)
 {
     struct im *im = p->home->im;
@@ -147,7 +149,7 @@ static void order_barrier_look(struct live_send_wait *wait)
         order_barrier_go_home(&p->message);
 }
 
-/* ---- Who waits -------------------------------------------------------------------------- */
+/* ---- Waiters ---------------------------------------------------------------------------- */
 
 static void order_barrier_over(void *arg)
 {

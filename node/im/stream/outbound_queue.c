@@ -74,7 +74,8 @@ void outbound_queue_done(struct outbound_queue *o)
     memset(o, 0, sizeof(*o));
 }
 
-/* What the item is the latest news of; SPAN_NONE: it says something of its own. */
+/* The key under which a newer item replaces this one in the backlog, or SPAN_NONE if none
+ * can. */
 static struct span outbound_queue_subject(const struct outbound_queue_item *item)
 {
     if (item->presence && item->presence->kind <= PRESENCE_UNAVAILABLE)
@@ -84,7 +85,7 @@ static struct span outbound_queue_subject(const struct outbound_queue_item *item
     return is_news ? item->packet->origin_id : SPAN_NONE;
 }
 
-/* One that is no message comes or goes. */
+/* Updates the counters when an item other than a message is added or removed. */
 static void outbound_queue_count(struct outbound_queue *o,
                                  const struct outbound_queue_item *item, bool comes)
 {
@@ -100,7 +101,7 @@ static void outbound_queue_count(struct outbound_queue *o,
 
 /* ---- Backlog -------------------------------------------------------------------------- */
 
-/* Older news of the same that still waits says nothing any more. */
+/* Drops an older backlog item with the same key. */
 static void outbound_queue_merge(struct outbound_queue *o, struct span subject,
                                  struct outbound_queue_item *item)
 {
@@ -247,8 +248,8 @@ enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
         item = outbound_queue_unasked(o);
     if (!item && o->unwritten && outbound_queue_needs_mark(o, o->unwritten) &&
         outbound_queue_may_number(o)) {
-        /* The head waits for its mark: those behind it get their numbers meanwhile, so that
-         * their marks ride in the same batch. */
+        /* The head waits for its mark. Number the following items meanwhile, so that their
+         * marks go in the same batch. */
         outbound_queue_number(o);
         item = outbound_queue_unasked(o);
         if (!item)

@@ -121,7 +121,8 @@ enum outbound_queue_action {
 enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
                                                struct outbound_queue_item **ret_item);
 
-/* Lets the messages that wait for their marks go without. Returns whether there were any. */
+/* Releases the messages that wait for their send marks, without marks. Returns whether there
+ * were any. */
 bool outbound_queue_waive_marks(struct outbound_queue *o);
 
 /* Whether the message with this log index is in the queue, written or not. */

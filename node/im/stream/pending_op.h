@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pending operation (work) for a client's stanza. There are three kinds:
+/* Pending operation for a client's stanza. There are three kinds:
  * - a persistent message or durable change that awaits its result from the log;
- * - a transient stanza (a note) held behind an uncommitted message to the same JID;
+ * - a transient stanza held behind an uncommitted message to the same JID;
  * - an in-memory change that is being sent to another node.
- * A stanza takes effect when it has no works left.
+ * A stanza takes effect when it has no operations left.
  *
  * Internal to session_input.c, hold_queue.c and degraded_send.c. Threads: the user's worker. */
 #pragma once
@@ -29,7 +29,7 @@ enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a mess
 struct pending_op {
     struct proposal proposal;           /* must be first; for a command */
     struct pending_op *next, *previous; /* in the session's list, in arrival order */
-    struct session *session;            /* NULL: it was freed while in flight */
+    struct session *session;            /* NULL: the operation was freed while in flight */
     struct im_worker *worker;
     uint64_t n;
     struct packet *packet;     /* a persistent message */
@@ -39,8 +39,8 @@ struct pending_op {
     session_done_fn done;
     struct strbuf ticket;
     struct actor_msg *msg;
-    struct span target;                /* bare recipient JID; points into the message or note */
-    uint64_t behind;                   /* for a note: n of the message that it waits for */
+    struct span target;                /* bare recipient JID; points into the stanza */
+    uint64_t behind;                   /* if transient: n of the message that it waits for */
     struct order_barrier_wait barrier; /* for a message */
     bool is_flying;
     bool is_withdrawn; /* from the log's path (degraded_send.h); its answer is ignored */
@@ -53,9 +53,9 @@ struct pending_op {
     size_t taker_count;
 };
 
-/* Creates a work at the end of the session's list. */
+/* Creates an operation at the end of the session's list. */
 struct pending_op *pending_op_new(struct session *s, uint64_t n);
-/* For a work in flight, the proposal stays until pending_op_free_answered(). */
+/* For an operation in flight, the proposal stays until pending_op_free_answered(). */
 void pending_op_free(struct session *s, struct pending_op *op);
 void pending_op_free_answered(struct pending_op *op);
 
@@ -63,7 +63,7 @@ bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for
  * example, cannot be refused. */
 bool pending_op_waits(const struct pending_op *op);
-/* Marks the stanza effective unless it has works left. n = 0: no stanza. */
+/* Marks the stanza effective unless it has operations left. n = 0: no stanza. */
 void pending_op_finish(struct session *s, uint64_t n);
 
 /* n of the newest uncommitted message to the bare JID, or 0. before: consider only messages

@@ -19,31 +19,33 @@
 /* One session's part of a batch. */
 struct progress_part {
     char session_id[SESSION_ID_SIZE];
-    struct user *user; /* has a pending count */
+    struct user *user; /* referenced through user->pending */
     uint64_t epoch, safe, client_h;
     bool has_client_h, is_resumable;
-    uint64_t *rows; /* the unmarked first */
+    uint64_t *rows; /* unmarked rows come first */
     size_t unmarked_count, count;
 };
 
 struct progress_batch {
-    struct proposal proposal; /* first */
+    struct proposal proposal; /* must be first */
     struct im_worker *worker;
     struct progress_batch *next;
     size_t count;
     struct progress_part parts[];
 };
 
-/* ---- A session's list of rows ---------------------------------------------------------- */
+/* ---- A session's confirmed rows --------------------------------------------------------- */
 
-/* Rows that may wait to be told: as long as they do they fill their user's inbox. */
+/* The limit on confirmations that are not stored yet. Until they are, their rows count against
+ * the inbox limit. */
 static size_t progress_rows_max(const struct im_worker *w)
 {
     const size_t share = w->settings.inbox_max / PROGRESS_INBOX_SHARE;
     return share < PROGRESS_ROWS_MAX ? share : PROGRESS_ROWS_MAX;
 }
 
-/* The low bit says that a mark tells; log indexes are far below 2^63. */
+/* Stores the index shifted left, with is_marked in the low bit. Log indexes are far below
+ * 2^63. */
 void progress_confirm(struct session *s, uint64_t index, bool is_marked)
 {
     if (s->confirmed_count == s->confirmed_capacity) {
@@ -59,9 +61,10 @@ void progress_confirm(struct session *s, uint64_t index, bool is_marked)
     }
 }
 
-/* A row without a mark moves the session's position in the store: who goes on from there passes
- * over older messages. So it waits until the client has those; an early copy is there before
- * its time. Puts such rows first, and returns how many they are. */
+/* Confirming a row without a send mark advances the session's stored position, and a takeover
+ * skips messages before that position. An early copy can be confirmed before older messages, so
+ * its row is held until the client has those. Moves the held rows to the front, and returns
+ * their number. */
 static size_t progress_hold_rows(struct session *s)
 {
     size_t i = 0, held_count = 0;
@@ -95,7 +98,7 @@ static void progress_take_rows(struct session *s, struct progress_part *part, si
     s->confirmed_count = held_count;
 }
 
-/* Returns false when there is nothing to tell. */
+/* Moves the session's pending updates into part. Returns false if there are none. */
 static bool progress_take(struct session *s, struct progress_part *part)
 {
     const bool has_client_h = s->outbound.has_acks && s->outbound.acked_seq > s->acked_stored;
@@ -156,7 +159,7 @@ static void progress_part_command(const struct progress_part *part, Store__Sessi
     to->delivered = part->rows;
 }
 
-/* The client may be told the count now. */
+/* The safe count is stored, so it may now be acknowledged to the client. */
 static void progress_applied(struct im_worker *w, const struct progress_part *part)
 {
     struct session *s = hashmap_find(&w->sessions, span_of(part->session_id, SESSION_ID_SIZE));
@@ -166,7 +169,8 @@ static void progress_applied(struct im_worker *w, const struct progress_part *pa
     session_input_moved(s);
 }
 
-/* What a fenced or ended session could not tell any more another of its user tells. */
+/* Settles one session's part. If the session was fenced or has ended, another session of the
+ * user resubmits its unmarked rows. */
 static void progress_settle(struct progress_part *part, bool is_applied)
 {
     struct user *u = part->user;
@@ -241,7 +245,7 @@ static struct progress_batch *progress_batch_new(struct im_worker *w, size_t cap
     return b;
 }
 
-/* ---- The list of sessions ------------------------------------------------------------- */
+/* ---- Sessions with pending updates ------------------------------------------------------ */
 
 void progress_touch(struct session *s)
 {
@@ -281,7 +285,7 @@ void progress_flush_session(struct session *s)
 {
     progress_forget(s);
     if (s->is_resuming) {
-        progress_touch(s); /* the claim in flight fences what is said under this epoch */
+        progress_touch(s); /* the claim in flight would fence an update with this epoch */
         return;
     }
     struct progress_batch *b = progress_batch_new(s->worker, 1);
@@ -293,7 +297,8 @@ void progress_flush_session(struct session *s)
     }
 }
 
-/* False if it only repeats what send marks and the clients' own counts would tell. */
+/* Whether the batch is urgent. It is not if the send marks and the clients' h already imply its
+ * content. */
 static bool progress_is_awaited(const struct progress_batch *b)
 {
     for (size_t i = 0; i < b->count; i++)

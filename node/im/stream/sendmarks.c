@@ -15,9 +15,9 @@
 
 enum { RETRY_MS = 100 };
 
-/* What one proposal asks for. */
+/* The marks of one proposal. */
 struct sendmarks_flight {
-    struct proposal proposal; /* first */
+    struct proposal proposal; /* must be first */
     struct sendmarks *marks;
     size_t count;
     struct sendmarks_mark list[];
@@ -56,8 +56,8 @@ static void sendmarks_retry(struct wheel_timer *t, void *arg)
     sendmarks_propose(arg);
 }
 
-/* One mark is applied, or refused because its session went on or ended; then it is asked
- * for again, if at all, under the new epoch. */
+/* Handles the result for one mark. It is refused if its session was resumed or has ended; a
+ * resumed session requests it again under the new epoch. */
 static void sendmarks_settle(struct im_worker *w, const struct sendmarks_mark *mark,
                              bool is_applied)
 {
@@ -85,7 +85,7 @@ static void sendmarks_flight_free(struct sendmarks_flight *f)
     free(f);
 }
 
-/* Not taken now: they go again after a while, behind others, which does no harm. */
+/* Retries the marks after a delay. They may then follow newer marks, which is harmless. */
 static void sendmarks_again(struct sendmarks *m, const struct sendmarks_flight *f)
 {
     for (size_t i = 0; i < f->count; i++)
@@ -117,7 +117,7 @@ static void sendmarks_answered(struct proposal *p, void *owner)
     im_worker_settled(w);
 }
 
-/* A mark whose session went on under a new epoch meanwhile is worthless. */
+/* Drops the marks of sessions that have ended, are resuming or have a new epoch. */
 static void sendmarks_drop_stale(struct sendmarks *m)
 {
     size_t kept = 0;
@@ -189,7 +189,7 @@ static void sendmarks_propose(struct sendmarks *m)
     }
     m->flight_count++;
     w->pending++;
-    sendmarks_ask(m); /* more than a batch holds */
+    sendmarks_ask(m); /* marks may remain that did not fit the batch */
 }
 
 void sendmarks_open(struct sendmarks *m, struct im_worker *w)

@@ -23,14 +23,15 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-/* Why the packet goes no further, or NULL. Classes it anew where nothing of it is kept. */
+/* The reason to refuse the packet, or NULL. Makes a packet for a component transient if it is
+ * not to be archived. */
 static const char *session_input_refusal(const struct session *s, struct packet *p)
 {
     const enum routing realm =
         span_is_none(p->room) ? im_realm(s->worker->im, p->to) : ROUTING_OURS;
     const bool is_away = realm == ROUTING_COMPONENT && packet_is_message(p) &&
                          !im_worker_reaches(s->worker, p->to);
-    /* The archive remembers what a component was sent, but not what never got there. */
+    /* Messages to a component are archived only if it is reachable. */
     if (realm == ROUTING_COMPONENT && (p->class != PACKET_KEEP || is_away))
         p->class = PACKET_PASS;
     if (packet_is_message(p) && !s->worker->settings.has_messages)
@@ -56,8 +57,9 @@ static void session_input_trace(const struct session *s, const struct packet *p,
                   p, s->live.resource);
 }
 
-/* What is to be kept and may be answered the log refuses, too: then the refusal is a row, and
- * survives this node like the count that covers it. */
+/* A persistent message that must be bounced still goes to the log, which refuses it. The bounce
+ * is then an inbox row, and survives a failure of this node like the safe count that covers
+ * it. */
 void session_input_packet(struct session *s, uint64_t n, struct packet *p)
 {
     const bool is_off = packet_is_message(p) && !s->worker->settings.has_messages;
@@ -120,7 +122,7 @@ static Store__Origin **session_input_origin(Store__Command *c)
         return &c->room_leave->origin;
     case STORE__COMMAND__BODY_ROOM_CHANGE:
         return &c->room_change->origin;
-    default: /* no client session asks for the others */
+    default: /* client sessions propose no other commands */
         assert(false);
         return NULL;
     }
@@ -157,7 +159,7 @@ void session_input_settle(struct pending_op *op)
         hold_queue_release(s, n);
 }
 
-/* The log has the count. */
+/* Records a safe count that the log has applied. */
 static void session_input_note_safe(struct session *s, uint64_t safe)
 {
     s->safe_stored = safe > s->safe_stored ? safe : s->safe_stored;
@@ -205,8 +207,8 @@ static enum inbound_seq_verdict session_input_judge(const struct pending_op *op)
                                                                : INBOUND_SEQ_APPLIED;
 }
 
-/* The store takes nothing more of the session. What our own resume has fenced goes again under
- * the new epoch. */
+/* Whether the store rejects all further commands of the session. A command that was fenced by a
+ * resume on this node is instead retried under the new epoch. */
 static bool session_input_is_shut_out(const struct pending_op *op)
 {
     const struct proposal *p = &op->proposal;
@@ -246,13 +248,13 @@ static void session_input_answered(struct proposal *p, void *owner)
         else
             degraded_mode_stalled(&w->outage);
         if (s->is_dropped || (s->is_ending && w->is_closing))
-            session_input_drop(s); /* its client has no acknowledgement, and sends it again */
+            session_input_drop(s); /* unacknowledged, so the client resends it */
         break;
     case INBOUND_SEQ_AGAIN:
         if (session_input_is_shut_out(op))
-            session_teardown_fence(s); /* may free the work */
+            session_teardown_fence(s); /* may free the operation */
         else if (s->is_dropped || (s->is_ending && w->is_closing && w->outage.is_on))
-            session_input_drop(s); /* nobody will ever say what became of it */
+            session_input_drop(s); /* its outcome will never be known */
         break;
     }
     session_input_pump(s);
@@ -271,7 +273,8 @@ static void session_input_repair(struct session *s)
     store__session_row__free_unpacked(row, NULL);
 }
 
-/* A message is not copied into a command first: its packet stays until it is committed. */
+/* Packs the message directly, without copying it into a command: its packet stays until it is
+ * committed. */
 static void session_input_fill_message(struct pending_op *op, Store__Origin *origin)
 {
     const struct session *s = op->session;
@@ -374,7 +377,7 @@ void session_input_continue(struct session *s)
     const struct im_worker *w = s->worker;
     degraded_send_divert(s);
     if (s->is_ending && w->is_closing && w->outage.is_on)
-        session_input_drop(s); /* nobody will ever take it */
+        session_input_drop(s); /* no leader will accept it before shutdown */
     session_input_pump(s);
     session_input_moved(s);
 }
@@ -415,7 +418,7 @@ void session_input_subscription(struct session *s, uint64_t n, struct presence *
     session_input_moved(s);
 }
 
-/* ---- The session as a whole ----------------------------------------------------------- */
+/* ---- Session-wide input state ----------------------------------------------------------- */
 
 static bool session_input_keeps(uint64_t n, void *arg)
 {
@@ -452,7 +455,7 @@ void session_input_drop(struct session *s)
         struct actor_msg *msg = STEAL(op->msg);
         pending_op_free(s, op);
         if (msg && msg->kind == ACTOR_MSG_PACKET)
-            actor_msg_free(msg); /* like the message before it: the client says both again */
+            actor_msg_free(msg); /* the client resends it with the preceding message */
         else if (msg)
             hold_queue_post(s, msg);
     }
@@ -474,7 +477,7 @@ static void session_input_tell_window(struct session *s)
     }
 }
 
-/* Whoever goes on with the session would give the client the same count. */
+/* Whether any node that resumes the session would report the same safe count. */
 static bool session_input_is_known(const struct session *s)
 {
     return s->worker->is_alone || s->safe_applied >= s->inbound.safe;

@@ -35,10 +35,10 @@ void session_input_continue(struct session *s);
 void session_input_moved(struct session *s);
 /* The stream is gone: stanzas that only it could finish count as finished. */
 void session_input_abandon(struct session *s);
-/* session_input_refuse() sends the client an error for a work that never entered the log;
+/* session_input_refuse() sends the client an error for an operation that never entered the log;
  * session_input_settle() then completes it. */
 void session_input_refuse(struct pending_op *op, int rc);
 void session_input_settle(struct pending_op *op);
 
-/* At session end: drops what was never proposed. */
+/* At session end: drops the stanzas that were never proposed. */
 void session_input_drop(struct session *s);

@@ -13,7 +13,7 @@
 #include "node/im/session/session_teardown.h"
 #include "replication/read/read.h"
 
-enum { SESSION_OUTPUT_ENVELOPE_USUAL = 200 }; /* bytes around a body */
+enum { SESSION_OUTPUT_ENVELOPE_USUAL = 200 }; /* typical bytes around a body */
 
 static void session_output_add(struct session *s, struct outbound_queue_item *item)
 {
@@ -80,7 +80,7 @@ void session_output_presence(struct session *s, struct presence *p)
 void session_output_event(struct session *s, struct packet *p, bool is_delayed)
 {
     if (s->outbound.other_size + p->body.size > s->worker->settings.unread_max / 2)
-        return; /* it can ask, once it takes what it is sent */
+        return; /* drop it: a slow client can fetch the item later */
     struct outbound_queue_item *item = outbound_queue_item_new();
     item->packet = packet_ref(p);
     item->event_number = p->event_number;
@@ -169,7 +169,7 @@ static void session_output_render(struct session *s, struct outbound_queue_item 
     item->wire = strbuf_steal(&wire);
 }
 
-/* After the write only what a repetition or an ending needs is kept. */
+/* After the write, keeps only the data needed for a resend or for teardown. */
 static void session_output_evict(struct session *s, struct outbound_queue_item *item)
 {
     if (item->packet && !packet_is_request(item->packet) && !item->early) {
@@ -197,7 +197,8 @@ static void session_output_write(struct session *s, struct outbound_queue_item *
     session_output_evict(s, item);
 }
 
-/* Another device has the row at the head of the backlog by now, or it is gone. */
+/* Whether to skip the message at the head of the backlog: it was already delivered, or was
+ * erased. Loads its packet if necessary. */
 static bool session_output_is_obsolete(struct session *s,
                                        const struct outbound_queue_item *item)
 {
@@ -268,7 +269,7 @@ void session_output_confirmed(struct session *s, struct outbound_queue_item *ite
     }
 }
 
-/* A push says either what was blocked or what no longer is. */
+/* A push has either blocked or unblocked JIDs, so a change with both is sent as two. */
 void session_output_block_change(struct session *s, const Store__FeedRow *row)
 {
     Store__FeedRow half = *row;

@@ -40,7 +40,7 @@ static struct session *feed_session(const struct im_worker *w, const Store__Feed
     return hashmap_find(&w->sessions, feed_session_id(row));
 }
 
-/* p: NULL when the message was erased meanwhile. */
+/* p: NULL if the message was erased meanwhile. */
 static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *row,
                          struct packet *p)
 {
@@ -49,7 +49,7 @@ static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *r
     if (row->kind == STORE__FEED_ROW__KIND__MESSAGE) {
         delivery_stored(u, p, false);
     } else if (row->kind == STORE__FEED_ROW__KIND__SENT) {
-        /* To oneself it is delivered, so nobody needs a copy. */
+        /* A message to oneself is delivered normally and needs no carbon. */
         if (!span_equal(im_bare(p->to), user_name(u)))
             delivery_carbons(u, feed_session_id(row), p);
     } else {
@@ -80,8 +80,8 @@ static void feed_block(struct user *u, uint64_t index, const Store__FeedRow *row
     availability_blocked(u, row, index);
 }
 
-/* The store has ended a session without our asking, or a newer one took its resource: then
- * the bind under way takes over from it. */
+/* The store has ended a session, or a newer session took its resource. If that bind is in
+ * progress on this node, it replaces the session itself. */
 static void feed_session_over(struct im_worker *w, const Store__FeedRow *row)
 {
     struct session *s = feed_session(w, row);
@@ -106,7 +106,7 @@ static void feed_user_over(struct user *u, const Store__FeedRow *row)
         struct session *s = next;
         next = s->next;
         if (!is_removed && span_equal(session_info_id(s), feed_session_id(row)))
-            continue; /* its own change of password */
+            continue; /* the session that changed the password stays */
         s->is_fenced = s->is_fenced || is_removed;
         session_teardown_end(s, is_removed ? SESSION_END_REMOVED : SESSION_END_REVOKED);
     }
@@ -171,10 +171,10 @@ struct feed_walk {
     uint64_t limit, last;
     size_t count;
     bool is_bounded, is_cut;
-    struct packet *packet; /* of the newest message that somebody here was shown */
+    struct packet *packet; /* the last message unpacked for a local recipient */
 };
 
-/* Both sides of a message are shown the same packet. */
+/* The sender's and the recipient's rows of a message share one packet. */
 static struct packet *feed_walk_packet(struct feed_walk *walk, uint64_t index,
                                        const Store__MessageRow *message)
 {
@@ -187,7 +187,7 @@ static struct packet *feed_walk_packet(struct feed_walk *walk, uint64_t index,
     return walk->packet;
 }
 
-/* What concerns nobody in a room here is passed over. */
+/* Rows of rooms without local occupants are skipped. */
 static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedRow *row,
                       const Store__MessageRow *message)
 {
@@ -209,7 +209,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     if (index > walk->limit)
         return false;
     if (index != walk->last) {
-        /* All rows of an entry are dealt with together. */
+        /* All rows of one log entry are processed together. */
         if (walk->is_bounded && walk->count >= ROWS_A_TURN_MAX) {
             walk->is_cut = true;
             return false;
@@ -255,7 +255,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-/* ---- Following ------------------------------------------------------------------------ */
+/* ---- Reading the feed ------------------------------------------------------------------- */
 
 static struct packet *feed_packet(const struct im_worker *w, uint64_t index)
 {
@@ -279,8 +279,8 @@ static bool feed_catch_up_row(uint64_t index, const Store__InboxRow *row, void *
     return true;
 }
 
-/* The rows behind our position were trimmed: everybody here starts again from the truth.
- * Pushes that were missed are not made up for; who asks sees the state. */
+/* Unread rows were trimmed from the feed, so all local users reload their state from the store.
+ * Missed pushes are not sent; a client that requests the state gets the current one. */
 static void feed_resync(struct im_worker *w, uint64_t index)
 {
     log_warn("im: change feed trimmed, reading the state again",
@@ -298,13 +298,13 @@ static void feed_resync(struct im_worker *w, uint64_t index)
     session_mirror_sweep(w, true);
 }
 
-/* Returns false when the turn's measure was full before the limit. */
+/* Returns false if it stopped at ROWS_A_TURN_MAX rows, before the limit. */
 static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
 {
     if (w->feed.is_following || w->feed.position >= limit)
         return true;
     live_receive_make_way(&w->live_receive, limit);
-    if (w->feed.position >= limit) /* it has led there */
+    if (w->feed.position >= limit) /* those deliveries advanced the feed */
         return true;
     w->feed.is_following = true;
     struct feed_walk walk = {.worker = w, .limit = limit, .is_bounded = is_bounded};
@@ -312,7 +312,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
     packet_unref(walk.packet);
     if (rc == 1) {
         if (walk.last > w->feed.position)
-            w->feed.position = walk.last; /* it was trimmed while we read */
+            w->feed.position = walk.last; /* trimmed during the read */
         feed_resync(w, limit);
         walk.is_cut = false;
     }
@@ -325,8 +325,8 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
     return !walk.is_cut;
 }
 
-/* A live copy may tell of an index that is not applied here: what was passed over now would
- * never be delivered. */
+/* Another node may name an index that is not applied here yet. Stop at the applied index, or
+ * the rows in between would never be delivered. */
 void feed_follow(struct im_worker *w, uint64_t index)
 {
     const uint64_t applied = replica_applied(im_replica(w->im));
@@ -391,7 +391,7 @@ int feed_open(struct feed *f, struct im_worker *w)
     if (rc < 0)
         return rc;
     replica_listen_to(im_replica(w->im), f->wakeup, w->index, w->im->config.worker_count);
-    feed_ask(f); /* what was applied meanwhile */
+    feed_ask(f); /* read the rows applied meanwhile */
     return 0;
 }
 

@@ -18,14 +18,15 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { LIVE_RECEIVE_RECENT_MS = 10000 }; /* told to the others when a node is lost */
+/* Orphans changed this recently are exchanged when a node is lost. */
+enum { LIVE_RECEIVE_RECENT_MS = 10000 };
 
 struct live_receive_note {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im_worker *worker;
     struct live_receive_note *next;
     uint64_t from;
-    uint64_t seen_at; /* applied when the stanza that it must not overtake was in the log */
+    uint64_t seen_at; /* applied index when stanza after_n was first found in the log */
     Live__Note *note;
 };
 
@@ -35,7 +36,7 @@ static void live_receive_note_free(struct live_receive_note *n)
     free(n);
 }
 
-/* ---- Order ------------------------------------------------------------------------------ */
+/* ---- Ordering --------------------------------------------------------------------------- */
 
 static struct span live_receive_session_id(const Live__Note *note)
 {
@@ -61,12 +62,12 @@ static bool live_receive_has_stanza(const struct im_worker *w, const Live__Note 
     if (note->after_n == 0 || span_is_none(id) || read_session(im_view(w->im), id, &row) < 1)
         return true;
     const bool has_it = row->ended_us || row->durable_n >= note->after_n ||
-                        row->epoch > live_receive_epoch(note); /* of a former owner */
+                        row->epoch > live_receive_epoch(note); /* sent by a former owner */
     store__session_row__free_unpacked(row, NULL);
     return has_it;
 }
 
-/* Of which notes the log here has by now what they must not overtake. */
+/* Sets seen_at for the leading notes whose prerequisites are now applied. */
 static void live_receive_look(struct live_receive_queue *queue, uint64_t applied)
 {
     for (struct live_receive_note *n = queue->first; n; n = n->next) {
@@ -78,8 +79,9 @@ static void live_receive_look(struct live_receive_queue *queue, uint64_t applied
     }
 }
 
-/* Where it stands in the log nobody says: it was delivered when the feed has come that far, and
- * that is for feed_turn() to do. */
+/* Whether the note may be processed. The log index of stanza after_n is unknown, so the note
+ * waits until feed_turn() has advanced the feed to seen_at, by when that stanza was
+ * delivered. */
 static bool live_receive_is_due(struct live_receive_queue *queue,
                                 const struct live_receive_note *n, uint64_t applied)
 {
@@ -218,7 +220,7 @@ void live_receive_said(struct im *im, uint64_t from, struct span bytes)
 {
     Live__Note *note = live__note__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
     if (!note || note->body_case == LIVE__NOTE__BODY__NOT_SET || !*note->user) {
-        if (note) /* of a later version, or nonsense */
+        if (note) /* from a later version, or malformed */
             live__note__free_unpacked(note, NULL);
         return;
     }
@@ -282,10 +284,10 @@ void live_receive_answered(struct live_receive *in, uint64_t ticket)
         live_receive_finish(in, echo);
 }
 
-/* ---- Peers ------------------------------------------------------------------------------ */
+/* ---- Other nodes ------------------------------------------------------------------------ */
 
 struct live_receive_change {
-    struct message message; /* first */
+    struct message message; /* must be first */
     struct im_worker *worker;
     uint64_t node, epoch;
     bool is_there;
@@ -330,7 +332,8 @@ static void live_receive_change_came(struct message *m, void *owner)
                      LOG_U64("peer", change->node));
         peer->lost_ms = im_worker_now_ms(w);
         remote_domain_peers_changed(w);
-        /* Survivors agree on the newest copy before anybody goes on from it. */
+        /* The remaining nodes exchange their newest mirrors before a session resumes from
+         * one. */
         live_send_tell_all(w, 0,
                            peer->lost_ms > LIVE_RECEIVE_RECENT_MS
                                ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
@@ -372,7 +375,7 @@ void live_receive_peer_lost(struct im *im, uint64_t node)
     live_receive_tell_workers(im, node, 0, false);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 static void live_receive_open_queue(struct live_receive *in, struct live_receive_queue *queue)
 {

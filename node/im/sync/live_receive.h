@@ -31,7 +31,7 @@ enum {
 struct live_receive_peer {
     uint64_t node, epoch;
     uint64_t lost_ms;        /* 0: connected */
-    uint64_t former_lost_ms; /* when its previous incarnation ended, or was found to have */
+    uint64_t former_lost_ms; /* when its previous incarnation ended, or that was noticed */
 };
 
 struct live_receive_queue {

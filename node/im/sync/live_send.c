@@ -24,19 +24,20 @@ struct live_send_effect {
     uint64_t n;
 };
 
-/* What goes to one node, or to all. */
+/* A batch of notes for one node, or for all. */
 struct live_send_post {
-    struct cluster_post post; /* first */
+    struct cluster_post post; /* must be first */
     struct live_send *live_send;
-    struct live_send_way *way;            /* NULL: to all nodes */
-    struct live_send_post *next, *former; /* of the way; next: or of the broken ones */
+    struct live_send_way *way; /* NULL: to all nodes */
+    /* The node's list; next also links the failed batches. */
+    struct live_send_post *next, *former;
     uint64_t number, departed_ms;
     struct live_send_wait *waits;
     struct live_send_effect *effects;
     size_t effect_count, effect_capacity;
 };
 
-/* They look again, and may wait for an older post. */
+/* Wakes the batch's waiters. They check again, and may wait for an older batch. */
 static void live_send_release(struct live_send_post *p)
 {
     while (p->waits) {
@@ -93,7 +94,8 @@ static void live_send_again(struct wheel_timer *t, void *arg)
     }
 }
 
-/* The way to the others broke in between: what had its effect there alone is said again. */
+/* The link failed before another node received the batch. The session changes that wait for it
+ * are resent after a delay. */
 static void live_send_keep_broken(struct live_send *o, struct live_send_post *p)
 {
     p->next = o->broken;
@@ -103,7 +105,7 @@ static void live_send_keep_broken(struct live_send *o, struct live_send_post *p)
                   im_worker_now_ms(o->worker) + LIVE_SEND_AGAIN_MS);
 }
 
-/* ---- On their way ----------------------------------------------------------------------- */
+/* ---- Batches in flight ------------------------------------------------------------------ */
 
 static struct live_send_way *live_send_way(struct live_send *o, uint64_t node)
 {
@@ -189,7 +191,7 @@ static void live_send_returned(struct cluster_post *post, bool is_taken, void *o
     im_worker_settled(w);
 }
 
-/* ---- Posts ------------------------------------------------------------------------------ */
+/* ---- Batches ---------------------------------------------------------------------------- */
 
 void live_send_flush(struct live_send *o)
 {
@@ -217,7 +219,7 @@ static void live_send_turn_discard(struct message *m)
     ((struct live_send *)((char *)m - offsetof(struct live_send, turn)))->is_turn_asked = false;
 }
 
-/* The post that takes the next note to a node; to another one the former goes first. */
+/* The open batch for a node. An open batch for another destination is sent first. */
 static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
 {
     if (o->open && o->open->post.to != to)
@@ -254,7 +256,7 @@ static void live_send_add_effect(struct live_send_post *p, const struct live_ses
     effect->n = n;
 }
 
-/* ---- What is said ----------------------------------------------------------------------- */
+/* ---- Notes ------------------------------------------------------------------------------ */
 
 static struct live_session_after live_send_after(const struct session *s)
 {
@@ -380,7 +382,7 @@ void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 void live_send_open(struct live_send *o, struct im_worker *w)
 {

@@ -76,7 +76,7 @@ void live_send_tell(struct session *s, uint64_t n, const struct presence *left);
 /* The same for the session's directed presence. */
 void live_send_tell_directed(struct session *s, uint64_t n, const struct presence *p);
 
-/* Tells a session's owner that its presence is older than one seen here. */
+/* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);
 
 /* Sends a transient packet to a session on another node. ERR_FULL: too much is in flight. */
@@ -85,7 +85,7 @@ int live_send_packet(struct im_worker *w, const struct live_session *to, const s
 /* Sends a bounce to a session on another node. */
 void live_send_bounce(struct im_worker *w, const struct live_session *to,
                       const struct packet *p, const char *reason);
-/* Tells a session on another node which session was sent the early copy of its stanza n. */
+/* Notifies a session on another node which session was sent the early copy of its stanza n. */
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
                      const struct sendmarks_mark *by);
 /* Sends an echo request to all nodes (to = 0), or a reply to one. user selects the worker. */

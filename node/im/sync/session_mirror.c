@@ -37,7 +37,7 @@ static void session_mirror_free(struct live_session *l)
     free(l);
 }
 
-/* Shown for one that had its address before. */
+/* Whether the session shows presence inherited from a former session with its JID. */
 static bool session_mirror_is_successor(const struct live_session *l)
 {
     return l->shown && !l->is_available && !l->is_replaced;
@@ -81,14 +81,14 @@ struct live_session *session_mirror_take(struct im_worker *w, struct span sessio
     return l;
 }
 
-/* Nobody will take over: whoever saw it sees it no more. */
+/* Ends a mirror that has no successor: its watchers get unavailable presence. */
 static void session_mirror_end(struct im_worker *w, struct live_session *l)
 {
     availability_gone(user_find(w, l->bare), l);
     session_mirror_drop(w, l);
 }
 
-/* ---- What the log says ------------------------------------------------------------------ */
+/* ---- Changes from the log --------------------------------------------------------------- */
 
 struct session_mirror_successor {
     const struct live_session *of;
@@ -104,7 +104,8 @@ static bool session_mirror_look_for_successor(const Store__SessionRow *row, void
     return !successor->is_found;
 }
 
-/* Whether a newer session has its address, or it had only to make room. */
+/* Whether a newer session has its full JID. Otherwise it was ended because of the session
+ * limit. */
 static bool session_mirror_has_successor(const struct im_worker *w,
                                          const struct live_session *l)
 {
@@ -161,9 +162,10 @@ void session_mirror_keep(struct session *s, bool is_replaced)
     session_mirror_watch(w, l);
 }
 
-/* ---- What the owners say ---------------------------------------------------------------- */
+/* ---- Updates from the owning nodes ------------------------------------------------------ */
 
-/* Whether the log knows the session as one that lives, or has not come that far. */
+/* Whether the note is well-formed, and its session is active in the store or its claim is not
+ * applied here yet. */
 static bool session_mirror_is_good(const struct im_worker *w, const Live__Note *note)
 {
     const Live__Session *m = note->session;
@@ -206,15 +208,15 @@ static void session_mirror_show(struct user *u, struct live_session *l, const Li
     presence_unref(told);
 }
 
-/* Whether a node tells a later word of the client than the owner of its session does. That a
- * former owner shows it no more is no such word. */
+/* Whether m has newer presence from the client than l. A former owner's report without presence
+ * does not count. */
 static bool session_mirror_is_news(const struct live_session *l, const Live__Session *m)
 {
     return m->presence_n > l->presence_n && (m->shown || m->epoch == l->epoch);
 }
 
-/* A node says what it has seen of a session that is served here now: this one may have gone on
- * from an older copy. */
+/* Handles another node's record of a session that is now served here. The session may have been
+ * resumed from an older mirror. */
 static void session_mirror_learn(struct session *s, const Live__Session *m)
 {
     if (!session_mirror_is_news(&s->live, m))
@@ -222,7 +224,7 @@ static void session_mirror_learn(struct session *s, const Live__Session *m)
     const bool was_available = s->live.is_available;
     session_mirror_show(s->user, &s->live, m);
     live_send_tell(s, 0, NULL);
-    /* Its client thinks that it is signed in, and will not say so again. */
+    /* The client has already sent initial presence, and will not repeat it. */
     if (s->live.is_available && !was_available)
         availability_ask_since(s, 0);
     if (!live_session_takes_messages(&s->live))
@@ -231,8 +233,8 @@ static void session_mirror_learn(struct session *s, const Live__Session *m)
         inbox_flush(s);
 }
 
-/* The owner shows nothing, for it had not heard of who was there before: contacts see no gap
- * here all the same (M14). */
+/* Whether the mirror keeps its inherited presence although the owner reports none, because the
+ * owner never learned of the former session. Contacts then see no gap (M14). */
 static bool session_mirror_supersedes(const struct im_worker *w, const struct live_session *l,
                                       const Live__Session *m)
 {
@@ -291,7 +293,7 @@ static void session_mirror_direct(struct im_worker *w, const Live__Directed *m)
     presence_unref(p);
 }
 
-/* ---- Live stanzas ----------------------------------------------------------------------- */
+/* ---- Transient stanzas ------------------------------------------------------------------ */
 
 static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
 {
@@ -305,9 +307,9 @@ static void session_mirror_deliver(struct im_worker *w, const Live__Packet *m)
     p->spool_node = m->spool_node;
     p->spool_sequence = m->spool_sequence;
     if (s && p->spool_sequence && !early_delivery_follows(s, p, m->spool_previous))
-        (void)0; /* it is sent again, after the missing ones */
+        (void)0; /* it is resent after the missing ones */
     else if (early_delivery_is(p) && early_delivery_is_stored(w, p))
-        feed_follow(w, UINT64_MAX); /* the message itself precedes the next copy */
+        feed_follow(w, UINT64_MAX); /* the stored message precedes the next copy */
     else if (s && !s->is_ending)
         session_output_packet(s, p, (enum packet_wrap)m->wrap, false, false);
     else if (m->wrap == PACKET_WRAP_NONE && packet_is_request(p))
@@ -354,8 +356,8 @@ static void session_mirror_hear_taken(struct im_worker *w, struct span user,
     degraded_send_taken(s, m->n, &by);
 }
 
-/* Who asks is about to go on with a session of that user. Its owner may be out of his reach and
- * not of ours. */
+/* Handles an echo request or reply. The requester is about to resume a session of the user, so
+ * it is sent our mirrors: it may be unable to reach their owner. */
 static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
@@ -405,7 +407,7 @@ void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *n
     }
 }
 
-/* ---- Now and then ----------------------------------------------------------------------- */
+/* ---- Periodic sweep --------------------------------------------------------------------- */
 
 static bool session_mirror_is_over(const struct im_worker *w, const struct live_session *l,
                                    bool is_log_skipped)
@@ -426,7 +428,7 @@ static bool session_mirror_is_over(const struct im_worker *w, const struct live_
     return is_over;
 }
 
-/* A client that signed in anew and says no word. */
+/* Withdraws inherited presence if the new session's client has sent none in time. */
 static void session_mirror_sweep_successor(struct im_worker *w, struct live_session *l)
 {
     if (session_mirror_is_successor(l) &&
