@@ -32,11 +32,11 @@
 #include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
 
-/* Sequences of one proposer whose results may be kept at once; the window of a proposer
- * that names an older one is moved up. Far above what a replica keeps in flight. */
+/* The maximum number of stored results per proposer. A header that asks for a larger window has
+ * its start moved up. Far above the number of proposals that a replica has in flight. */
 enum { APPLIER_WINDOW_MAX = 1 << 20, APPLIER_FORGET_MAX = 1024 };
 
-/* Most keys and rows fit, so that their buffers do not grow in steps at each entry. */
+/* Initial buffer sizes. Most keys and rows fit, which avoids reallocations for each entry. */
 enum { APPLIER_KEY_SIZE = 255, APPLIER_VALUE_SIZE = 1023 };
 
 /* ---- Exactly once ----------------------------------------------------------------------- */
@@ -60,7 +60,7 @@ static void applier_forget(struct apply *a, const struct command_header *h, uint
                          strbuf_span(&upper));
 }
 
-/* Moves the proposer's window to what the header says. */
+/* Advances the proposer's window to the header's oldest unanswered sequence. */
 static void applier_move_window(struct apply *a, const struct command_header *h,
                                 Store__ProposerRow *row, bool is_there)
 {
@@ -83,7 +83,8 @@ static void applier_move_window(struct apply *a, const struct command_header *h,
     apply_put(a, KEYSPACE_PROPOSERS, &row->base);
 }
 
-/* True when the entry is to be applied; else the result is what it was, or says why not. */
+/* Returns true if the entry must be applied. Otherwise sets the result: the stored one for a
+ * duplicate, or STALE or DUPLICATE. */
 static bool applier_is_first(struct apply *a, const struct command_header *h)
 {
     if (h->proposer_node == 0)
@@ -118,9 +119,9 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
     return true;
 }
 
-/* A node's new life has begun: what the former one has sent may still be on its way to the log.
- * Not so in entries of builds without boot ids: their log makes the state that it always made.
- */
+/* Starts the node's new epoch, so that proposals of its previous incarnation that are still in
+ * flight become STALE. Skipped for entries of builds without boot ids, whose logs must replay
+ * to the same state as before. */
 static void applier_begin_life(struct apply *a, const Store__NodeUp *up)
 {
     const struct command_header first = {.proposer_node = up->node_id,
@@ -146,10 +147,11 @@ static void applier_keep_result(struct apply *a, const struct command_header *h)
     apply_put_new(a, KEYSPACE_PROPOSALS, &a->result->base);
 }
 
-/* ---- Two versions at once --------------------------------------------------------------- */
+/* ---- Mixed versions ---------------------------------------------------------------------- */
 
-/* What one node does not know, nobody does, or their states would differ. What all others know
- * and this program does not, it must not pass over: ERR_FOREIGN. */
+/* Whether all nodes support the entry's level. If one does not, none may apply the entry, or
+ * their states would diverge. If the cluster supports the level and this program does not, the
+ * entry must not be skipped: ERR_FOREIGN. */
 static bool applier_is_known(struct apply *a, const struct command_header *h)
 {
     uint32_t level = 0;
@@ -164,7 +166,7 @@ static bool applier_is_known(struct apply *a, const struct command_header *h)
 
 /* ---- Dispatch --------------------------------------------------------------------------- */
 
-/* The session that asked for the command, or NULL. */
+/* The session that requested the command, or NULL. */
 static const Store__Origin *applier_origin(const Store__Command *c)
 {
     switch (c->body_case) {
@@ -293,7 +295,8 @@ static void applier_dispatch_archive(struct apply *a, const Store__Command *c)
         apply_archive_prefs(a, c->archive_prefs_set);
 }
 
-/* And what nobody else takes. That no command is forgotten, applier_origin() sees to. */
+/* Also handles unknown commands. The exhaustive switch in applier_origin() makes the compiler
+ * report a new command. */
 static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
 {
     switch (c->body_case) {
@@ -327,12 +330,12 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_PEER_CHANGE:
         apply_peer_change(a, c->peer_change);
         return;
-    case STORE__COMMAND__BODY_STATE_VERDICT: /* commit_batch.c compares */
+    case STORE__COMMAND__BODY_STATE_VERDICT: /* handled in commit_batch.c */
         return;
     default:
         break;
     }
-    apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED); /* of a newer version, or empty */
+    apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED); /* unknown or empty command */
 }
 
 static void applier_dispatch(struct apply *a, const Store__Command *c)

@@ -32,10 +32,10 @@
 struct statedb_batch;
 
 enum {
-    APPLIER_INBOX_MAX = 10000,    /* rows of a user's inbox; the sender is refused beyond */
+    APPLIER_INBOX_MAX = 10000,    /* rows per inbox; further messages are refused */
     APPLIER_FEED_KEPT = 200000,   /* log entries whose feed rows are kept */
     APPLIER_PENDING_MAX = 1000,   /* unanswered subscription requests to one user */
-    APPLIER_IMPORT_MAX = 1000,    /* rows of one UserImport */
+    APPLIER_IMPORT_MAX = 1000,    /* rows per UserImport */
     APPLIER_ENDED_KEPT_S = 600,   /* an ended session's row and marks */
     APPLIER_DEDUPE_KEPT_S = 4200, /* origin ids: the longest resume window + 10 min */
 };

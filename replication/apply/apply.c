@@ -15,7 +15,7 @@ static void *apply_allocate(void *arena, size_t size)
 
 static void apply_deallocate(void *arena, void *pointer)
 {
-    (void)arena; /* all of it dies with the arena */
+    (void)arena; /* freed with the arena */
     (void)pointer;
 }
 
@@ -56,7 +56,7 @@ void apply_put_bytes(struct apply *a, enum keyspace_cf cf, struct span bytes)
     statedb_put(a->batch, cf, strbuf_span(&a->key), bytes);
 }
 
-/* The row as bytes, in a->value. */
+/* Packs the row into a->value. */
 static struct span apply_packed(struct apply *a, const ProtobufCMessage *row)
 {
     const size_t size = protobuf_c_message_get_packed_size(row);
@@ -197,7 +197,7 @@ void apply_feed(struct apply *a, const Store__FeedRow *row)
     apply_put_new(a, KEYSPACE_FEED, &row->base);
 }
 
-/* Sets a->key to that of the row of the feed that goes with one of feed_of. */
+/* Sets a->key to the key of the feed row that accompanies a feed_of row. */
 static void apply_feed_anchor(struct apply *a, uint64_t index, bool is_sent)
 {
     keyspace_feed(&a->key, a->group, index, APPLY_PARTS_MAX + is_sent);
@@ -284,7 +284,7 @@ static struct apply_counted *apply_counted_find(struct apply *a, struct span use
     return NULL;
 }
 
-/* The place of a user, made free for him if he has none. */
+/* Returns the user's slot in the counters cache, evicting another user if necessary. */
 static struct apply_counted *apply_counted_take(struct apply *a, struct span user)
 {
     struct apply_counted *c = apply_counted_find(a, user);
@@ -347,7 +347,7 @@ bool apply_is_blocked(struct apply *a, struct span user, struct span address)
     if (apply_counters(a, user)->block_count == 0)
         return false;
 
-    /* XEP-0191, 2: as privacy lists match: user@domain/resource, user@domain,
+    /* XEP-0191, 2: match as privacy lists do: user@domain/resource, user@domain,
      * domain/resource, domain. */
     const struct span bare = apply_bare(address), domain = routing_domain(address);
     if (apply_has_block(a, user, address) || apply_has_block(a, user, bare) ||
@@ -355,7 +355,7 @@ bool apply_is_blocked(struct apply *a, struct span user, struct span address)
         return true;
     if (bare.size == address.size || domain.size == bare.size)
         return false;
-    /* domain/resource: the address behind its '@' */
+    /* domain/resource: the part after the '@' */
     return apply_has_block(a, user, span_from(address, bare.size - domain.size));
 }
 
@@ -422,7 +422,7 @@ bool apply_serves(struct apply *a, struct span address)
 {
     const struct span domain = routing_domain(address);
 
-    /* The domain of a session's user is served; most commands need no read. */
+    /* A session's own domain is always served, so most commands need no read. */
     if (a->session && !a->peer &&
         span_equal(domain, routing_domain(span_text(a->session->user))))
         return true;

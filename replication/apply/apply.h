@@ -24,7 +24,7 @@ enum {
     APPLY_BARE_MAX = 1023 + 1 + 1023,           /* RFC 6122: local part @ domain */
     APPLY_FULL_MAX = APPLY_BARE_MAX + 1 + 1023, /* / resource */
     APPLY_COUNTED_MAX = 4,     /* cached counters rows: sender, recipient and spares */
-    APPLY_PARTS_MAX = 1 << 24, /* feed rows of one entry: 1 MiB asks for far fewer */
+    APPLY_PARTS_MAX = 1 << 24, /* feed rows per entry; a 1 MiB command needs far fewer */
 };
 
 /* A counters row cached for the current command. */
@@ -36,7 +36,7 @@ struct apply_counted {
 
 struct apply {
     struct statedb_batch *batch;
-    const struct statedb_view *view; /* of the batch: sees what was put */
+    const struct statedb_view *view; /* the batch's view: includes its writes */
     struct arena *arena;
     uint32_t group;
     uint64_t index;
@@ -47,15 +47,15 @@ struct apply {
     Store__PeerListRow *peers;  /* NULL until first used */
     uint64_t peer;              /* the peer cluster that sent the command's item, or 0 */
     uint32_t origin_hash;       /* while a spooled message is stored (ArchiveRow), or 0 */
-    uint32_t feed_count;        /* parts of this entry so far */
+    uint32_t feed_count;        /* feed rows of this entry so far */
     struct apply_counted counted[APPLY_COUNTED_MAX];
     unsigned counted_next; /* next slot to evict */
     int rc;
-    struct strbuf key; /* of the next row */
+    struct strbuf key; /* key for the next row operation */
     struct strbuf value;
 };
 
-/* Rows at a->key. apply_get() returns the row, or NULL when it is not there. */
+/* Operations on the row at a->key. apply_get() returns NULL if it does not exist. */
 void *apply_get(struct apply *a, enum keyspace_cf cf, const ProtobufCMessageDescriptor *type);
 bool apply_has(struct apply *a, enum keyspace_cf cf);
 void apply_put(struct apply *a, enum keyspace_cf cf, const ProtobufCMessage *row);
@@ -67,7 +67,7 @@ void apply_put_new_number(struct apply *a, enum keyspace_cf cf, uint64_t number)
 uint64_t apply_get_number(struct apply *a, enum keyspace_cf cf);
 void apply_delete(struct apply *a, enum keyspace_cf cf);
 
-/* Rows copied out of a scan, because a batch is not written to under an open scan. */
+/* Rows copied out of a scan, because a batch must not be written while a scan is open. */
 struct apply_found {
     struct span key, value;
 };
@@ -105,7 +105,7 @@ void apply_feed_of_remove(struct apply *a, struct span user, uint64_t index, boo
 void apply_refuse(struct apply *a, const char *reason);
 void apply_outcome(struct apply *a, Store__Result__Outcome outcome);
 
-/* A copy in the arena, for the fields of rows. */
+/* Copies text into the arena, for use in a row's field. */
 char *apply_text(struct apply *a, struct span text);
 
 /* ---- Users ------------------------------------------------------------------------------ */
@@ -132,10 +132,10 @@ bool apply_is_asker(struct apply *a, struct span user);
 
 struct span apply_bare(struct span address);
 bool apply_is_bare(struct span address);    /* non-empty, short enough, no resource */
-bool apply_is_address(struct span address); /* the same, a resource is fine */
+bool apply_is_address(struct span address); /* the same, but allows a resource */
 struct span apply_default_domain(struct apply *a);
-bool apply_serves(struct apply *a, struct span address);      /* of a domain of the cluster */
-bool apply_is_local(struct apply *a, struct span address);    /* and not homed at a peer */
-Store__PeerListRow *apply_peers(struct apply *a);             /* never NULL */
+bool apply_serves(struct apply *a, struct span address);   /* in a domain of the cluster */
+bool apply_is_local(struct apply *a, struct span address); /* served, and not homed at a peer */
+Store__PeerListRow *apply_peers(struct apply *a);          /* never NULL */
 uint64_t apply_peer_of(struct apply *a, struct span address); /* routing_peer() */
 enum routing apply_realm(struct apply *a, struct span address);

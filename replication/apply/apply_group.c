@@ -51,7 +51,7 @@ static bool group_has(const Store__GroupRow *row, uint64_t node_id)
     return false;
 }
 
-/* Why a node cannot be in the group; NULL: it can. */
+/* The reason why a node cannot join the group, or NULL. */
 static const char *group_node_fault(struct apply *a, const char *name, uint64_t node_id)
 {
     const Store__NodeRow *node = apply_node_get(a, node_id);
@@ -61,7 +61,7 @@ static const char *group_node_fault(struct apply *a, const char *name, uint64_t 
     return other && strcmp(other->name, name) != 0 ? "node-taken" : NULL;
 }
 
-/* What was found of it in other company says nothing any more. */
+/* Clears a node's state and order, which are meaningless after its group has changed. */
 static void group_reset_node(struct apply *a, uint64_t node_id)
 {
     Store__NodeRow *node = apply_node_get(a, node_id);
@@ -194,8 +194,8 @@ static void group_trim_events(struct apply *a)
         apply_delete_key(a, KEYSPACE_CLUSTER, found.rows[i].key);
 }
 
-/* Who is behind a state "On Admin Request": the newest order for one node of a pair, which
- * changes the states of both. */
+/* The administrator responsible for a state "On Admin Request". In an HA pair this is the
+ * author of the newest order for either node, because an order changes the states of both. */
 static char *group_orderer(struct apply *a, const Store__NodeRow *row)
 {
     const Store__GroupRow *group = group_of(a, row->node_id);
@@ -223,7 +223,7 @@ static void group_add_event(struct apply *a, const Store__NodeRow *row,
     apply_put(a, KEYSPACE_CLUSTER, &event.base);
 }
 
-/* Returns whether that was an event. */
+/* Returns whether an event was recorded. */
 static bool group_take_state(struct apply *a, const Store__NodeState *state)
 {
     Store__NodeRow *row = apply_node_get(a, state->node_id);

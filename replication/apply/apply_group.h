@@ -11,7 +11,7 @@ struct apply;
 enum {
     APPLY_GROUP_NODES_MAX = 2,
     APPLY_GROUP_NAME_MAX = 128,
-    APPLY_GROUP_EVENTS_MAX = 500, /* kept */
+    APPLY_GROUP_EVENTS_MAX = 500, /* retained events */
 };
 
 /* Applies GroupPut, GroupRemove, NodeOrder or NodeStates. */

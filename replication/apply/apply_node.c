@@ -5,21 +5,21 @@
 #include "replication/apply/apply_group.h"
 
 enum {
-    NODE_CLUSTER_ID_SIZE = 16, /* bytes, like all of these: */
+    NODE_CLUSTER_ID_SIZE = 16, /* sizes are in bytes */
     NODE_NAME_MAX = 255,
     NODE_DOMAIN_MAX = 1023, /* RFC 6122, 2.2 */
     NODE_ADDRESS_MAX = 45,  /* an IPv6 address with an IPv4 tail */
     NODE_VERSION_MAX = 64,
     NODE_PEM_MAX = 16 << 10,
     NODE_FINGERPRINT_SIZE = 32,
-    NODE_ADDRESSES_MAX = 16, /* of one node */
+    NODE_ADDRESSES_MAX = 16, /* count per node */
     NODE_PORT_MAX = 65535,
 };
 
-/* ---- The table -------------------------------------------------------------------------- */
+/* ---- The node table ---------------------------------------------------------------------- */
 
 struct node_table {
-    Store__NodeRow **rows; /* removed ones too */
+    Store__NodeRow **rows; /* includes removed nodes */
     size_t count;
 };
 
@@ -54,7 +54,7 @@ void apply_node_change(struct apply *a, const Store__NodeRow *row)
 static struct node_table node_list(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, 'n');
-    /* Without a limit: each row was once let in by an administrator's token. */
+    /* No limit is needed: each row required an administrator's join token. */
     const struct apply_list found = apply_list_prefix(a, KEYSPACE_CLUSTER, SIZE_MAX);
     struct node_table table = {
         .rows = arena_zeroed(a->arena, found.count * sizeof(Store__NodeRow *))};
@@ -68,7 +68,7 @@ static struct node_table node_list(struct apply *a)
     return table;
 }
 
-/* The living node of a name, or NULL. */
+/* The current (not removed) node with this name, or NULL. */
 static Store__NodeRow *node_named(const struct node_table *table, const char *name)
 {
     for (size_t i = 0; i < table->count; i++)
@@ -117,7 +117,7 @@ static void node_put_first(struct apply *a, const Store__ClusterInit *c)
 {
     Store__NodeRow fresh = STORE__NODE_ROW__INIT;
     Store__NodeRow *row =
-        apply_node_get(a, c->node_id); /* it may be up already, with its epoch */
+        apply_node_get(a, c->node_id); /* NodeUp may have created the row already. */
 
     if (row && !c->node)
         return;
@@ -160,7 +160,7 @@ static void node_init(struct apply *a, const Store__ClusterInit *c)
     node_put_first(a, c);
 }
 
-/* ---- A node starts, and ends ------------------------------------------------------------- */
+/* ---- Node up and down -------------------------------------------------------------------- */
 
 static void node_begin_life(struct apply *a, Store__NodeRow *row)
 {
@@ -188,22 +188,23 @@ static void node_up(struct apply *a, const Store__NodeUp *c)
         return;
     }
     if (c->boot_id != 0 && c->boot_id == row->boot_id && c->epoch == row->epoch) {
-        if (row->is_down) /* it was only cut off */
+        if (row->is_down) /* it was partitioned, not restarted */
             node_begin_life(a, row);
-        return; /* else the answer to this start was lost */
+        return; /* otherwise this is a repeated NodeUp */
     }
     if (c->epoch != row->epoch + 1) {
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
         return;
     }
-    /* A renamed node keeps its former name while another one has the new: a start is not
-     * refused for that. */
+    /* If another node has the new name, a renamed node starts under its old one instead of
+     * being refused. */
     if (strcmp(row->name, c->node_name) != 0) {
         const struct node_table table = node_list(a);
         if (!node_named(&table, c->node_name))
             row->name = c->node_name;
     }
-    /* No session ends by this: a node that was only cut off keeps what nobody resumed. */
+    /* No session ends here: a node that was only partitioned keeps the sessions that were not
+     * resumed elsewhere. */
     row->epoch = c->epoch;
     row->boot_id = c->boot_id;
     row->level = c->level;
@@ -256,7 +257,7 @@ static void node_put_data(struct apply *a, const Store__NodePut *c)
 
 /* ---- Tokens ----------------------------------------------------------------------------- */
 
-/* Deletes the tokens that have expired; returns how many are left. */
+/* Deletes expired tokens and returns how many remain. */
 static size_t node_trim_tokens(struct apply *a)
 {
     size_t left = 0;
@@ -275,7 +276,7 @@ static size_t node_trim_tokens(struct apply *a)
     return left;
 }
 
-/* Sets a->key, too. */
+/* Also sets a->key to the token's key. */
 static Store__JoinTokenRow *node_get_token(struct apply *a, ProtobufCBinaryData hash)
 {
     keyspace_join_token(&a->key, a->group, span_of(hash.data, hash.len));
@@ -310,7 +311,7 @@ static void node_add_token(struct apply *a, const Store__JoinTokenPut *c)
 
 /* ---- Join and leave --------------------------------------------------------------------- */
 
-/* Why the token does not let the node in; NULL: it does. */
+/* The reason why the token does not admit the node, or NULL. */
 static const char *node_token_fault(const struct apply *a, const Store__NodeJoin *c,
                                     const Store__JoinTokenRow *token)
 {
@@ -323,7 +324,7 @@ static const char *node_token_fault(const struct apply *a, const Store__NodeJoin
     return NULL;
 }
 
-/* Why the table has no place for the node; NULL: it has. */
+/* The reason why the node cannot be added to the table, or NULL. */
 static const char *node_table_fault(const struct node_table *table, const Store__NodeJoin *c)
 {
     size_t living = 0;
@@ -367,7 +368,8 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
         return;
     }
     if (token->node_id == c->node_id) {
-        /* It has joined with this token, and has not heard so unless it was up since. */
+        /* The node already joined with this token. A retry succeeds unless the node has been up
+         * since, because the answer may have been lost. */
         const Store__NodeRow *row = apply_node_get(a, c->node_id);
         if (row && row->is_removed)
             apply_refuse(a, "node-removed");
@@ -378,7 +380,7 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
     const struct node_table table = node_list(a);
     fault = node_table_fault(&table, c);
     if (fault) {
-        apply_refuse(a, fault); /* and the token is good for another try */
+        apply_refuse(a, fault); /* the token stays valid */
         return;
     }
     token->node_id = c->node_id;
@@ -388,7 +390,7 @@ static void node_join(struct apply *a, const Store__NodeJoin *c)
     (void)node_trim_tokens(a);
 }
 
-/* Whether no other living node has the state. */
+/* Whether no other full node remains. */
 static bool node_is_last(const struct node_table *table, const Store__NodeRow *row)
 {
     for (size_t i = 0; i < table->count; i++) {

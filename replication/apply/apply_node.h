@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Cluster membership: nodes, the CA that signs their certificates, and join tokens.
  *
- * The node table is authoritative: a certificate identifies a node, and its row says whether it
- * is still a member. The leader adjusts the Raft configuration to the table
+ * The node table is authoritative: a certificate identifies a node, and its row shows whether
+ * it is still a member. The leader adjusts the Raft configuration to the table
  * (cluster/ha/voterplan.h). store.proto lists each command's refusals and reason codes.
  *
  * Every change adds a NODE or AUTHORITY feed row, except for entries written before those rows
@@ -22,5 +22,5 @@ enum {
 Store__NodeRow *apply_node_get(struct apply *a, uint64_t node_id);
 void apply_node_change(struct apply *a, const Store__NodeRow *row);
 
-/* Applies a command about the cluster, its nodes, tokens or CA; there are nine. */
+/* Applies a command about the cluster, its nodes, join tokens or CA. */
 void apply_node_command(struct apply *a, const Store__Command *c);

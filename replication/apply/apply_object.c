@@ -121,7 +121,7 @@ static bool object_is_well_formed(const Store__ObjectOp *op)
     if (op->former_key[0] && (op->mode != STORE__OBJECT_OP__MODE__REPLACE || is_user))
         return false;
     if (op->mode == STORE__OBJECT_OP__MODE__DELETE)
-        return !is_user; /* UserRemove does that */
+        return !is_user; /* users are deleted by UserRemove */
     if (!row || row->n_keys > APPLY_OBJECT_LINKS_MAX ||
         row->n_references > APPLY_OBJECT_LINKS_MAX || is_user != (op->account != NULL) ||
         strlen(row->uuid) > APPLY_OBJECT_KEY_MAX ||
@@ -170,7 +170,7 @@ static bool object_is_duplicate(struct apply *a, uint32_t kind, struct span key,
     return true;
 }
 
-/* key: where the object is stored now. */
+/* Checks unique keys, references, domain and home cluster. key: the object's current key. */
 static bool object_fits(struct apply *a, const Store__ObjectOp *op, struct span key,
                         const Store__ObjectRow *row, Store__ObjectRefusal *refusal)
 {

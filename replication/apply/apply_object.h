@@ -17,8 +17,9 @@ enum {
 
 void apply_object_change(struct apply *a, const Store__ObjectChange *c);
 
-/* An account was created outside the default domain: its domain cannot be deleted now. */
+/* Call when an account is created. Outside the default domain, it prevents the deletion of its
+ * domain. */
 void apply_object_user_created(struct apply *a, struct span user);
 
-/* An account is removed, and with it its directory entry. */
+/* Call when an account is removed. Removes its directory entry. */
 void apply_object_user_removed(struct apply *a, struct span user);

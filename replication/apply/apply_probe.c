@@ -3,12 +3,12 @@
 
 #include "replication/apply/apply.h"
 
-/* The row of a probe, as the command finds it. */
+/* A probe's row before the command. */
 struct probe {
     enum keyspace_probe what;
     struct span name;
     bool is_there;
-    struct span value; /* a->value's; empty when it is not there */
+    struct span value; /* points into a->value; empty if there is no row */
 };
 
 static struct probe probe_find(struct apply *a, enum keyspace_probe what, const char *name)
@@ -20,7 +20,7 @@ static struct probe probe_find(struct apply *a, enum keyspace_probe what, const 
     return p;
 }
 
-/* Counts rows that come; false: they are too many, and the outcome says so. */
+/* Adds new rows to the total. Returns false and sets the outcome if that exceeds the limit. */
 static bool probe_admit(struct apply *a, uint64_t rows)
 {
     if (rows == 0)
@@ -54,7 +54,7 @@ static void probe_swap(struct apply *a, const struct probe *p, const Store__Prob
     a->result->value.data = (uint8_t *)apply_text(a, p->value);
 }
 
-/* Sets the number of a counter or a list, and answers it. */
+/* Stores a counter's sum or a list's length, and returns it in the result. */
 static void probe_count(struct apply *a, const struct probe *p, uint64_t number)
 {
     keyspace_probe(&a->key, a->group, p->what, p->name);

@@ -24,7 +24,7 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
         apply_delete(a, KEYSPACE_SETTINGS);
     if (!c->value[0] && span_has_prefix(span_text(c->name), SPAN(ROUTING_SETTING)))
         apply_message_taken(a, span_from(span_text(c->name), sizeof(ROUTING_SETTING) - 1),
-                            UINT64_MAX - 1); /* nobody will fetch it */
+                            UINT64_MAX - 1); /* drop the removed component's queue */
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__SETTING;

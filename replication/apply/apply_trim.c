@@ -10,9 +10,9 @@
 #include "replication/apply/user/apply_token.h"
 
 enum {
-    TRIM_STEP = 1024, /* rows of one: more than APPLY_TRIM_EVERY entries make, to keep up */
+    TRIM_STEP = 1024, /* rows per step; must exceed what APPLY_TRIM_EVERY entries add */
     TRIM_SECOND_US = 1000 * 1000,
-    /* A look costs a scan, and most find little: entries and stamps to go on in between. */
+    /* Minimum intervals between scans, in entries and in log time. Most scans find little. */
     TRIM_FEED_EVERY = 1024,
     TRIM_ENDED_EVERY_US = 10 * TRIM_SECOND_US,
 };
@@ -29,7 +29,7 @@ static void trim_reach(struct apply *a, char what, uint64_t number)
     apply_put_number(a, KEYSPACE_CLUSTER, number);
 }
 
-/* Rows of a family with from <= number < to, where a number follows the group. */
+/* Lists the rows of a family whose keys start with a number, for from <= number < to. */
 static struct apply_list trim_list(struct apply *a, enum keyspace_cf cf, uint64_t from,
                                    uint64_t to)
 {
@@ -69,10 +69,10 @@ static void trim_feed(struct apply *a)
             keyspace_user_number(&a->key, a->group, span_text(row->user), index);
             apply_delete(a, KEYSPACE_FEED_OF);
         } else if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE) {
-            apply_message_erase(a, index); /* nothing else has led to it */
+            apply_message_erase(a, index); /* only this row referred to it */
         }
     }
-    /* An entry's rows may be cut in two: its index comes again. */
+    /* The step may have ended within an entry's rows, so the next step starts at that index. */
     trim_reach(a, 'f',
                rows.count < TRIM_STEP ? to : keyspace_head_u64(rows.rows[rows.count - 1].key));
 }

@@ -5,6 +5,6 @@
 
 struct apply;
 
-enum { APPLY_TRIM_EVERY = 64 }; /* entries */
+enum { APPLY_TRIM_EVERY = 64 }; /* log entries between two trims */
 
 void apply_trim(struct apply *a);

@@ -7,9 +7,9 @@
 #include "replication/apply/user/apply_policy.h"
 
 enum {
-    ARCHIVE_NAMES_MAX = 1000, /* addresses of one preference list */
-    ARCHIVE_STEP_MAX = 10000, /* rows of one trim: it holds up everything behind it */
-    ARCHIVE_STEP = 1000,      /* when the command names none */
+    ARCHIVE_NAMES_MAX = 1000, /* addresses per preference list */
+    ARCHIVE_STEP_MAX = 10000, /* rows per trim step, which delays all later entries */
+    ARCHIVE_STEP = 1000,      /* default if the command sets no limit */
 };
 
 /* ---- Preferences ------------------------------------------------------------------------ */
@@ -22,7 +22,8 @@ static bool archive_are_addresses(char *const *names, size_t count)
     return count <= ARCHIVE_NAMES_MAX;
 }
 
-/* Whether there are preferences is told by the counters, which a message asks for anyway. */
+/* Records in the counters row whether the user has preferences. Every message reads that row
+ * anyway. */
 static void archive_note_prefs(struct apply *a, struct span user,
                                Store__CountersRow__Prefs prefs)
 {
@@ -138,7 +139,8 @@ void apply_archive_add_room(struct apply *a, struct span room)
     apply_put_new(a, KEYSPACE_ARCHIVE, &row.base);
 }
 
-/* Takes a message out of the user's conversation; what both had is the other's alone. */
+/* Removes a message from the user's conversation index. A row shared by both sides becomes the
+ * contact's own. */
 static void archive_part(struct apply *a, struct span user, struct span with, uint64_t index)
 {
     keyspace_archive_both(&a->key, a->group, user, with, index);
@@ -175,7 +177,7 @@ void apply_archive_remove(struct apply *a, struct span user, struct span with, u
     if (!apply_has(a, KEYSPACE_ARCHIVE))
         return;
     apply_delete(a, KEYSPACE_ARCHIVE);
-    if (with.size == 0) /* of a room */
+    if (with.size == 0) /* a room's archive has no conversation index */
         return;
     archive_part(a, user, with, index);
     if (archive_has_with(a, user, with))
@@ -195,7 +197,7 @@ static void archive_erase_listed(struct apply *a, enum keyspace_cf cf)
 
 void apply_archive_forget(struct apply *a, struct span user)
 {
-    /* Conversations that the other side keeps. */
+    /* Erase the conversations in the contacts' archives. */
     keyspace_text(&a->key, a->group, user);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ARCHIVE);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
@@ -206,7 +208,7 @@ void apply_archive_forget(struct apply *a, struct span user)
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
         keyspace_pair(&a->key, a->group, other, user);
         archive_erase_listed(a, KEYSPACE_ARCHIVE_WITH);
-        if (!archive_has_with(a, other, user)) /* else it is on hold */
+        if (!archive_has_with(a, other, user)) /* remaining rows are on hold */
             apply_delete_key(a, KEYSPACE_MENTIONS, rows.rows[i].key);
     }
 
@@ -216,7 +218,7 @@ void apply_archive_forget(struct apply *a, struct span user)
 
 /* ---- Retention -------------------------------------------------------------------------- */
 
-/* The row of a user for whom the same holds as for all; or NULL. */
+/* The user's archive row if the user has the standard retention policy, or NULL. */
 static Store__ArchiveRow *archive_row(struct apply *a, struct span user, uint64_t index)
 {
     keyspace_user_number(&a->key, a->group, user, index);
@@ -225,8 +227,8 @@ static Store__ArchiveRow *archive_row(struct apply *a, struct span user, uint64_
                                                                                     : NULL;
 }
 
-/* The message left the archive of a user. If it is still somewhere, the user's feed leads
- * to it as long as the feed goes back that far. */
+/* Call after a message has left a user's archive. If it is still stored and the feed is not
+ * trimmed past it, adds a feed_of row so that the user's feed still finds it. */
 static void archive_left(struct apply *a, struct span user, uint64_t index, bool is_sent)
 {
     if (apply_message_release(a, index))
@@ -259,7 +261,7 @@ static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size
     a->result->has_more = rows.count == max;
 }
 
-/* Both sides of one message. */
+/* Trims one message from the archives of both sides. */
 static void archive_trim_message(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
     const struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
@@ -281,8 +283,8 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
         (void)apply_message_release(a, index);
 }
 
-/* Messages stand in the order of their stamps, so everybody's archive is trimmed along them.
- * The place reached is kept: messages that still wait in an inbox are not met again. */
+/* Trims all archives in one scan of the messages, which are in timestamp order. The position is
+ * stored, so messages that still wait in an inbox are not scanned again. */
 static void archive_trim_all(struct apply *a, const Store__ArchiveTrim *c, size_t max)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Message archives: which messages are archived for whom, and for how long. */
+/* Message archives: which messages are archived for which user, and for how long. */
 #pragma once
 
 #include <stdbool.h>

@@ -9,8 +9,8 @@
 #include "replication/apply/chat/apply_session.h"
 
 enum {
-    DEDUPE_ID_MAX = 1024, /* bytes of the sender's ids; longer ones are not deduped */
-    DEDUPE_STEP = 64,     /* archive rows listed at once: most users send fewer in the time */
+    DEDUPE_ID_MAX = 1024, /* bytes; longer origin ids are not deduplicated */
+    DEDUPE_STEP = 64,     /* archive rows per scan; enough for most users */
     DEDUPE_SECOND_US = 1000 * 1000,
 };
 
@@ -19,16 +19,16 @@ static bool dedupe_is_id(const char *origin_id)
     return origin_id[0] != '\0' && strlen(origin_id) <= DEDUPE_ID_MAX;
 }
 
-/* The stamp from which on ids are remembered. */
+/* The timestamp of the oldest origin ids that still count. */
 static uint64_t dedupe_oldest(const struct apply *a)
 {
     const uint64_t kept_us = (uint64_t)APPLIER_DEDUPE_KEPT_S * DEDUPE_SECOND_US;
     return a->stamp_us > kept_us ? a->stamp_us - kept_us : 0;
 }
 
-/* ---- Looking ---------------------------------------------------------------------------- */
+/* ---- Lookup ------------------------------------------------------------------------------ */
 
-/* The newest row of the message's id, with a->key at it; NULL when there is none. */
+/* The newest row for the message's origin id, or NULL. Leaves its key in a->key. */
 static Store__DedupeRow *dedupe_former(struct apply *a, const Store__MessagePut *c,
                                        uint64_t oldest_us)
 {
@@ -45,7 +45,8 @@ static Store__DedupeRow *dedupe_former(struct apply *a, const Store__MessagePut 
     }
 }
 
-/* Only after a failed resume: some clients number their messages from 1 in every session. */
+/* Checks only after a failed resumption, because some clients number their messages from 1 in
+ * every session. */
 bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
 {
     const uint64_t oldest_us = dedupe_oldest(a);
@@ -66,7 +67,7 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
     if (!first || !first->is_resume_failed)
         return false;
 
-    /* Should this session's resume fail too, the copy is this session's. */
+    /* Reassign the row to this session, in case its resumption fails too. */
     row->session_id = a->session->session_id;
     strbuf_clear(&a->key);
     strbuf_add(&a->key, at);
@@ -74,7 +75,7 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
     return true;
 }
 
-/* ---- Remembering ------------------------------------------------------------------------ */
+/* ---- Recording --------------------------------------------------------------------------- */
 
 static void dedupe_put(struct apply *a, const Store__SessionRow *session, uint64_t index,
                        uint64_t stamp_us, const char *to, const char *origin_id)
@@ -94,7 +95,7 @@ void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c)
         dedupe_put(a, a->session, a->index, a->stamp_us, c->to, c->origin_id);
 }
 
-/* Remembers an archived message, if the session sent it. */
+/* Records the origin id of an archived message if the session sent it. */
 static void dedupe_remember_sent(struct apply *a, const Store__SessionRow *session,
                                  uint64_t index)
 {
@@ -108,7 +109,7 @@ static void dedupe_remember_sent(struct apply *a, const Store__SessionRow *sessi
         dedupe_put(a, session, index, m->stamp_us, m->to, m->origin_id);
 }
 
-/* The archive since the bind, newest first. */
+/* Scans the user's archive back to the session's bind, newest first. */
 void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
@@ -135,9 +136,9 @@ void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *sessio
     }
 }
 
-/* ---- Forgetting ------------------------------------------------------------------------- */
+/* ---- Removal ----------------------------------------------------------------------------- */
 
-/* The ids of what a user sent, bucket by bucket. */
+/* The keys start with the time bucket, so each bucket needs its own deletion. */
 void apply_dedupe_forget(struct apply *a, struct span user)
 {
     uint64_t bucket = 0;

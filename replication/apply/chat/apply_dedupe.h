@@ -33,5 +33,5 @@ void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c);
  * are in the user's archive. */
 void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session);
 
-/* Removes the ids of what a user sent. */
+/* Removes the origin ids of a user's sent messages. */
 void apply_dedupe_forget(struct apply *a, struct span user);

@@ -10,15 +10,15 @@
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_roommirror.h"
 
-/* A message on its way into a room. */
+/* A room message being applied. */
 struct groupchat {
     const Store__MessagePut *command;
     struct apply_roomrow room;
-    Store__RoomOccupantRow *sender; /* NULL: is not inside */
-    struct room_privilege right;    /* the sender's */
+    Store__RoomOccupantRow *sender; /* NULL: not an occupant */
+    struct room_privilege right;    /* the sender's privileges */
 };
 
-/* ---- To all ----------------------------------------------------------------------------- */
+/* ---- Groupchat messages ------------------------------------------------------------------ */
 
 static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
 {
@@ -42,7 +42,7 @@ static const char *groupchat_say(struct apply *a, const struct groupchat *g)
 
     if (c->is_subject && !room_privilege_may_set_subject(g->right, config))
         return "not-allowed";
-    /* XEP-0045, 7.13: who has no voice may still ask the moderators for it. */
+    /* XEP-0045, 7.13: a visitor may still send a voice request to the moderators. */
     if (is_for_all && g->right.role < ROOM_PRIVILEGE_PARTICIPANT)
         return "no-voice";
     said.nick = g->sender->nick;
@@ -56,10 +56,11 @@ static const char *groupchat_say(struct apply *a, const struct groupchat *g)
     return NULL;
 }
 
-/* ---- To one occupant -------------------------------------------------------------------- */
+/* ---- Private messages -------------------------------------------------------------------- */
 
-/* Who is not to be written to names an occupant. Who is not to write may be named as who he is,
- * too. The other way round, to block somebody would tell which nick is his. */
+/* Checks both block lists. The sender's list is matched only against the recipient's occupant
+ * JID: matching the real JID would reveal which nick a blocked user has. The recipient's list
+ * is matched against the sender's real JID and occupant JID. */
 static const char *groupchat_block(struct apply *a, const struct groupchat *g,
                                    const Store__RoomOccupantRow *to)
 {
@@ -96,9 +97,9 @@ static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
     return NULL;
 }
 
-/* ---- Through the room ------------------------------------------------------------------- */
+/* ---- Mediated messages ------------------------------------------------------------------- */
 
-/* An invitation into a room for members makes one. */
+/* An invitation to a members-only room makes the invitee a member. */
 static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct span invitee)
 {
     const Store__RoomConfig *config = g->room.row->config;
@@ -140,8 +141,8 @@ static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
     return refusal;
 }
 
-/* Who is outside answers somebody inside, and reaches nobody else by way of the room; nor does
- * he learn whether that one is there. */
+/* A non-occupant may send through the room only to an occupant, for example to decline an
+ * invitation. It gets no error, which would reveal whether the recipient is in the room. */
 static const char *groupchat_answer(struct apply *a, struct groupchat *g)
 {
     if (apply_roomrow_by_user(a, g->room.name, apply_bare(span_text(g->command->to))).count > 0)
@@ -149,9 +150,9 @@ static const char *groupchat_answer(struct apply *a, struct groupchat *g)
     return NULL;
 }
 
-/* ---- Put -------------------------------------------------------------------------------- */
+/* ---- MessagePut -------------------------------------------------------------------------- */
 
-/* Why nothing came of it, or NULL. */
+/* Returns the reason for a refusal, or NULL. */
 static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
 {
     struct groupchat g = {.command = c};

@@ -8,5 +8,5 @@
 
 struct apply;
 
-/* A MessagePut with a room. */
+/* Applies a MessagePut that has a room. */
 void apply_groupchat_put(struct apply *a, const Store__MessagePut *c);

@@ -5,7 +5,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 
-/* Rows that are looked at one by one: an h that goes further is met by a scan. */
+/* Maximum rows that are looked up by key. A larger step of h uses a scan. */
 enum { MARK_LOOKS_MAX = 16 };
 
 static uint64_t mark_first(uint64_t seq)
@@ -13,7 +13,7 @@ static uint64_t mark_first(uint64_t seq)
     return seq - seq % KEYSPACE_MARKS_CHUNK;
 }
 
-/* In MarkRow.early. */
+/* The bit for a stanza number in MarkRow.early. */
 static uint64_t mark_bit(uint32_t number)
 {
     return UINT64_C(1) << number % KEYSPACE_MARKS_CHUNK;
@@ -31,14 +31,14 @@ static size_t mark_count(const Store__MarkRow *row)
 
 /* ---- Adding ----------------------------------------------------------------------------- */
 
-/* Room for all marks that a row can hold. */
+/* Reallocates the row's arrays with space for a full row. */
 static void mark_make_room(struct apply *a, Store__MarkRow *row)
 {
     uint32_t *seqs = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*seqs));
     uint64_t *messages = arena_zeroed(a->arena, KEYSPACE_MARKS_CHUNK * sizeof(*messages));
     size_t count = 0;
 
-    if (row->message > 0) /* a row of one mark, of an earlier build: its own number */
+    if (row->message > 0) /* old format: one mark, whose number is the row's key */
         messages[count++] = row->message;
     for (size_t i = 0; i < mark_count(row) && count < KEYSPACE_MARKS_CHUNK; i++) {
         seqs[count] = row->seqs[i];
@@ -76,12 +76,12 @@ void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span
     }
     Store__MarkRow *row = &current->row;
     const uint32_t number = (uint32_t)(mark.seq - first);
-    size_t at = row->n_seqs; /* marks come in order, but for those that come again */
+    size_t at = row->n_seqs; /* marks arrive in order, except for repeats */
     while (at > 0 && row->seqs[at - 1] >= number)
         at--;
     const bool is_there = at < row->n_seqs && row->seqs[at] == number;
     if (!is_there && row->n_seqs == KEYSPACE_MARKS_CHUNK)
-        return; /* stored bytes that hold a number twice */
+        return; /* invalid stored row: it has a number twice */
     if (!is_there) {
         for (size_t i = row->n_seqs; i > at; i--) {
             row->seqs[i] = row->seqs[i - 1];
@@ -108,7 +108,7 @@ void apply_mark_flush(struct apply *a, struct apply_mark_row *current)
     current->id = SPAN_NONE;
 }
 
-/* ---- Taking ----------------------------------------------------------------------------- */
+/* ---- Acknowledging ----------------------------------------------------------------------- */
 
 static void mark_delivered(struct apply *a, Store__SessionRow *session, uint64_t message)
 {
@@ -117,8 +117,8 @@ static void mark_delivered(struct apply *a, Store__SessionRow *session, uint64_t
         session->position = message;
 }
 
-/* Takes the marks up to h out of the row that begins with the number first. An empty row
- * stays as long as marks may still come to it: most sessions have a few marks at a time. */
+/* Removes the marks up to h from the row that starts at `first`. An empty row stays while marks
+ * can still be added to it, because most sessions have only a few marks at a time. */
 static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__MarkRow *row,
                           uint64_t first, uint64_t h)
 {
@@ -134,7 +134,7 @@ static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__Ma
             mark_delivered(a, session, row->messages[count]);
     }
     if (row->message > 0 && !has_one)
-        return; /* h lies before the row */
+        return; /* h is before this row */
 
     keyspace_mark(&a->key, a->group, mark_session_id(session), first);
     if (has_one || h - first >= KEYSPACE_MARKS_CHUNK - 1) {
@@ -147,13 +147,14 @@ static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__Ma
     }
 }
 
-/* The same with every row up to h, those of earlier builds too: they held one mark. */
+/* The same for all rows up to h, by a scan. This also finds the single-mark rows of earlier
+ * builds. */
 static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint64_t h)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
     keyspace_mark(&upper, a->group, mark_session_id(session), h);
-    strbuf_add_byte(&upper, '\0'); /* the key right behind h */
+    strbuf_add_byte(&upper, '\0'); /* the first key after h */
     keyspace_session(&a->key, a->group, mark_session_id(session));
     const struct apply_list rows =
         apply_list_range(a, KEYSPACE_MARKS, strbuf_span(&upper), SIZE_MAX);
@@ -170,7 +171,7 @@ static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint6
 void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h)
 {
     if (h <= session->client_h)
-        return; /* what is marked lies behind it */
+        return; /* all marks are above client_h */
 
     const uint64_t first = mark_first(session->client_h + 1), last = mark_first(h);
     if (!session->has_mark_rows ||
@@ -184,7 +185,7 @@ void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h)
         if (row)
             mark_take_row(a, session, row, at, h);
         if (last - at < KEYSPACE_MARKS_CHUNK)
-            return; /* the numbers may end here */
+            return; /* prevents an overflow of at */
     }
 }
 

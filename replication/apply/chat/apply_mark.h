@@ -16,7 +16,7 @@ struct apply;
 /* The row that marks are being added to; ready when zeroed. */
 struct apply_mark_row {
     struct span id; /* of the session; SPAN_NONE before the first mark */
-    uint64_t first; /* stanza number that the row begins with */
+    uint64_t first; /* first stanza number of the row */
     Store__MarkRow row;
     bool is_new; /* not in the store yet */
 };
@@ -24,11 +24,11 @@ struct apply_mark_row {
 struct apply_mark {
     uint64_t seq;     /* number of the stanza */
     uint64_t message; /* its log index */
-    bool is_early;    /* sent before it was in the log, so before older messages */
+    bool is_early;    /* an early copy, which may have overtaken older messages */
 };
 
-/* Adds a mark, or gives it another message. It is in the store when apply_mark_flush()
- * returns. id: borrowed until then. */
+/* Adds a mark, or replaces its message. apply_mark_flush() stores it. id is borrowed until
+ * then. */
 void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span id,
                     struct apply_mark mark);
 void apply_mark_flush(struct apply *a, struct apply_mark_row *current);

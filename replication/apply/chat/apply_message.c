@@ -11,7 +11,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_roomhost.h"
 
-enum { MESSAGE_EARLY_MAX = 32 }; /* of one message; more sessions than a user has */
+enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user has sessions */
 
 static struct span message_sender(const Store__MessageRow *m)
 {
@@ -23,7 +23,8 @@ static struct span message_recipient(const Store__MessageRow *m)
     return apply_bare(span_text(m->to));
 }
 
-/* Under whose name it waits. What is for any address of a component waits for its domain. */
+/* The name of the inbox for a recipient. All addresses of a component share its domain's
+ * inbox. */
 static struct span message_holder(struct apply *a, struct span recipient)
 {
     return apply_realm(a, recipient) == ROUTING_COMPONENT ? routing_domain(recipient)
@@ -57,14 +58,14 @@ static void message_inbox_put(struct apply *a, struct span user, const Store__In
         message_inbox_count(a, user, true);
 }
 
-/* Sets a->key to the row's. */
+/* Also sets a->key to the row's key. */
 static Store__InboxRow *message_inbox_find(struct apply *a, struct span user, uint64_t index)
 {
     keyspace_user_number(&a->key, a->group, user, index);
     return apply_get(a, KEYSPACE_INBOX, &store__inbox_row__descriptor);
 }
 
-/* Returns the row that was there, or NULL. */
+/* Returns the removed row, or NULL. */
 static const Store__InboxRow *message_inbox_remove(struct apply *a, struct span user,
                                                    uint64_t index)
 {
@@ -107,7 +108,7 @@ void apply_message_delivered(struct apply *a, struct span user, uint64_t index)
 {
     const Store__InboxRow *row = message_inbox_remove(a, user, index);
 
-    if (row && !row->is_archived) /* most are, and stay */
+    if (row && !row->is_archived) /* an archived message stays stored */
         (void)apply_message_release(a, index);
 }
 
@@ -165,11 +166,11 @@ void apply_message_drop_bounces(struct apply *a, struct span user, struct span s
     }
 }
 
-/* ---- Put -------------------------------------------------------------------------------- */
+/* ---- MessagePut -------------------------------------------------------------------------- */
 
-/* What became of the copies that went out while no node led. */
+/* The sessions that received an early copy while there was no leader. */
 struct message_early {
-    ProtobufCBinaryData ids[MESSAGE_EARLY_MAX]; /* sessions whose clients have one */
+    ProtobufCBinaryData ids[MESSAGE_EARLY_MAX]; /* session ids */
     size_t count;
 };
 
@@ -217,8 +218,8 @@ static void message_row_put(struct apply *a, const Store__MessagePut *c, bool is
     apply_put_new(a, KEYSPACE_MESSAGES, &row.base);
 }
 
-/* Only what waits counts: a row that was sent to a session is on its way, or there already
- * and Progress is yet to say so. */
+/* Only undelivered messages count. A message that was sent to a session is in transit, or has
+ * arrived and awaits the next Progress. */
 static bool message_is_inbox_full(struct apply *a, struct span user, uint32_t max)
 {
     const size_t count = apply_counters(a, user)->inbox_count;
@@ -228,7 +229,7 @@ static bool message_is_inbox_full(struct apply *a, struct span user, uint32_t ma
     return count >= max && count >= max + apply_session_sent(a, user);
 }
 
-/* Blocking comes before all else (M10). */
+/* Blocking is checked first (M10). */
 const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
@@ -239,7 +240,7 @@ const char *apply_message_refusal(struct apply *a, const Store__MessagePut *c)
         return "blocked-by-sender";
     const enum routing realm = apply_realm(a, to);
     if (realm == ROUTING_COMPONENT && apply_is_local(a, from))
-        return NULL; /* whether there is anybody it knows itself */
+        return NULL; /* the component checks whether the recipient exists */
     if (realm == ROUTING_PEER && (c->room[0] || apply_is_local(a, from)))
         return apply_outbox_has_room(a, apply_peer_of(a, to), c) ? NULL : "queue-full";
     if (realm != ROUTING_OURS)
@@ -262,14 +263,14 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const cha
     apply_refuse(a, reason);
     if (a->peer)
         apply_outbox_bounce(a, a->peer, c, reason);
-    if (!a->session || a->peer) /* nobody waits for the row */
+    if (!a->session || a->peer) /* no local session needs a bounce row */
         return;
 
     Store__InboxRow row = STORE__INBOX_ROW__INIT;
     row.kind = STORE__INBOX_ROW__KIND__BOUNCE;
     row.reason = apply_text(a, span_text(reason));
     row.session_id = a->session->session_id;
-    row.is_uncounted = true; /* or who is refused much could not be written to any more */
+    row.is_uncounted = true; /* or bounces could fill the sender's quota */
     message_row_put(a, c, true, &(struct message_early){.count = 0}, NULL);
     message_inbox_put(a, sender, &row);
     a->session->bounce_count++;
@@ -284,9 +285,9 @@ void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const cha
     apply_feed(a, &feed);
 }
 
-/* Puts the message where each side finds it: into the archives that want it, and for the
- * others into feed_of. To oneself it is archived once, as sent. For a component it waits until
- * that has it. */
+/* Stores the message and indexes it for each side: in the archive if that side archives it,
+ * else in feed_of. A message to oneself is archived once, as sent. A message for a component
+ * stays queued until the component has it. */
 static void message_store(struct apply *a, const Store__MessagePut *c, bool is_from_here)
 {
     const struct span sender = apply_bare(span_text(c->from));
@@ -295,7 +296,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
     const uint64_t peer = apply_peer_of(a, recipient);
     const bool is_to_here = !peer && apply_serves(a, recipient);
     const bool is_kept = c->class_ == STORE__MESSAGE_CLASS__KEEP;
-    /* A session is there as long as its user. */
+    /* A session implies that its user exists. */
     const bool has_sender = is_kept && is_from_here &&
                             (a->session || apply_has_user(a, sender)) &&
                             apply_archive_wants(a, sender, recipient, c->is_unarchived);
@@ -307,7 +308,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
     message_look_for_early(a, c, &early);
     message_row_put(a, c, false, &early, NULL);
     inbox.is_archived = is_to_self ? has_sender : has_recipient;
-    inbox.is_uncounted = !is_to_here; /* only a component that is there is written to */
+    inbox.is_uncounted = !is_to_here; /* messages are sent only to a connected component */
     if (peer) {
         apply_homes_introduce(a, peer, sender);
         apply_outbox_message(a, peer, c, has_sender);
@@ -355,7 +356,7 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     apply_feed_of(a, sender, a->index, false);
 }
 
-/* It has its place in one archive, and was never on its way. */
+/* Stores an imported message in one user's archive, without delivering it. */
 static void message_put_past(struct apply *a, const Store__MessagePut *c)
 {
     const struct span owner = span_text(c->past_of);
@@ -443,7 +444,7 @@ void apply_message_erase(struct apply *a, uint64_t index)
     const struct span sides[2] = {message_sender(m), message_recipient(m)};
     bool is_held = false;
 
-    if (m->room) { /* nobody else has rows of it */
+    if (m->room) { /* only the room has rows for it */
         keyspace_user_number(&a->key, a->group, sides[1], index);
         apply_delete(a, KEYSPACE_ARCHIVE);
         apply_delete(a, KEYSPACE_FEED_OF);
@@ -461,7 +462,7 @@ void apply_message_erase(struct apply *a, uint64_t index)
     apply_delete(a, KEYSPACE_MESSAGES);
 }
 
-/* Those up to the index `last`, at most max. Returns whether none of them is left. */
+/* Erases at most max messages up to the index `last`. Returns whether none is left. */
 static bool message_erase_listed(struct apply *a, enum keyspace_cf cf, struct span user,
                                  uint64_t last, size_t max)
 {
@@ -488,7 +489,7 @@ void apply_message_forget(struct apply *a, struct span user)
 {
     (void)message_erase_listed(a, KEYSPACE_ARCHIVE, user, UINT64_MAX, SIZE_MAX);
     (void)message_erase_listed(a, KEYSPACE_INBOX, user, UINT64_MAX, SIZE_MAX);
-    /* What waits in others' inboxes. */
+    /* Erase the user's unarchived messages that wait in other inboxes. */
     (void)message_erase_listed(a, KEYSPACE_FEED_OF, user, UINT64_MAX, SIZE_MAX);
     apply_dedupe_forget(a, user);
 }

@@ -26,7 +26,7 @@ void apply_message_store(struct apply *a, const Store__MessagePut *c);
 void apply_message_store_received(struct apply *a, const Store__MessagePut *c);
 void apply_message_bounce(struct apply *a, const Store__MessagePut *c, const char *reason);
 
-/* A peer cluster has not taken a local user's message: an error waits in the user's inbox. */
+/* A peer cluster did not accept a local user's message: stores a bounce in the user's inbox. */
 void apply_message_return(struct apply *a, const Store__MessagePut *c, const char *reason);
 
 /* Stores a room message: in the room's archive, or until the feed is trimmed. */

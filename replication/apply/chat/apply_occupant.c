@@ -57,7 +57,7 @@ void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
     row->changed = a->index;
     if (role == ROOM_PRIVILEGE_OUTSIDE) {
         if (why->cause != STORE__ROOM_EVENT__CAUSE__LEFT)
-            row->body = (ProtobufCBinaryData){0}; /* what it showed inside is no last word */
+            row->body = (ProtobufCBinaryData){0}; /* do not repeat its last presence payload */
         apply_roomrow_remove_occupant(a, room, row);
         event.is_shared = apply_roomrow_by_nick(a, room->name, row->nick).count > 0;
     } else {
@@ -129,18 +129,18 @@ void apply_occupant_end(struct apply *a, const Store__SessionRow *session)
 
 /* ---- Entering --------------------------------------------------------------------------- */
 
-/* A session on its way into a room. */
+/* A session that is entering a room. */
 struct occupant_entry {
     struct apply_roomrow room;
     const Store__RoomEnter *command;
     struct span user;
     Store__RoomAffiliation affiliation;
-    Store__RoomOccupantRow *row; /* it is inside; else NULL */
-    Store__RoomRole role;        /* that it gets */
+    Store__RoomOccupantRow *row; /* NULL unless it is already an occupant */
+    Store__RoomRole role;        /* the role that it will get */
     bool is_created;
 };
 
-/* A nick is one user's, whose other sessions may have it, too. */
+/* A nick belongs to one user, but several sessions of that user may share it. */
 static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
 {
     const struct apply_roomrow_list others =
@@ -150,8 +150,9 @@ static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
         return false;
     if (others.count == 0)
         return true;
+    /* A visitor must not gain voice through another session. */
     if (!e->row)
-        e->role = others.rows[0]->role; /* who has no voice gets none by another session */
+        e->role = others.rows[0]->role;
     return span_equal(apply_bare(span_text(others.rows[0]->address)), e->user);
 }
 
@@ -161,7 +162,7 @@ static bool occupant_is_full(const struct occupant_entry *e)
     const uint32_t max = e->room.row->config->occupants_max;
     const bool is_admin = e->affiliation >= ROOM_PRIVILEGE_ADMIN;
 
-    /* XEP-0045, 7.2.9: admins find a place, as long as the cluster has one. */
+    /* XEP-0045, 7.2.9: admins may exceed the room's limit, but not the cluster-wide one. */
     return (e->command->occupants_max && count >= e->command->occupants_max) ||
            (max && count >= max && !is_admin);
 }
@@ -172,7 +173,7 @@ static bool occupant_is_in_too_many(struct apply *a, const Store__RoomEnter *c)
            apply_roomrow_entered(a, a->session->session_id)->n_rooms >= c->entered_max;
 }
 
-/* Why the session may not come in, or NULL: in the order of XEP-0045, 7.2. */
+/* The reason why the session may not enter, or NULL. Checks in the order of XEP-0045, 7.2. */
 static const char *occupant_refusal(struct apply *a, const struct occupant_entry *e)
 {
     const Store__RoomConfig *config = e->room.row->config;
@@ -199,7 +200,7 @@ static bool occupant_has_made_too_many(struct apply *a, const struct occupant_en
     return max && apply_counters(a, e->user)->room_count >= max;
 }
 
-/* Finds the room, or makes it; false when the command ends here. */
+/* Finds or creates the room. Returns false if the command is refused. */
 static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
 {
     const struct span name = span_text(e->command->room);
@@ -247,7 +248,7 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     apply_occupant_tell(a, &e->room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
-/* Who is inside shows another presence, has another nick, or begins anew. */
+/* An existing occupant changes its presence or nick, or joins again. */
 static void occupant_show(struct apply *a, struct occupant_entry *e)
 {
     Store__RoomOccupantRow *row = e->row;
@@ -297,7 +298,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         return;
     }
     if (e.row && c->is_joining && strcmp(e.row->nick, c->nick) != 0) {
-        /* It has forgotten that it is inside. */
+        /* The client joins again under another nick: remove its old occupant first. */
         e.role = e.row->role;
         occupant_out(a, &e.room, e.row, STORE__ROOM_EVENT__CAUSE__LEFT,
                      (ProtobufCBinaryData){0});

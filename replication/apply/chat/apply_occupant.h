@@ -13,7 +13,7 @@ struct apply;
 void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c);
 void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c);
 
-/* The session has ended: it leaves all its rooms. */
+/* Removes an ended session from all its rooms. */
 void apply_occupant_end(struct apply *a, const Store__SessionRow *session);
 
 /* Whether the text is a room JID: a bare JID with a local part, in a domain that is not one of

@@ -8,14 +8,14 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
 
-/* A command on its way. */
+/* A RoomChange being applied. */
 struct room_change {
     const Store__RoomChange *command;
     struct apply_roomrow room;
-    struct span user;                   /* who asks; SPAN_NONE: an administrator */
-    struct room_privilege by;           /* what the asker may */
-    char *actor;                        /* the asker's nick; empty: is not inside */
-    uint32_t owner_count, member_count; /* as they will be */
+    struct span user;                   /* the requester; SPAN_NONE: an administrator */
+    struct room_privilege by;           /* the requester's privileges */
+    char *actor;                        /* the requester's nick; empty: not an occupant */
+    uint32_t owner_count, member_count; /* after the command */
 };
 
 static Store__RoomEvent room_event(const struct room_change *ch, Store__RoomEvent__Cause cause,
@@ -51,7 +51,8 @@ static bool room_is_good_step(const Store__RoomStep *s, size_t count)
     return false;
 }
 
-/* No address comes twice: the steps are checked against what was there before all of them. */
+/* An address may appear only once, because all steps are checked against the state before the
+ * command. */
 static bool room_is_named_once(const Store__RoomChange *c, size_t step)
 {
     for (size_t i = 0; i < step; i++)
@@ -60,7 +61,7 @@ static bool room_is_named_once(const Store__RoomChange *c, size_t step)
     return true;
 }
 
-/* The same holds of the nicks that are reserved. */
+/* Likewise, a nick may be reserved only once. */
 static bool room_is_reserved_twice(const Store__RoomChange *c)
 {
     for (size_t i = 0; i < c->n_steps; i++)
@@ -142,7 +143,7 @@ static Store__MessageRow *room_message(struct apply *a, const struct room_change
     return m && m->room ? m : NULL;
 }
 
-/* Why the step may not be done, or NULL. */
+/* The reason why the step is refused, or NULL. */
 static const char *room_check_step(struct apply *a, struct room_change *ch,
                                    const Store__RoomStep *s)
 {
@@ -189,8 +190,8 @@ static const char *room_check(struct apply *a, struct room_change *ch)
 
 /* ---- Steps ------------------------------------------------------------------------------ */
 
-/* Gives a user an affiliation, and its occupants the role that goes with it. nick: to be
- * reserved; empty: what is reserved stays. */
+/* Sets a user's affiliation and gives the user's occupants the matching role. nick: the nick to
+ * reserve; empty keeps the current reservation. */
 static void room_affiliate(struct apply *a, struct room_change *ch, struct span address,
                            Store__RoomAffiliation affiliation, char *nick, char *reason)
 {
@@ -240,7 +241,7 @@ static void room_set_role(struct apply *a, struct room_change *ch, const Store__
                               &event);
 }
 
-/* XEP-0425: the archive keeps that there was a message, and the room says so to all. */
+/* XEP-0425: replaces the archived message with a tombstone and notifies all occupants. */
 static void room_retract(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
 {
     Store__MessageRow *m = room_message(a, ch, s->message);
@@ -291,8 +292,8 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
 
 /* ---- Configuration ---------------------------------------------------------------------- */
 
-/* What a new configuration means to who has no affiliation: out of a room for members, and with
- * the voice that newcomers have. */
+/* Applies a new configuration to unaffiliated occupants. They are removed from a members-only
+ * room; otherwise all but moderators get the default role. */
 static void room_configure_occupants(struct apply *a, struct room_change *ch)
 {
     const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
@@ -329,7 +330,7 @@ static void room_configure(struct apply *a, struct room_change *ch)
         room_configure_occupants(a, ch);
 }
 
-/* XEP-0486: occupants are notified as of a configuration change. */
+/* XEP-0486: occupants are notified as for a configuration change. */
 static void room_set_vcard(struct apply *a, struct room_change *ch)
 {
     Store__RoomEvent event =
@@ -341,8 +342,8 @@ static void room_set_vcard(struct apply *a, struct room_change *ch)
     apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
 }
 
-/* Who is inside is told by the one row about the room; those of the occupants are for who comes
- * back later, and is in no room any more (node/im/room/room_catchup.h). */
+/* Connected occupants are notified by the single ROOM_DESTROYED row. The per-occupant rows are
+ * for sessions that resume later and no longer have the room (node/im/room/room_catchup.h). */
 static void room_destroy(struct apply *a, struct room_change *ch)
 {
     const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
@@ -358,9 +359,9 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     apply_roomrow_delete(a, &ch->room);
 }
 
-/* ---- Change ----------------------------------------------------------------------------- */
+/* ---- RoomChange -------------------------------------------------------------------------- */
 
-/* Finds out who asks. */
+/* Looks up the requester's identity and privileges. */
 static void room_find_asker(struct apply *a, struct room_change *ch)
 {
     ch->actor = apply_text(a, SPAN(""));
@@ -379,7 +380,7 @@ static void room_find_asker(struct apply *a, struct room_change *ch)
     }
 }
 
-/* False when the command ends here. */
+/* Finds or creates the room. Returns false if the command ends here. */
 static bool room_find(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;

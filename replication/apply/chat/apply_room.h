@@ -31,8 +31,8 @@ struct apply;
 
 enum {
     APPLY_ROOM_NICK_MAX = 1023,     /* bytes: a resource */
-    APPLY_ROOM_MEMBERS_MAX = 10000, /* rows of members and outcasts of a room */
-    APPLY_ROOM_STEPS_MAX = 500,     /* of a command */
+    APPLY_ROOM_MEMBERS_MAX = 10000, /* affiliations per room, including outcasts */
+    APPLY_ROOM_STEPS_MAX = 500,     /* steps per command */
     APPLY_ROOM_SECRET_SIZE = 32,
 };
 

@@ -7,7 +7,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
 
-enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted at once, before other entries go on */
+enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted per step */
 
 static struct span roomrow_id(ProtobufCBinaryData session_id)
 {
@@ -39,8 +39,7 @@ static uint64_t roomrow_count(struct apply *a)
     return apply_get_number(a, KEYSPACE_CLUSTER);
 }
 
-/* Deletes what was said in a room that is gone, or a step of it; the rest follows with
- * apply_roomrow_trim(). */
+/* Deletes one step of a deleted room's messages. apply_roomrow_trim() deletes the rest. */
 static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
 {
     const bool is_clean = apply_message_sweep(a, name, gone, ROOMROW_SWEEP_MAX);
@@ -86,7 +85,7 @@ static void roomrow_forget_maker(struct apply *a, const struct apply_roomrow *ro
     const struct span maker = span_text(room->row->maker);
     Store__CountersRow *counters = maker.size ? apply_counters(a, maker) : NULL;
 
-    if (!counters || counters->room_count == 0) /* the user is gone, too */
+    if (!counters || counters->room_count == 0) /* the creator was removed */
         return;
     counters->room_count--;
     apply_counters_put(a, maker, counters);
@@ -156,7 +155,7 @@ bool apply_roomrow_has_message(struct apply *a, struct span room, uint64_t index
     return apply_has(a, KEYSPACE_ARCHIVE);
 }
 
-/* ---- Members, and outcasts -------------------------------------------------------------- */
+/* ---- Members and outcasts ---------------------------------------------------------------- */
 
 Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
                                            struct span address)
@@ -177,7 +176,7 @@ static bool roomrow_is_owner(const Store__RoomMemberRow *row)
     return row && row->affiliation == ROOM_PRIVILEGE_OWNER;
 }
 
-/* Moves the reservation of a nick from what it was to what it is; empty: none. */
+/* Changes an address's reserved nick from `former` to `nick`; empty means none. */
 static void roomrow_reserve(struct apply *a, struct span room, struct span address,
                             const char *former, const char *nick)
 {
@@ -249,7 +248,7 @@ Store__RoomOccupantRow *apply_roomrow_occupant(struct apply *a, struct span room
     return apply_get(a, KEYSPACE_ROOMS, &store__room_occupant_row__descriptor);
 }
 
-/* Sets a->key to the row's. */
+/* Also sets a->key to the row's key. */
 static Store__RoomSessionRow *roomrow_session(struct apply *a, ProtobufCBinaryData session_id)
 {
     keyspace_room_session(&a->key, a->group, roomrow_id(session_id));
@@ -268,7 +267,7 @@ const Store__RoomSessionRow *apply_roomrow_entered(struct apply *a,
     return roomrow_session(a, session_id);
 }
 
-/* Sets a->key to the row's. */
+/* Also sets a->key to the row's key. */
 static Store__RoomNickRow *roomrow_nick(struct apply *a, struct span room, const char *nick)
 {
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_NICK, room, span_text(nick));

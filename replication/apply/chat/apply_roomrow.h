@@ -36,7 +36,7 @@ void apply_roomrow_set_vcard(struct apply *a, const struct apply_roomrow *room,
 /* Deletes a room without occupants, and its messages. */
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
 
-/* ---- Members, and outcasts -------------------------------------------------------------- */
+/* ---- Members and outcasts ---------------------------------------------------------------- */
 
 Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
                                            struct span address);

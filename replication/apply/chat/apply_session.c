@@ -13,9 +13,9 @@
 
 enum {
     SESSION_RESOURCE_MAX = 1023, /* RFC 6122, 2.4: bytes of a resource part */
-    SESSION_MARKS_MAX = 32768,   /* of one command; 1 MiB holds no more than that */
+    SESSION_MARKS_MAX = 32768,   /* marks per command; no more fit in 1 MiB */
     SESSION_REFUSED_MAX = 16,    /* refused changes that are remembered */
-    SESSION_CLAIMS_MAX = 8,      /* moves within an outage that are remembered */
+    SESSION_CLAIMS_MAX = 8,      /* earlier claims whose h is retained */
 };
 
 static struct span sessionrow_bytes(ProtobufCBinaryData data)
@@ -94,7 +94,7 @@ void apply_session_note_refusal(struct apply *a)
 bool apply_session_origin(struct apply *a, const Store__Origin *origin)
 {
     if (!origin || origin->session_id.len == 0)
-        return true; /* no client session asked */
+        return true; /* not requested by a client session */
 
     Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(origin->session_id));
     Store__Result__Outcome outcome = STORE__RESULT__OUTCOME__DONE;
@@ -112,7 +112,7 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
     if (outcome != STORE__RESULT__OUTCOME__DONE)
         return false;
 
-    /* Also when the command is refused: the refusal is what the stanza came to. */
+    /* The stanza counts as handled even if the command is refused. */
     row->durable_n = origin->n;
     if (origin->safe > row->safe)
         row->safe = origin->safe;
@@ -121,7 +121,7 @@ bool apply_session_origin(struct apply *a, const Store__Origin *origin)
     return true;
 }
 
-/* ---- Ends ------------------------------------------------------------------------------- */
+/* ---- Ending sessions --------------------------------------------------------------------- */
 
 static void sessionrow_feed(struct apply *a, const Store__SessionRow *row,
                             Store__FeedRow__Kind kind)
@@ -157,13 +157,13 @@ static void sessionrow_see_off(struct apply *a, const Store__SessionRow *row)
     const struct span user = span_text(row->user);
     Store__CountersRow *counters = apply_counters(a, user);
 
-    if (row->ended_us) /* it had left before */
+    if (row->ended_us) /* last_seen_us was set when it ended */
         return;
     counters->last_seen_us = a->stamp_us;
     apply_counters_put(a, user, counters);
 }
 
-/* Ends a session. A kept row remembers the marks for a late h. */
+/* Ends a session. With is_kept, its row and marks stay so that a late h can be interpreted. */
 static void sessionrow_close(struct apply *a, Store__SessionRow *row, bool is_kept)
 {
     sessionrow_see_off(a, row);
@@ -182,7 +182,7 @@ static void sessionrow_close(struct apply *a, Store__SessionRow *row, bool is_ke
     apply_put_bytes(a, KEYSPACE_ENDED, SPAN(""));
 }
 
-/* From now on what the user sends may be a second copy. */
+/* Records a failed resumption. From now on, the user's messages may be duplicates. */
 static void sessionrow_fail(struct apply *a, Store__SessionRow *row)
 {
     const struct span user = span_text(row->user);
@@ -190,7 +190,7 @@ static void sessionrow_fail(struct apply *a, Store__SessionRow *row)
 
     counters->resume_failed_us = a->stamp_us ? a->stamp_us : 1;
     apply_counters_put(a, user, counters);
-    if (!row->is_resume_failed) /* or copies that were sent since would change hands */
+    if (!row->is_resume_failed) /* only once, or it would undo later reassignments */
         apply_dedupe_resume_failed(a, row);
     row->is_resume_failed = true;
 }
@@ -224,7 +224,7 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c)
     sessionrow_close(a, row, row->is_resumable && (row->is_resume_failed || !c->has_client_h));
 }
 
-/* Living sessions of a user, in the order of their ids. */
+/* The user's active sessions, in the order of their ids. */
 static size_t sessionrow_list(struct apply *a, struct span user, Store__SessionRow ***ret_rows)
 {
     keyspace_text(&a->key, a->group, user);
@@ -292,7 +292,7 @@ void apply_session_forget(struct apply *a, struct span user)
 
 /* ---- Claims ----------------------------------------------------------------------------- */
 
-/* The account must be there and enabled, for a bind and for a resume (M22). */
+/* A bind and a resumption both require an existing, enabled account (M22). */
 static bool sessionrow_may_claim(struct apply *a, const Store__SessionClaim *c)
 {
     const size_t resource_size = strlen(c->resource);
@@ -325,7 +325,7 @@ static bool sessionrow_is_detached(const Store__SessionClaim *c, const Store__Se
     return false;
 }
 
-/* Whether a goes before b when there are too many. */
+/* Whether session a is evicted before b when the user has too many. */
 static bool sessionrow_goes_first(const Store__SessionClaim *c, const Store__SessionRow *a,
                                   const Store__SessionRow *b)
 {
@@ -333,8 +333,8 @@ static bool sessionrow_goes_first(const Store__SessionClaim *c, const Store__Ses
     return is_a != is_b ? is_a : a->claim_index < b->claim_index;
 }
 
-/* Room for one more: the one with the same resource goes, then over the limit the oldest,
- * those without a client before all others. */
+/* Makes room for a new session. Ends the one with the same resource, then the oldest ones until
+ * the limit is met, detached sessions first. */
 static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c,
                                  Store__SessionRow **rows, size_t count)
 {
@@ -356,7 +356,7 @@ static void sessionrow_make_room(struct apply *a, const Store__SessionClaim *c,
     }
 }
 
-/* A claim that was under way for long must not end what its client has now. */
+/* A delayed claim must not replace a newer session that its client has bound since. */
 static bool sessionrow_is_late(const Store__SessionClaim *c, Store__SessionRow *const *rows,
                                size_t count)
 {
@@ -398,10 +398,11 @@ static void sessionrow_bind(struct apply *a, const Store__SessionClaim *c)
     a->result->session = row;
 }
 
-/* A message may still come that went out early under one of the epochs before. */
+/* Retains the h of earlier claims, because a message may still be committed whose early copy
+ * was sent under an earlier epoch. */
 static void sessionrow_remember_h(struct apply *a, Store__SessionRow *row)
 {
-    if (row->epoch == 1) /* bound, and never claimed since */
+    if (row->epoch == 1) /* never resumed */
         return;
     uint64_t *list = arena_zeroed(a->arena, SESSION_CLAIMS_MAX * sizeof(*list));
     size_t count = 0;
@@ -425,13 +426,13 @@ static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
     }
     apply_mark_take(a, row, c->client_h);
     apply_mark_forget(a, sessionrow_id(row));
-    row->has_mark_rows = true; /* no row of an earlier build is left */
+    row->has_mark_rows = true; /* no old-format mark rows remain */
     sessionrow_remember_h(a, row);
     row->epoch++;
     row->node_id = c->node_id;
     row->node_epoch = c->node_epoch;
     row->claim_index = a->index;
-    row->client_h = row->claim_h = c->client_h; /* the new owner numbers on from there */
+    row->client_h = row->claim_h = c->client_h; /* the new owner counts from here */
     row->claimed_us = a->stamp_us;
     apply_session_put(a, row);
     a->result->session = row;
@@ -456,7 +457,7 @@ static Store__Result__Outcome *sessionrow_rows(struct apply *a, size_t count)
     return a->result->rows;
 }
 
-/* The living session of this epoch, or NULL: a former owner's word counts no more. */
+/* The active session if it has this epoch, or NULL. Updates from a former owner are ignored. */
 static Store__SessionRow *sessionrow_current(struct apply *a, ProtobufCBinaryData id,
                                              uint64_t epoch)
 {
@@ -490,10 +491,11 @@ void apply_session_marks(struct apply *a, const Store__SendMarks *c)
     apply_mark_flush(a, &current);
 }
 
-/* How far the client had got when it left the owner of an epoch; 0: that is forgotten. */
+/* The client's h when it resumed away from the owner of an epoch; 0 if it is no longer
+ * known. */
 static uint64_t sessionrow_h_of(const Store__SessionRow *row, uint64_t epoch)
 {
-    const uint64_t claims = row->epoch - epoch; /* since then */
+    const uint64_t claims = row->epoch - epoch; /* claims since that epoch */
     if (epoch >= row->epoch || claims > 1 + row->n_former_claim_h)
         return 0;
     return claims == 1 ? row->claim_h : row->former_claim_h[claims - 2];

@@ -21,7 +21,7 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c);
 void apply_session_marks(struct apply *a, const Store__SendMarks *c);
 void apply_session_progress(struct apply *a, const Store__Progress *c);
 
-/* The row, ended or not; NULL when there is none or id is no session id. */
+/* The session's row, even if it has ended; NULL if there is none or the id is invalid. */
 Store__SessionRow *apply_session_find(struct apply *a, struct span id);
 void apply_session_put(struct apply *a, const Store__SessionRow *row);
 /* The full JID of the requesting session. */

@@ -54,7 +54,7 @@ static uint64_t spooled_original(struct apply *a, const Store__MessagePut *c,
     return index;
 }
 
-/* What the recipient already has needs no room in the inbox. */
+/* A message that the recipient already has needs no space in the inbox. */
 static const char *spooled_refusal(struct apply *a, const Store__MessagePut *c)
 {
     const char *refusal = apply_message_refusal(a, c);

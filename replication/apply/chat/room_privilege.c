@@ -6,7 +6,7 @@ enum { ROOM_PRIVILEGE_AFFILIATIONS = ROOM_PRIVILEGE_OWNER + 1 };
 Store__RoomRole room_privilege_role(Store__RoomAffiliation affiliation,
                                     const Store__RoomConfig *config)
 {
-    /* XEP-0045, 5.1.2: without and with moderation */
+    /* XEP-0045, 5.1.2: default roles in an unmoderated and in a moderated room. */
     static const Store__RoomRole roles[ROOM_PRIVILEGE_AFFILIATIONS][2] = {
         [ROOM_PRIVILEGE_NONE] = {ROOM_PRIVILEGE_PARTICIPANT, ROOM_PRIVILEGE_VISITOR},
         [ROOM_PRIVILEGE_OUTCAST] = {ROOM_PRIVILEGE_OUTSIDE, ROOM_PRIVILEGE_OUTSIDE},
@@ -35,7 +35,8 @@ Store__RoomRole room_privilege_role_after(struct room_privilege former,
 bool room_privilege_may_affiliate(struct room_privilege by, Store__RoomAffiliation from,
                                   Store__RoomAffiliation to)
 {
-    /* 9 and 10: admins decide about members and outcasts, owners about all. */
+    /* XEP-0045, 9 and 10: admins manage members and outcasts; owners manage all
+     * affiliations. */
     return by.affiliation == ROOM_PRIVILEGE_OWNER ||
            (by.affiliation == ROOM_PRIVILEGE_ADMIN && from < ROOM_PRIVILEGE_ADMIN &&
             to < ROOM_PRIVILEGE_ADMIN);
@@ -44,13 +45,13 @@ bool room_privilege_may_affiliate(struct room_privilege by, Store__RoomAffiliati
 bool room_privilege_may_set_role(struct room_privilege by, struct room_privilege of,
                                  Store__RoomRole role)
 {
-    /* 8.2: nobody is put out by one of a lower affiliation. */
+    /* XEP-0045, 8.2: a moderator cannot kick an occupant with a higher affiliation. */
     if (role == ROOM_PRIVILEGE_OUTSIDE)
         return by.role == ROOM_PRIVILEGE_MODERATOR && of.affiliation <= by.affiliation;
-    /* 8.4 and 9.7: admins and owners keep what comes with their affiliation. */
+    /* XEP-0045, 8.4 and 9.7: the role of an admin or owner cannot be lowered. */
     if (role < of.role && of.affiliation >= ROOM_PRIVILEGE_ADMIN)
         return false;
-    /* 9.6 and 9.7: who moderates is the matter of admins. */
+    /* XEP-0045, 9.6 and 9.7: only admins and owners grant or revoke moderator status. */
     if (role == ROOM_PRIVILEGE_MODERATOR || of.role == ROOM_PRIVILEGE_MODERATOR)
         return by.affiliation >= ROOM_PRIVILEGE_ADMIN;
     return by.role == ROOM_PRIVILEGE_MODERATOR &&

@@ -9,7 +9,7 @@
 
 #include "presenced/store/v1/store.pb-c.h"
 
-/* The values of both, in short. */
+/* Short names for the affiliations and roles. */
 #define ROOM_PRIVILEGE_NONE        STORE__ROOM_AFFILIATION__AFFILIATION_NONE
 #define ROOM_PRIVILEGE_OUTCAST     STORE__ROOM_AFFILIATION__AFFILIATION_OUTCAST
 #define ROOM_PRIVILEGE_MEMBER      STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER
@@ -51,6 +51,6 @@ bool room_privilege_may_set_role(struct room_privilege by, struct room_privilege
 
 bool room_privilege_may_invite(struct room_privilege by, const Store__RoomConfig *config);
 bool room_privilege_may_set_subject(struct room_privilege by, const Store__RoomConfig *config);
-/* A message to a single occupant. */
+/* Whether a private message may be sent. */
 bool room_privilege_may_whisper(struct room_privilege by, struct room_privilege to,
                                 const Store__RoomConfig *config);

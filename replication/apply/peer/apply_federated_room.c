@@ -93,7 +93,8 @@ static size_t federated_find_history(struct apply *a, const struct apply_roomrow
     return count;
 }
 
-/* XEP-0045, 7.1: the occupants, the own presence, the history, the subject. */
+/* XEP-0045, 7.1: sends the occupants' presence, the self-presence, the history and the subject,
+ * in that order. */
 static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
                               struct apply_roomrow_list inside, Peering__RoomUpdate *entered)
 {

@@ -14,7 +14,7 @@ enum {
     HOMES_PAGE = 200,
     HOMES_PAGE_SIZE = 128 << 10,
     HOMES_PURGE_STEP = 1000,
-    HOMES_ENTRIES_MAX = 2000000, /* users, and rooms, of one peer */
+    HOMES_ENTRIES_MAX = 2000000, /* users and rooms per peer */
 };
 
 /* ---- Home clusters ---------------------------------------------------------------------- */
@@ -266,7 +266,7 @@ void apply_homes_begin_scan(Store__PeerRow *peer)
     peer->scan_after = (char *)(uintptr_t) "";
 }
 
-/* A change that does not fit the queue is made up for by a full sync. */
+/* If the queue has no space for the change, a full sync replaces it. */
 static void homes_send(struct apply *a, uint64_t peer, Peering__DirectoryEntry *entry)
 {
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;

@@ -11,12 +11,12 @@
 
 #include "replication/apply/apply.h"
 
-/* A local user or room was created, changed or removed: tells all peers. room: NULL if it is
- * gone. */
+/* Notifies all peers that a local user or room was created, changed or removed. room: NULL if
+ * it was removed. */
 void apply_homes_user_changed(struct apply *a, struct span user);
 void apply_homes_room_changed(struct apply *a, struct span name, const Store__RoomRow *room);
 
-/* Tells one peer about a local address, if a full sync may not have reached it yet. */
+/* Announces a local address to one peer, if a full sync may not have reached it yet. */
 void apply_homes_introduce(struct apply *a, uint64_t peer, struct span user);
 
 /* Whether several clusters claim the address. */

@@ -38,7 +38,8 @@ static void inbound_bounce(struct apply *a, const Peering__Bounce *bounce)
     if (!bounce->stanza)
         return;
     const Store__MessagePut put = apply_outbox_put(bounce->stanza);
-    /* The recipient may have left the peer since: then it has no home cluster. */
+    /* The recipient may have left the peer since and have no home cluster, so only a bounce for
+     * a local user is refused. */
     if (apply_realm(a, span_text(put.to)) == ROUTING_OURS &&
         apply_has_user(a, apply_bare(span_text(put.to))) &&
         !apply_move_is_from(a, a->peer, apply_bare(span_text(put.to))))

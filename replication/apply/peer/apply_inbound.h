@@ -2,8 +2,8 @@
 /* Durable items from a peer cluster. An item and the peer's new position are one log entry, so
  * each takes effect exactly once and in order, on whichever node it arrives.
  *
- * A peer speaks only for the users and rooms that it is home to, and only to ours: nothing is
- * relayed. Other items are REFUSED with "not-home". */
+ * A peer may send only from the users and rooms that it is home to, and only to ours: nothing
+ * is relayed. Other items are REFUSED with "not-home". */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"

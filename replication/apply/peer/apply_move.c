@@ -72,7 +72,7 @@ void apply_move_forget_peer(struct apply *a, uint64_t peer)
     }
 }
 
-/* ---- Leaving ---------------------------------------------------------------------------- */
+/* ---- Outgoing moves ---------------------------------------------------------------------- */
 
 static const char *move_refusal(struct apply *a, struct span user)
 {
@@ -96,7 +96,7 @@ void apply_move_offer(struct apply *a, uint64_t peer, char *user)
         apply_refuse(a, refusal);
         return;
     }
-    /* Now, while contacts can still be told that the user is unavailable. */
+    /* End the sessions now, while unavailable presence can still reach the contacts. */
     apply_users_end_sessions(a, user);
     apply_homes_introduce(a, peer, span_text(user));
     move_set_state(a, peer, user, MOVE_STATE(OFFERED), "");
@@ -170,7 +170,7 @@ static void move_send_items(struct apply *a, char *user)
         if (node) {
             step.kind = STORE__ITEM_STEP__KIND__CREATE;
             step.options = node->options;
-            step.options->fields = 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all */
+            step.options->fields = 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all fields */
         } else if (item) {
             step.item = item->id;
             step.payload = item->payload;
@@ -181,7 +181,8 @@ static void move_send_items(struct apply *a, char *user)
     }
 }
 
-/* Messages that are still waiting are archived when they arrive again. */
+/* Undelivered messages are sent only as waiting ones; the new cluster archives them on
+ * arrival. */
 static void move_send_messages(struct apply *a, char *user, enum keyspace_cf cf)
 {
     const uint64_t purged = apply_purge_index(a, span_text(user));
@@ -235,7 +236,7 @@ static void move_hand_over(struct apply *a, char *user)
     apply_outbox_peer_put(a, peer);
 }
 
-/* ---- Arriving --------------------------------------------------------------------------- */
+/* ---- Incoming moves ---------------------------------------------------------------------- */
 
 static void move_consider(struct apply *a, char *user)
 {
@@ -248,8 +249,8 @@ static void move_consider(struct apply *a, char *user)
                 refusal ? refusal : "");
 }
 
-/* The directory entry keeps the references that exist here. If it still does not fit, such as
- * with a user ID that is taken, the account is made without it. */
+/* Stores the directory entry with those references that exist here. If it is still refused, for
+ * example because its user ID is taken, the account is created without it. */
 static bool move_take_entry(struct apply *a, const Peering__MovePart *part)
 {
     Store__ObjectChange change = STORE__OBJECT_CHANGE__INIT;

@@ -177,7 +177,7 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
 
     stanza.body = (ProtobufCBinaryData){0};
     if (c->room[0] && !span_is(apply_bare(span_text(c->to)), c->room))
-        stanza.to = c->room; /* an invitation comes back from the room */
+        stanza.to = c->room; /* an invitation bounces from the room */
     bounce.stanza = &stanza;
     bounce.reason = apply_text(a, span_text(reason));
     (void)apply_outbox_add(a, peer, &bounce);
@@ -286,7 +286,7 @@ bool apply_outbox_drain(struct apply *a, uint64_t peer)
 
     if (!queue)
         return true;
-    if (queue->max > 0) /* the first step: nothing more is taken, and all items expire */
+    if (queue->max > 0) /* first step: accept nothing more, and expire all items */
         queue->expired = queue->max = 0;
     const bool has_more = outbox_expire(a, peer, queue, queue->last, true);
     apply_outbox_queue_put(a, peer, queue);

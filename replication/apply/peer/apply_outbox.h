@@ -26,7 +26,7 @@ void apply_outbox_queue_put(struct apply *a, uint64_t peer, const Store__PeerQue
  * room. */
 bool apply_outbox_add(struct apply *a, uint64_t peer, const void *body);
 
-/* Whether a message would be taken; and queues the entry's message. */
+/* Whether the queue would accept a message; and queues the entry's message. */
 bool apply_outbox_has_room(struct apply *a, uint64_t peer, const Store__MessagePut *c);
 void apply_outbox_message(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                           bool is_archived);
@@ -40,11 +40,11 @@ Store__MessagePut apply_outbox_put(const Peering__Stanza *stanza);
 void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut *c,
                          const char *reason);
 
-/* Removes acknowledged items, and expired messages. Each message that goes back to its sender
- * needs a log entry of its own; Result.number counts it, and has_more asks for another step. */
+/* Removes acknowledged items and expired messages. Each message that bounces needs its own log
+ * entry; Result.number counts it, and has_more asks for another step. */
 void apply_outbox_trim(struct apply *a, const Store__PeerChange *c);
 
-/* Removes one item and returns it; NULL if it is not there. */
+/* Removes one item and returns it; NULL if it does not exist. */
 const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t position);
 /* One step of emptying the queue; messages bounce. Returns whether it is empty. */
 bool apply_outbox_drain(struct apply *a, uint64_t peer);

@@ -190,7 +190,7 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
     peer_list_change(a, row->id, false);
 }
 
-/* ---- A known peer ----------------------------------------------------------------------- */
+/* ---- Changes to an existing peer --------------------------------------------------------- */
 
 static void peer_step_describe(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {

@@ -178,7 +178,8 @@ static void roomhost_send_history(struct apply *a, const struct apply_roomrow *r
     }
 }
 
-/* All that the peer's first occupant is shown on entering, apart from its own arrival. */
+/* Sends the room's configuration, occupants and history to a peer whose first occupant is
+ * entering. */
 static void roomhost_open_mirror(struct apply *a, const struct apply_roomrow *room,
                                  uint64_t peer)
 {

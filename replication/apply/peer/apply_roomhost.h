@@ -2,7 +2,7 @@
 /* Remote occupants of the rooms that this cluster hosts.
  *
  * A remote occupant is a full JID and an opaque id, without a session row. Its requests run
- * through the ordinary room code with a stand-in session, so all privileges and limits apply.
+ * through the ordinary room code with a synthetic session, so all privileges and limits apply.
  * Every event and message of the room is queued once for each peer that has occupants in it
  * (apply_roommirror.h is the other side). */
 #pragma once
@@ -21,7 +21,7 @@ void apply_roomhost_act_for(struct apply *a, struct span room, const char *addre
 void apply_roomhost_count(struct apply *a, const struct apply_roomrow *room,
                           const Store__RoomOccupantRow *occupant, bool is_entering);
 
-/* Passes on a feed row of a room, and the entry's room message. */
+/* Forward a room's feed row, or the entry's room message, to the peers. */
 void apply_roomhost_event(struct apply *a, const struct apply_roomrow *room,
                           Store__FeedRow__Kind kind, const Store__RoomEvent *event);
 void apply_roomhost_message(struct apply *a, struct span name, const Store__MessagePut *c,

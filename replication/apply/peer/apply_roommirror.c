@@ -168,8 +168,8 @@ static void mirror_message(struct apply *a, struct apply_roomrow *room,
     apply_roomrow_put(a, room);
 }
 
-/* The host cannot attach a local session to another address. A session that has ended meanwhile
- * leaves again. */
+/* Refuses an occupant whose session id belongs to another local user. If the session has ended
+ * meanwhile, queues a request to leave the room. */
 static bool mirror_checks_session(struct apply *a, struct span room,
                                   const Store__RoomOccupantRow *occupant)
 {

@@ -8,11 +8,11 @@ enum {
     NOTE_ROLE_MAX = 32, /* bytes */
     NOTE_FIELD_MAX = 256,
     NOTE_WORD_MAX = 64,
-    NOTE_WORDS_MAX = 16, /* of one user */
+    NOTE_WORDS_MAX = 16, /* search words per user */
     NOTE_TEXT_MAX = 16 * 1024,
 };
 
-/* ---- Persons ---------------------------------------------------------------------------- */
+/* ---- Search profiles --------------------------------------------------------------------- */
 
 bool apply_account_is_person(const Store__Person *person)
 {
@@ -28,7 +28,7 @@ bool apply_account_is_person(const Store__Person *person)
     return person->n_words <= NOTE_WORDS_MAX;
 }
 
-/* Sets a->key to the row that leads from a word to the user. */
+/* Sets a->key to the key of the index row from a search word to the user. */
 static void note_word_key(struct apply *a, struct span user, const char *word)
 {
     keyspace_word(&a->key, a->group, span_text(word));
@@ -99,7 +99,8 @@ void apply_account_announce(struct apply *a, const Store__Announce *c)
         const Store__AnnouncementRow *former =
             apply_get(a, KEYSPACE_CLUSTER, &store__announcement_row__descriptor);
         row.announce = (Store__Announce *)(uintptr_t)c;
-        /* A correction is no news to who has heard it. */
+        /* A quiet edit keeps the timestamp, so users who have seen the text do not get it
+         * again. */
         row.stamp_us = former && c->is_quiet ? former->stamp_us : a->stamp_us;
         if (c->text[0])
             apply_put(a, KEYSPACE_CLUSTER, &row.base);

@@ -3,9 +3,9 @@
 
 #include "replication/apply/apply.h"
 
-enum { BLOCK_ITEMS_MAX = 10000 }; /* when the command names no limit, and of one command */
+enum { BLOCK_ITEMS_MAX = 10000 }; /* default list size; also the limit per command */
 
-/* A change of one user's list on its way through a command. */
+/* A change of one user's block list being applied. */
 struct block_change {
     struct span user;
     uint32_t count; /* rows of the list */
@@ -67,7 +67,7 @@ static struct block_change block_change_begin(struct apply *a, struct span user,
     };
 }
 
-/* Counter, index of the list, feed. */
+/* Updates the counter and the list's version, and adds the feed row. */
 static void block_change_end(struct apply *a, const struct block_change *change)
 {
     if (change->added_count + change->removed_count == 0)
@@ -109,7 +109,7 @@ static bool block_names_self(const Store__BlockSet *c)
     return false;
 }
 
-/* What goes and comes back in one command never left. */
+/* An address that one command both removes and adds stays in the list. */
 static bool block_adds(const Store__BlockSet *c, struct span address)
 {
     for (size_t i = 0; i < c->n_add; i++)
@@ -118,7 +118,7 @@ static bool block_adds(const Store__BlockSet *c, struct span address)
     return false;
 }
 
-/* How many rows the list would have. */
+/* The size of the list after the command. */
 static size_t block_count_after(struct apply *a, const Store__BlockSet *c, struct span user)
 {
     size_t count = c->remove_all ? 0 : apply_counters(a, user)->block_count;
@@ -168,7 +168,7 @@ void apply_block_set(struct apply *a, const Store__BlockSet *c)
     block_change_end(a, &change);
 }
 
-/* Rows of others about one address, or about the resources of one. */
+/* Removes the addresses that start with a->key from other users' block lists. */
 static void block_forget_mentions(struct apply *a)
 {
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
@@ -189,7 +189,7 @@ void apply_block_forget(struct apply *a, struct span user)
     keyspace_text(&a->key, a->group, user);
     block_forget_mentions(a);
     keyspace_text(&a->key, a->group, user);
-    a->key.data[a->key.size - 1] = '/'; /* the user's resources */
+    a->key.data[a->key.size - 1] = '/'; /* the prefix of the user's full JIDs */
     block_forget_mentions(a);
     apply_block_forget_own(a, user);
 }

@@ -11,5 +11,5 @@ void apply_block_set(struct apply *a, const Store__BlockSet *c);
 
 /* Removes the user's list, and the user from all other lists. */
 void apply_block_forget(struct apply *a, struct span user);
-/* Removes only the former. */
+/* Removes only the user's own list. */
 void apply_block_forget_own(struct apply *a, struct span user);

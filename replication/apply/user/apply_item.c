@@ -22,7 +22,7 @@ void apply_item_node_put(struct apply *a, struct span user, const char *node,
     apply_put(a, KEYSPACE_ITEMS, &row->base);
 }
 
-/* The number of an item, 0 when it is not there. */
+/* The number of an item; 0 if it does not exist. */
 static uint64_t item_number(struct apply *a, struct span user, const char *node, const char *id)
 {
     keyspace_item_id(&a->key, a->group, user, span_text(node), span_text(id));
@@ -43,7 +43,7 @@ const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const c
     return number ? item_row(a, user, node, number) : NULL;
 }
 
-/* How many items a node keeps. */
+/* The maximum number of items in a node. */
 static uint32_t item_room(const Store__ItemsChange *c, const Store__ItemOptions *o)
 {
     const uint32_t wanted = o->is_volatile || o->items_max == 0 ? 1 : o->items_max;
@@ -62,7 +62,7 @@ static bool item_same_groups(const Store__ItemOptions *one, const Store__ItemOpt
     return true;
 }
 
-/* Copies the fields that are meant; the texts are shared. */
+/* Copies the options that from->fields selects. Strings are shared. */
 static void item_set_options(Store__ItemOptions *o, const Store__ItemOptions *from)
 {
     if (from->fields & APPLY_ITEM_ACCESS)
@@ -89,8 +89,8 @@ static void item_set_options(Store__ItemOptions *o, const Store__ItemOptions *fr
         o->type = from->type;
 }
 
-/* Whether the node has the options already: to set them would change nothing. Title and type
- * describe, and are no condition. */
+/* Whether the node already has the wanted options. Title and type are descriptive and are not
+ * preconditions. */
 static bool item_fits(const Store__ItemOptions *o, const Store__ItemOptions *wanted)
 {
     Store__ItemOptions after = *o;
@@ -127,21 +127,22 @@ static bool item_is_good(const Store__ItemsChange *c)
     return !c->person || apply_account_is_person(c->person);
 }
 
-/* A user; or the cluster itself, in whose name no session speaks. */
+/* The owner must be a user, or a local domain if no session made the request. */
 static bool item_has_owner(struct apply *a, struct span user)
 {
     const bool is_cluster = !a->session && routing_domain(user).size == user.size;
     return is_cluster ? apply_is_local(a, user) : apply_has_user(a, user);
 }
 
-/* What a command adds, as it is checked. */
+/* The quota usage of a command, summed while it is checked. */
 struct item_sum {
     uint32_t nodes;
     uint64_t size, freed;
-    const char *node; /* of the step before */
+    const char *node; /* of the previous step */
 };
 
-/* Bytes that the new item takes the place of. Of a node for one item that is all it has. */
+/* The payload bytes that the new item replaces. In a single-item node, that is the node's whole
+ * size. */
 static uint64_t item_freed(struct apply *a, const Store__ItemsChange *c,
                            const Store__ItemStep *step, const Store__ItemNodeRow *node)
 {
@@ -227,7 +228,7 @@ static bool item_check(struct apply *a, const Store__ItemsChange *c, struct span
 
 /* ---- Steps ------------------------------------------------------------------------------ */
 
-/* A step on its way. */
+/* A step being applied. */
 struct item_change {
     struct span user, payer;
     const Store__ItemsChange *command;
@@ -251,7 +252,7 @@ static void item_count(struct apply *a, const struct item_change *change, int no
     apply_item_charge(a, change->payer, nodes, size);
 }
 
-/* Tells the nodes, unless the step or the node is silent. */
+/* Adds the feed row for a notification, unless the step is silent. */
 static void item_tell(struct apply *a, const struct item_change *change)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
@@ -294,7 +295,7 @@ static void item_drop_id(struct apply *a, const struct item_change *change)
         item_drop(a, change, number, row);
 }
 
-/* Makes room: the oldest go. */
+/* Removes the oldest items until the node is within its limit. */
 static void item_make_room(struct apply *a, const struct item_change *change)
 {
     const uint32_t room = item_room(change->command, change->node->options);
@@ -405,7 +406,7 @@ static void item_step(struct apply *a, struct item_change *change)
         break;
     case STORE__ITEM_STEP__KIND__DELETE:
         item_delete_node(a, change);
-        return; /* there is no row to put */
+        return; /* no row to write */
     case STORE__ITEM_STEP__KIND__CREATE:
     case _STORE__ITEM_STEP__KIND_IS_INT_SIZE:
         break;
@@ -454,7 +455,7 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c)
 
 /* ---- Subscribers ------------------------------------------------------------------------ */
 
-/* The list without somebody. */
+/* Removes a user from the subscriber list. */
 static void item_unsubscribe(Store__ItemOptions *o, const char *user)
 {
     size_t left = 0;

@@ -9,13 +9,13 @@
 struct apply;
 
 enum {
-    APPLY_ITEM_NAME_MAX = 1023,        /* bytes of the name of a node, and of an item's id */
-    APPLY_ITEM_STEPS_MAX = 4096,       /* of a command */
+    APPLY_ITEM_NAME_MAX = 1023,        /* bytes of a node name or an item id */
+    APPLY_ITEM_STEPS_MAX = 4096,       /* steps per command */
     APPLY_ITEM_SUBSCRIBERS_MAX = 1000, /* per node, besides presence subscribers */
-    APPLY_ITEM_NUMBER_SHIFT = 16, /* an item's number: index of the entry, then of the step */
+    APPLY_ITEM_NUMBER_SHIFT = 16,      /* item number: log index << 16 | step */
 };
 
-/* ItemOptions.fields: which of the options are meant. */
+/* ItemOptions.fields: the options that are set. */
 enum apply_item_field {
     APPLY_ITEM_ACCESS = 1U << 2,
     APPLY_ITEM_ITEMS_MAX = 1U << 3,
@@ -33,8 +33,8 @@ void apply_item_change(struct apply *a, const Store__ItemsChange *c);
 
 void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c);
 
-/* Checks and applies the steps for c->user, without checking who asks. They count against the
- * quota of payer. Returns false, with the outcome set, if nothing was changed. */
+/* Checks and applies the steps for c->user, without authorizing the requester. They count
+ * against the quota of payer. Returns false, with the outcome set, if nothing was changed. */
 bool apply_item_steps(struct apply *a, const Store__ItemsChange *c, struct span payer);
 /* Adds nodes and payload bytes to the usage of a quota. */
 void apply_item_charge(struct apply *a, struct span payer, int nodes, int64_t size);
@@ -46,5 +46,5 @@ const Store__ItemRow *apply_item_find(struct apply *a, struct span user, const c
 void apply_item_node_put(struct apply *a, struct span user, const char *node,
                          const Store__ItemNodeRow *row);
 
-/* Removes all that a user has published. */
+/* Removes all nodes and items of a user. */
 void apply_item_forget(struct apply *a, struct span user);

@@ -20,7 +20,7 @@ static bool policy_is_good(const Store__ArchivePolicySet *c)
     return true;
 }
 
-/* The first of those named who is not there; or NULL. */
+/* The first named user or team that does not exist, or NULL. */
 static char *policy_missing(struct apply *a, const Store__ArchivePolicySet *c)
 {
     for (size_t i = 0; i < c->n_users; i++)
@@ -58,13 +58,14 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
         a->result->reason = missing;
         return;
     }
-    /* Also who is as for all again: what others lost meanwhile is still there. */
+    /* A user who returns to the standard policy is indexed too: the archive may still have
+     * messages that the general trim has passed. */
     for (size_t i = 0; i < c->n_users; i++)
         policy_say(a, span_text(c->users[i]), c->policy);
     for (size_t i = 0; i < c->n_teams; i++) {
         Store__TeamRow *row = apply_team(a, c->teams[i]);
         if (!row)
-            return; /* a failed read: the batch is abandoned */
+            return; /* read error: the batch is abandoned */
         row->archive = c->policy;
         apply_team_put(a, c->teams[i], row);
     }

@@ -186,7 +186,7 @@ static bool pubsub_may_step(struct apply *a, const struct pubsub_node *node,
     const Store__PubsubAffiliation affiliation = pubsub_privilege_of(node->row, user);
 
     if (step->kind > STORE__ITEM_STEP__KIND__RETRACT)
-        return step->kind == STORE__ITEM_STEP__KIND__CREATE || /* then it EXISTS */
+        return step->kind == STORE__ITEM_STEP__KIND__CREATE || /* fails later with EXISTS */
                affiliation == PUBSUB_PRIVILEGE(OWNER);
     if (affiliation >= PUBSUB_PRIVILEGE(PUBLISHER))
         return true;
@@ -263,7 +263,7 @@ static bool pubsub_is_well_formed(const Store__ItemsChange *c)
                    (c->n_steps > 0) + (p->n_affiliations > 0) + (p->n_subscriptions > 0) == 1 &&
                    p->n_affiliations + p->n_subscriptions <= APPLY_PUBSUB_LIST_MAX;
 
-    for (size_t i = 0; is_good && i < c->n_steps; i++) /* only items come several at a time */
+    for (size_t i = 0; is_good && i < c->n_steps; i++) /* only item steps may be batched */
         is_good = strcmp(c->steps[i]->node, p->node) == 0 &&
                   (i == 0 || (c->steps[i]->kind == c->steps[0]->kind &&
                               c->steps[i]->kind <= STORE__ITEM_STEP__KIND__RETRACT));

@@ -10,17 +10,18 @@
 
 enum {
     PURGE_ROWS_MAX = 10000,
-    PURGE_CONTACT_COST = 4, /* in rows: the scans for one conversation */
+    PURGE_CONTACT_COST = 4, /* cost of one conversation's scans, in rows */
 };
 
 enum purge_phase {
     PURGE_OWN,        /* the user's archive */
-    PURGE_CONTACTS,   /* what only the other side has archived */
-    PURGE_UNARCHIVED, /* what may wait in the other side's inbox */
+    PURGE_CONTACTS,   /* messages that only the contact has archived */
+    PURGE_UNARCHIVED, /* messages that may wait in the contact's inbox */
     PURGE_DONE,
 };
 
-/* No scan starts before the cursor: it would step over every row that was deleted so far. */
+/* Scans start at the cursor, because an earlier start would have to skip all rows deleted so
+ * far. */
 struct purge {
     struct span user;
     struct span contact; /* cursor of PURGE_CONTACTS */
@@ -205,8 +206,9 @@ static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
     apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&value));
 }
 
-/* At once, because a new user of this name would receive it; inbox.max bounds it. A message
- * that an archive still refers to is erased by a step. */
+/* Empties the inbox at once, because a new user of this name would receive its messages;
+ * inbox.max bounds the work. A message that an archive still refers to is erased by a later
+ * step. */
 static void purge_inbox(struct apply *a, struct span user)
 {
     keyspace_text(&a->key, a->group, user);

@@ -11,17 +11,17 @@
 
 enum {
     ROSTER_NAME_MAX = 1023,         /* bytes of a name or a group */
-    ROSTER_GROUPS_MAX = 64,         /* groups of one item */
+    ROSTER_GROUPS_MAX = 64,         /* groups per item */
     ROSTER_BODY_MAX = 16 * 1024,    /* payload kept with a pending request */
-    ROSTER_ITEMS_MAX = 1000 * 1000, /* when the command names no limit */
+    ROSTER_ITEMS_MAX = 1000 * 1000, /* default if the command sets no limit */
 };
 
-/* One user's row about a contact, on its way through a command. */
+/* One user's roster row for a contact, while a command changes it. */
 struct roster_side {
     struct span user, contact;
     Store__RosterRow before, row;
-    bool is_outside; /* the user is none of ours: no row, and each stanza is passed on */
-    bool is_there;   /* there is a row in the store */
+    bool is_outside; /* not a local user: no row, and every stanza is forwarded */
+    bool is_there;   /* the row exists in the store */
     bool is_touched; /* counts as changed even when nothing differs */
 };
 
@@ -89,7 +89,7 @@ static void roster_feed(struct apply *a, const struct roster_side *s, Store__Fee
     apply_feed(a, &row);
 }
 
-/* Writes what has changed, with counters, roster version and feed. */
+/* Writes the changed row, and updates counters, roster version and feed. */
 static void roster_side_save(struct apply *a, struct roster_side *s)
 {
     const bool is_kept = s->row.is_listed || s->row.is_pending_in;
@@ -202,7 +202,7 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
 
 /* ---- Subscriptions ---------------------------------------------------------------------- */
 
-/* Whether there is, or may be, such a contact. */
+/* Whether the contact exists. One at a component or a peer is assumed to. */
 static bool roster_contact_may_exist(struct apply *a, struct span contact)
 {
     switch (apply_realm(a, contact)) {
@@ -217,7 +217,8 @@ static bool roster_contact_may_exist(struct apply *a, struct span contact)
     return false;
 }
 
-/* A SUBSCRIPTION row: the user must be shown a stanza of the contact. */
+/* Delivers the contact's subscription stanza to the user: by a SUBSCRIPTION feed row, or
+ * through the queue of the user's peer cluster. */
 static void roster_show(struct apply *a, struct span user, struct span contact,
                         Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
@@ -238,7 +239,8 @@ static void roster_show(struct apply *a, struct span user, struct span contact,
     (void)apply_outbox_add(a, peer, &sent);
 }
 
-/* The user's stanza leaves: true when it is routed to the contact. */
+/* Applies an outbound stanza to the sender's side. Returns true if it is routed to the
+ * contact. */
 static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
 {
     const enum rostertable_state state = rostertable_of_row(&s->row);
@@ -251,8 +253,8 @@ static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
         s->row.is_listed = true;
     if (kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK)
         s->row.is_listed = true;
-    /* RFC 6121, 3.4.2: a grant that nobody waits for is kept for when somebody asks; a
-     * denial takes it back. */
+    /* RFC 6121, 3.4.2: `subscribed` without a pending request is a pre-approval, and
+     * `unsubscribed` cancels it. */
     if (kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT && !s->row.is_from)
         s->row.is_approved = s->row.is_listed = true;
     if (kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY || s->row.is_from)
@@ -260,8 +262,8 @@ static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
     return move.is_passed;
 }
 
-/* The contact's stanza arrives at side s. Returns true when it must be shown; *ret_grant
- * when the server answers it with a grant of its own. */
+/* Applies an inbound stanza to side s. Returns true if it must be delivered. Sets *ret_grant if
+ * the server answers it with `subscribed` itself. */
 static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, bool *ret_grant)
 {
     const enum rostertable_state state = rostertable_of_row(&s->row);
@@ -271,7 +273,7 @@ static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, boo
     if (s->is_outside)
         return true;
     if (kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK && s->row.is_approved) {
-        /* RFC 6121, 3.4.2 and 3.1.3: pre-approved, so the request is never shown. */
+        /* RFC 6121, 3.4.2 and 3.1.3: a pre-approved request is not delivered. */
         s->row.is_from = true;
         s->row.is_pending_in = s->row.is_approved = false;
         *ret_grant = true;
@@ -281,19 +283,19 @@ static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, boo
     return move.is_passed;
 }
 
-/* The server speaks for the contact to the one who asked. */
+/* Answers the requester on behalf of the contact. */
 static void roster_answer(struct apply *a, struct roster_side *asker, Store__SubscribeKind kind)
 {
     bool is_granted = false;
 
     if (!roster_receive(asker, kind, &is_granted))
         return;
-    asker->is_touched = true; /* a push shows the outcome, be it the state of before */
+    asker->is_touched = true; /* push the item even if its state is unchanged */
     roster_show(a, asker->user, asker->contact, kind, (ProtobufCBinaryData){0});
 }
 
-/* Carries a routed stanza to the contact's side; false when it was refused and nothing must
- * be written. */
+/* Applies a routed stanza to the contact's side. Returns false if it is refused; nothing may be
+ * written then. */
 static bool roster_deliver(struct apply *a, struct roster_side *from, struct roster_side *to,
                            Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
@@ -312,7 +314,8 @@ static bool roster_deliver(struct apply *a, struct roster_side *from, struct ros
     return true;
 }
 
-/* As if the contact had approved it before, unless his roster is full: then he is asked. */
+/* Pre-approves the request for the contact. If the contact's roster is full, the request is
+ * delivered as usual. */
 static void roster_approve(struct apply *a, struct roster_side *theirs, uint32_t items_max)
 {
     struct roster_side approved = *theirs;
@@ -328,7 +331,7 @@ static bool roster_is_good_subscribe(const Store__Subscribe *c)
            c->kind <= STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY;
 }
 
-/* A word why the stanza may not be sent at all, or NULL. */
+/* The reason code why the stanza may not be sent, or NULL. */
 static const char *roster_refusal(struct apply *a, const Store__Subscribe *c)
 {
     const struct span from = span_text(c->from), to = span_text(c->to);
@@ -343,7 +346,7 @@ static const char *roster_refusal(struct apply *a, const Store__Subscribe *c)
     if ((c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK ||
          c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) &&
         apply_is_blocked(a, from, to))
-        return "blocked-by-sender"; /* XEP-0191, 3.3: one's own block comes first */
+        return "blocked-by-sender"; /* XEP-0191, 3.3: the sender's own block comes first */
     return NULL;
 }
 
@@ -375,7 +378,8 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         is_routed && is_ask &&
         (!is_there || (!theirs.row.is_from && apply_is_blocked(a, to, from)));
     if (is_unreachable && !c->is_denial_omitted) {
-        /* A request from before the block goes too: granted later, it would be half open. */
+        /* Also cancel a request from before the block. Approving it later would subscribe only
+         * one side. */
         bool is_granted = false;
         (void)roster_receive(&theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, &is_granted);
         roster_answer(a, &mine, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
@@ -393,12 +397,12 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
 
 /* ---- Removal ---------------------------------------------------------------------------- */
 
-/* RFC 6121, 2.5.2: what the contact is told when the user removes the item. */
+/* RFC 6121, 2.5.2: sends `unsubscribe` and `unsubscribed` to the contact of a removed item. */
 static void roster_part(struct apply *a, const struct roster_side *mine,
                         struct roster_side *theirs)
 {
     const ProtobufCBinaryData nothing = {0};
-    struct roster_side asker = *mine; /* nothing is answered to a cancel or a denial */
+    struct roster_side asker = *mine; /* a scratch copy: neither stanza is answered */
 
     if (mine->before.is_to || mine->before.is_pending_out)
         (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
@@ -437,7 +441,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
     roster_side_save(a, &mine);
 }
 
-/* is_told: contacts at components and peer clusters lose their subscriptions. */
+/* is_told: also cancel the subscriptions of contacts at components and peer clusters. */
 static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
 {
     keyspace_text(&a->key, a->group, user);
@@ -459,7 +463,7 @@ static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
 
 void apply_roster_forget(struct apply *a, struct span user)
 {
-    /* Others' rows about the user. */
+    /* Remove the user from other users' rosters. */
     keyspace_text(&a->key, a->group, user);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
     const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);

@@ -17,7 +17,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c);
 void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c);
 void apply_roster_put(struct apply *a, const Store__RosterPut *c);
 
-/* Removes the user from every roster, and every row of the user's own. */
+/* Removes the user from all rosters, and the user's own roster. */
 void apply_roster_forget(struct apply *a, struct span user);
-/* Removes only the latter, and tells nobody. */
+/* Removes only the user's own roster, without notifying contacts. */
 void apply_roster_forget_own(struct apply *a, struct span user);

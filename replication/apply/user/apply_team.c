@@ -6,8 +6,8 @@
 
 enum {
     TEAM_NAME_MAX = 64,    /* bytes */
-    TEAM_USERS_MAX = 1000, /* of one change: some milliseconds */
-    TEAM_TEAMS_MAX = 16,   /* of one user: each message of the user looks at them */
+    TEAM_USERS_MAX = 1000, /* users per change, which takes a few milliseconds */
+    TEAM_TEAMS_MAX = 16,   /* teams per user; each of the user's messages reads them */
 };
 
 Store__TeamRow *apply_team(struct apply *a, const char *name)
@@ -24,7 +24,7 @@ void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row
 
 /* ---- One user --------------------------------------------------------------------------- */
 
-/* The place of the team among the user's; or their number. */
+/* The position of the team in the user's list, or the list's length if it is absent. */
 static size_t team_place(const Store__CountersRow *counters, const char *team)
 {
     size_t i = 0;
@@ -73,7 +73,7 @@ void apply_team_forget(struct apply *a, struct span user)
         const char *team = apply_counters(a, user)->teams[0];
         Store__TeamRow *row = apply_team(a, team);
         if (!row)
-            return; /* a failed read: the batch is abandoned */
+            return; /* read error: the batch is abandoned */
         team_leave(a, team, user, row);
         apply_team_put(a, team, row);
     }
@@ -89,7 +89,7 @@ static bool team_is_name(struct span name)
     return name.size > 0 && name.size <= TEAM_NAME_MAX;
 }
 
-/* Whether everybody is there, and has room for one team more. */
+/* Whether all named users exist, and the joining ones are below the team limit. */
 static bool team_can_change(struct apply *a, const Store__TeamChange *c)
 {
     for (size_t i = 0; i < c->n_joining + c->n_leaving; i++) {
@@ -110,7 +110,7 @@ static bool team_can_change(struct apply *a, const Store__TeamChange *c)
     return true;
 }
 
-/* Step by step, as the one who asks goes on. */
+/* Removes one batch of members. The requester repeats the command while has_more is set. */
 static void team_remove(struct apply *a, const char *team)
 {
     Store__TeamRow *row = apply_team(a, team);

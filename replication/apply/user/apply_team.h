@@ -10,7 +10,7 @@ struct apply;
 
 void apply_team_change(struct apply *a, const Store__TeamChange *c);
 
-/* In the arena; NULL: there is no such team. */
+/* The team's row, in the arena; NULL if there is no such team. */
 Store__TeamRow *apply_team(struct apply *a, const char *name);
 void apply_team_put(struct apply *a, const char *name, const Store__TeamRow *row);
 

@@ -5,8 +5,8 @@
 #include "replication/apply/apply.h"
 
 enum {
-    TOKEN_TRIM_ROWS = 512,              /* of one look */
-    TOKEN_TRIM_EVERY_US = 60 * 1000000, /* stamps between two */
+    TOKEN_TRIM_ROWS = 512,              /* rows per scan */
+    TOKEN_TRIM_EVERY_US = 60 * 1000000, /* log time between two scans */
     TOKEN_STAMP_SIZE = 8,
 };
 
@@ -15,7 +15,7 @@ static bool token_is_client(const char *user, ProtobufCBinaryData agent)
     return apply_is_bare(span_text(user)) && agent.len == KEYSPACE_AGENT_SIZE;
 }
 
-/* Sets a->key to that of a client's row. */
+/* Also sets a->key to the row's key. */
 static Store__TokenRow *tokenrow_find(struct apply *a, const char *user,
                                       ProtobufCBinaryData agent)
 {
@@ -33,15 +33,15 @@ static bool tokenrow_is_good(const struct apply *a, const Store__TokenRow *row)
     return token_is_good(a, row->fresh) || token_is_good(a, row->current);
 }
 
-/* Of the newest token in a row. */
+/* The log index of the row's newest token. */
 static uint64_t tokenrow_index(const Store__TokenRow *row)
 {
     return row->fresh ? row->fresh->index : row->current ? row->current->index : 0;
 }
 
-/* ---- Putting ---------------------------------------------------------------------------- */
+/* ---- TokenPut ---------------------------------------------------------------------------- */
 
-/* Room for one more client: what has expired goes, then the one whose token is oldest. */
+/* Makes room for a new client: removes expired rows, then those with the oldest tokens. */
 static void token_make_room(struct apply *a, struct span user, size_t max)
 {
     keyspace_text(&a->key, a->group, user);
@@ -71,7 +71,7 @@ static void token_make_room(struct apply *a, struct span user, size_t max)
     }
 }
 
-/* From the first token on there is something to be looked at. */
+/* Creates the trim position with the first token, which enables apply_token_trim(). */
 static void token_begin_trimming(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, 'x');
@@ -116,7 +116,7 @@ static void tokenrow_put(struct apply *a, const Store__TokenPut *c)
     apply_put(a, KEYSPACE_TOKENS, &row->base);
 }
 
-/* ---- Using ------------------------------------------------------------------------------ */
+/* ---- TokenUse ---------------------------------------------------------------------------- */
 
 static void tokenrow_use(struct apply *a, const Store__TokenUse *c)
 {
@@ -135,7 +135,8 @@ static void tokenrow_use(struct apply *a, const Store__TokenUse *c)
     } else if (c->count && c->count <= used->count) {
         apply_refuse(a, "replayed");
     } else if (c->is_invalidated) {
-        apply_delete(a, KEYSPACE_TOKENS); /* also one that the client may never have got */
+        /* Also deletes a fresh token that the client may not have received. */
+        apply_delete(a, KEYSPACE_TOKENS);
     } else {
         if (c->count)
             used->count = c->count;
@@ -146,7 +147,7 @@ static void tokenrow_use(struct apply *a, const Store__TokenUse *c)
     }
 }
 
-/* ---- Going ------------------------------------------------------------------------------ */
+/* ---- Removal ----------------------------------------------------------------------------- */
 
 void apply_token_forget(struct apply *a, struct span user)
 {
@@ -175,7 +176,7 @@ void apply_token_command(struct apply *a, const Store__Command *c)
         tokenrow_revoke(a, c->tokens_revoke);
 }
 
-/* Sets a->key to where the last look ended; false: it is not time for another. */
+/* Sets a->key to where the last scan ended. Returns false if no scan is due. */
 static bool token_trim_begins(struct apply *a)
 {
     keyspace_cluster(&a->key, a->group, 'x');
@@ -213,7 +214,7 @@ void apply_token_trim(struct apply *a)
             apply_delete_key(a, KEYSPACE_TOKENS, rows.rows[i].key);
     }
     strbuf_add_u64be(&mark, a->stamp_us);
-    if (rows.count == TOKEN_TRIM_ROWS) /* else the next look begins anew */
+    if (rows.count == TOKEN_TRIM_ROWS) /* otherwise the next scan starts over */
         strbuf_add(&mark, rows.rows[rows.count - 1].key);
     keyspace_cluster(&a->key, a->group, 'x');
     apply_put_bytes(a, KEYSPACE_CLUSTER, strbuf_span(&mark));

@@ -20,8 +20,8 @@
 #include "replication/apply/user/apply_token.h"
 
 enum {
-    DIRECTORY_VERIFIERS_MAX = 8, /* of one user: three kinds today */
-    DIRECTORY_SECRET_MAX = 128,  /* bytes of a salt or key; SHA-512 makes 64 */
+    DIRECTORY_VERIFIERS_MAX = 8, /* per user; there are three kinds */
+    DIRECTORY_SECRET_MAX = 128,  /* bytes of a salt or key; SHA-512 needs 64 */
 };
 
 static bool directory_is_verifier(const Store__Verifier *v)
@@ -47,8 +47,9 @@ static bool directory_is_good_put(const Store__UserPut *c)
     return true;
 }
 
-/* So that it can be said of who does not exist what is likely (fake_verifier.h). Who was there
- * before anybody counted is not missed when he goes. */
+/* Counts users per iteration count, so that a nonexistent user gets a plausible one
+ * (fake_verifier.h). Users from before this count existed may be missing, so it stops at
+ * zero. */
 static void directory_count(struct apply *a, size_t count, Store__Verifier *const *verifiers,
                             bool is_new)
 {
@@ -76,7 +77,8 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     apply_object_user_created(a, span_text(c->user));
 }
 
-/* Tells the nodes that a user's credentials or rights have changed, and ends the sessions. */
+/* Adds a feed row for a change of a user's credentials or rights, and ends the user's
+ * sessions. */
 static void directory_revoke(struct apply *a, char *name, const Store__UserRow *row)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
@@ -89,7 +91,8 @@ static void directory_revoke(struct apply *a, char *name, const Store__UserRow *
     }
     apply_feed(a, &feed);
     apply_session_end_all(a, span_text(name), keep);
-    apply_token_forget(a, span_text(name)); /* also the kept session's: it has the password */
+    /* Also deletes the tokens of the remaining session, whose client has the password. */
+    apply_token_forget(a, span_text(name));
 }
 
 static void directory_replace(struct apply *a, const Store__UserPut *c, Store__UserRow *row)

@@ -16,12 +16,12 @@ void apply_users_put(struct apply *a, const Store__UserPut *c);
 void apply_users_import(struct apply *a, const Store__UserImport *c);
 void apply_users_remove(struct apply *a, const Store__UserRemove *c);
 
-/* The account's part in a change of a directory entry (apply_object.h): whether it is
- * well-formed, and the change itself, which creates the account if need be. */
+/* The account's part of a directory entry change (apply_object.h): validates it, and applies
+ * it, creating the account if necessary. */
 bool apply_users_is_account(char *user, const Store__ObjectAccount *account);
 void apply_users_account(struct apply *a, char *user, const Store__ObjectAccount *account);
 
 void apply_users_end_sessions(struct apply *a, char *user);
 
-/* Removes only the user's own rows, because the user lives on in a peer cluster. */
+/* Removes only the user's own rows, because the user has moved to a peer cluster. */
 void apply_users_remove_own(struct apply *a, char *user);

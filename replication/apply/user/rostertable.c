@@ -5,8 +5,8 @@
 
 enum { ROSTERTABLE_KINDS = 4 };
 
-/* One column a kind, in the order of enum SubscribeKind: ask (subscribe), grant
- * (subscribed), cancel (unsubscribe), deny (unsubscribed). */
+/* One column per stanza type, in the order of enum SubscribeKind: subscribe, subscribed,
+ * unsubscribe, unsubscribed. */
 #define PASS(state)                                                                            \
     {                                                                                          \
         ROSTERTABLE_##state, true, false                                                       \
@@ -91,7 +91,7 @@ enum rostertable_state rostertable_of_row(const Store__RosterRow *row)
             f->is_out == is_out && f->is_in == is_in)
             return s;
     }
-    return ROSTERTABLE_NONE; /* not reached: the flags above leave no other case */
+    return ROSTERTABLE_NONE; /* unreachable: the table covers all combinations */
 }
 
 void rostertable_to_row(enum rostertable_state state, Store__RosterRow *row)
