@@ -13,7 +13,7 @@ struct freespace {
     uint64_t size; /* bytes of the file system */
 };
 
-/* Returns 0 or -errno. Asks the kernel: about a microsecond. */
+/* Returns 0 or -errno. One system call, about a microsecond. */
 int freespace_read(const char *path, struct freespace *ret_space);
 
 /* The default threshold: max(5 % of the disk, 1 GB). */

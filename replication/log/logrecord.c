@@ -13,7 +13,7 @@ static uint64_t logrecord_u64be(struct cursor *c)
     return high << 32 | cursor_u32be(c);
 }
 
-/* Over the key, the fixed fields in front of the crc, and the tail behind it. */
+/* The CRC of the key, the fixed fields before the CRC, and the tail after it. */
 static uint32_t logrecord_crc(struct span key, struct span fields, struct span tail)
 {
     return crc32c_add(crc32c_add(crc32c_add(0, key), fields), tail);
@@ -25,7 +25,7 @@ static void logrecord_seal(struct strbuf *value, struct span key, struct span ta
     strbuf_add(value, tail);
 }
 
-/* Reads the crc behind the fixed fields, and gives back what follows it. */
+/* Verifies the CRC after the fixed fields, and returns the bytes that follow it. */
 static int logrecord_open(struct cursor *c, struct span value, struct span key,
                           struct span *ret_tail)
 {

@@ -35,7 +35,7 @@ struct logrecord_vote {
 };
 
 struct logrecord_snapshot {
-    uint64_t index; /* 0: there is none */
+    uint64_t index; /* 0: no snapshot */
     uint64_t term;
     uint64_t configuration_index;
     uint64_t first_index;
@@ -49,12 +49,12 @@ struct logrecord_identity {
 };
 
 void logrecord_key(char key[LOGRECORD_KEY_SIZE], uint32_t group, uint64_t index);
-/* Returns the index, or 0 when the key is not one of the group. */
+/* Returns the index, or 0 if the key is not a log key of this group. */
 uint64_t logrecord_parse_key(struct span key, uint32_t group);
 /* Clears key and sets it to a metadata key: 'v', 's', 'a', 'c' or 'i'. */
 void logrecord_meta_key(struct strbuf *key, uint32_t group, char what);
 
-/* Clear value and fill it. */
+/* These clear value and fill it. */
 void logrecord_format(struct strbuf *value, struct span key, const struct logrecord *r);
 void logrecord_format_vote(struct strbuf *value, struct span key,
                            const struct logrecord_vote *v);

@@ -16,10 +16,10 @@ struct logwriter {
     struct raftdb *raftdb;
     logwriter_written_fn written;
     struct storemetrics metrics;
-    /* Of the writing thread. */
-    struct message sync; /* queued when the batch has something */
+    /* Owned by the writing thread. */
+    struct message sync; /* queued while the batch is not empty */
     bool is_sync_queued;
-    uint64_t generation, index; /* what the batch brings the log to */
+    uint64_t generation, index; /* the log's end after the batch */
 };
 
 struct logwriter_request {
@@ -28,7 +28,7 @@ struct logwriter_request {
     uint64_t truncate_from;
     uint64_t index;
     struct logrecord_snapshot install; /* index 0: none */
-    struct strbuf configuration;       /* its own */
+    struct strbuf configuration;       /* storage for install.configuration */
     struct strbuf entries;             /* u64 term, u32 size, u8 type, payload; big-endian */
 };
 
@@ -84,7 +84,7 @@ static void sync_due(struct message *self, void *owner)
 
 static void sync_discarded(struct message *self)
 {
-    (void)self; /* part of the writer */
+    (void)self; /* embedded in the writer */
 }
 
 void logwriter_request_put(struct logwriter_request *request, struct raftdb *raftdb,
@@ -116,12 +116,12 @@ static void request_delivered(struct message *self, void *owner)
     struct logwriter *w = owner;
     logwriter_request_put((struct logwriter_request *)self, w->raftdb, &w->generation,
                           &w->index);
-    if (!w->is_sync_queued) /* after the rest of the mail, so that it comes along */
+    if (!w->is_sync_queued) /* runs after the queued requests, so that one sync covers them */
         loop_later(w->loop, &w->sync);
     w->is_sync_queued = true;
 }
 
-/* ---- On the home thread --------------------------------------------------------------- */
+/* ---- On the owning thread ---------------------------------------------------------------- */
 
 struct logwriter_request *logwriter_request_new(uint64_t generation, uint64_t truncate_from,
                                                 uint64_t index)

@@ -4,7 +4,7 @@
  * Group commit without a timer: everything queued during one sync goes into the next, and is
  * reported once durable. After a failed write nothing more is reported as written.
  *
- * Threads: all calls on the home loop's thread, before or while it runs. */
+ * Threads: all calls on the owning loop's thread, before or while it runs. */
 #pragma once
 
 #include <stddef.h>
@@ -16,20 +16,22 @@ struct logwriter;
 struct loop;
 struct raftdb;
 
-/* Called on the home loop with its owner. rc 0: the log is durable up to index, as written by
+/* Called on the owning loop with its owner. rc 0: the log is durable up to index, as written by
  * the request of this generation. Otherwise the write failed (ERR_STORAGE, ERR_CORRUPT). */
 typedef void (*logwriter_written_fn)(int rc, uint64_t generation, uint64_t index, void *owner);
 
-/* Starts the thread. raftdb is borrowed and its batch is the writer's until it is freed. */
+/* Starts the thread. raftdb is borrowed, and only the writer may use its batch until the writer
+ * is freed. */
 int logwriter_open(struct raftdb *raftdb, struct loop *home, logwriter_written_fn written,
                    struct logwriter **ret_writer);
 
-/* What to write: entries from index on, after dropping the log from truncate_from on (0:
- * nothing). Filled by logwriter_request_add(), then handed over by logwriter_append(). */
+/* A write request: truncates the log from truncate_from on (0: no truncation), then appends
+ * entries from index on. Fill it with logwriter_request_add() and submit it with
+ * logwriter_append(). */
 struct logwriter_request;
 struct logwriter_request *logwriter_request_new(uint64_t generation, uint64_t truncate_from,
                                                 uint64_t index);
-/* Copies an entry, the next one. */
+/* Copies the next entry into the request. */
 void logwriter_request_add(struct logwriter_request *request, const struct logrecord *record);
 /* Empties the log before the entries are appended, as raftdb_batch_install() does. */
 void logwriter_request_install(struct logwriter_request *request,
@@ -41,9 +43,9 @@ void logwriter_request_put(struct logwriter_request *request, struct raftdb *raf
                            uint64_t *ret_generation, uint64_t *ret_index);
 void logwriter_request_free(struct logwriter_request *request);
 
-/* Queues the request. Never refuses: the caller bounds what is in flight. */
+/* Queues the request. Never refuses: the caller limits the requests in flight. */
 void logwriter_append(struct logwriter *w, struct logwriter_request *request);
 
-/* Writes what is queued, then joins the thread. Reports not delivered before the home loop
- * stopped are discarded. NULL is fine. */
+/* Writes the queued requests, then joins the thread. Reports not delivered before the owning
+ * loop stopped are discarded. NULL is fine. */
 void logwriter_close(struct logwriter *w);

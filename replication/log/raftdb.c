@@ -21,14 +21,14 @@ struct raftdb {
     bool is_new;
     rocksdb_writeoptions_t *synced;
     rocksdb_readoptions_t *reading;
-    rocksdb_writebatch_t *batch; /* the log writer's */
-    struct strbuf value;         /* its scratch */
-    struct strbuf snapshot;      /* what raftdb_boot's snapshot points to */
-    bool is_failed;              /* the log writer's */
-    bool is_meta_failed;         /* the replication thread's */
+    rocksdb_writebatch_t *batch; /* log writer only */
+    struct strbuf value;         /* log writer's scratch buffer */
+    struct strbuf snapshot;      /* storage for raftdb_boot's snapshot */
+    bool is_failed;              /* log writer only */
+    bool is_meta_failed;         /* replication thread only */
 };
 
-/* ---- Companions ----------------------------------------------------------------------- */
+/* ---- Metadata ---------------------------------------------------------------------------- */
 
 /* Returns 1 and the value, 0 when there is none, or a negative error. */
 static int raftdb_get_meta(const struct raftdb *db, char what, struct strbuf *key,
@@ -173,7 +173,7 @@ void raftdb_batch_truncate(struct raftdb *db, uint64_t from)
                                        sizeof(lower), upper, sizeof(upper));
 }
 
-/* A snapshot whose state lies aside. */
+/* Adds a snapshot record, and the record that its state is staged (statedb_dir.h). */
 static void raftdb_add_install(const struct raftdb *db, rocksdb_writebatch_t *batch,
                                const struct logrecord_snapshot *snapshot)
 {
@@ -229,7 +229,8 @@ static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
     const int rc = raftdb_get_meta(db, 'c', &key, &value);
     if (rc <= 0)
         return rc;
-    (void)logrecord_parse_place(strbuf_span(&value), strbuf_span(&key), &index); /* or 0 */
+    /* The index stays 0 if the record is damaged. */
+    (void)logrecord_parse_place(strbuf_span(&value), strbuf_span(&key), &index);
     if (index == RAFTDB_LOST)
         strbuf_add_text(why, "this node was removed by a lost-majority recovery: empty its "
                              "data_dir and join it again");
@@ -261,7 +262,7 @@ static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct 
 }
 
 struct log_walk {
-    uint64_t next; /* index that must come; 0: any */
+    uint64_t next; /* expected index; 0: any */
     uint64_t term;
     const struct raftdb_boot *boot;
 };
@@ -346,7 +347,7 @@ int raftdb_load(struct raftdb *db,
     return 0;
 }
 
-/* A log is its node's from the first day on. */
+/* Writes this node's identity into a new log. */
 static int raftdb_claim(struct raftdb *db)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};

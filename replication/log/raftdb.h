@@ -27,8 +27,8 @@ struct raftdb_config {
     bool may_create;
 };
 
-/* Opens it, and creates an empty one, which is the node's from then on, if allowed. On failure
- * a sentence is added to why: ERR_FOREIGN when it belongs to another node, ERR_NOT_FOUND,
+/* Opens the database. If allowed, creates an empty one and records this node as its owner. On
+ * failure a sentence is added to why: ERR_FOREIGN if it belongs to another node, ERR_NOT_FOUND,
  * ERR_CORRUPT, ERR_STORAGE. */
 int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, struct strbuf *why);
 void raftdb_close(struct raftdb *db);
@@ -47,13 +47,13 @@ int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
 
 struct raftdb_boot {
     struct logrecord_vote vote;
-    struct logrecord_snapshot snapshot; /* its strings live as long as the database */
+    struct logrecord_snapshot snapshot; /* its strings are valid until the database is closed */
     uint64_t first_index;               /* of the log; last_index + 1 when it is empty */
     uint64_t last_index;                /* 0: neither entries nor snapshot */
 };
 
-/* Reads and checks everything; each is called for every entry in order, the payload being
- * borrowed. On ERR_CORRUPT a sentence is added to why. */
+/* Reads and verifies the whole log. Calls each() for every entry in order, with a borrowed
+ * payload. On ERR_CORRUPT a sentence is added to why. */
 int raftdb_load(struct raftdb *db,
                 void (*each)(uint64_t index, const struct logrecord *r, void *arg), void *arg,
                 struct raftdb_boot *ret_boot, struct strbuf *why);
@@ -73,14 +73,14 @@ int raftdb_clear_aside(struct raftdb *db);
 int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 #define RAFTDB_LOST UINT64_MAX /* as index: the cluster was recovered without this node */
 
-/* Reads one entry into buffer, which the payload points to. ERR_CORRUPT when it is not
- * there, or not as it was written. */
+/* Reads one entry into buffer, which the payload points to. ERR_CORRUPT if it is missing or
+ * damaged. */
 int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
                 struct logrecord *ret_record);
 
-/* ---- One synced write ----------------------------------------------------------------- */
+/* ---- Batched, synced writes -------------------------------------------------------------- */
 
-/* Begins to fill the database's one batch; it is kept for the next. */
+/* These add to the database's single, reused batch. */
 void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
 void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
 /* Empties the log and starts it after this snapshot, whose state is staged. */

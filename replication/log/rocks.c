@@ -11,23 +11,24 @@
 enum {
     READ_CACHE_MIN = 16 << 20,
     READ_CACHE_MAX = 1 << 30,
-    READ_CACHE_SHARE = 16, /* it grows by this fraction of the table files */
+    READ_CACHE_SHARE = 16, /* the cache grows by 1/16 of the table files' size */
     OPEN_FILES_MAX = 256,
     BACKGROUND_JOBS = 2,
-    WAL_SIZE_MAX = 64 << 20,    /* an idle family is flushed when it holds this much back */
-    BYTES_PER_SYNC = 512 << 10, /* written out as they come: else the next sync of the log,
-                                 * which shares the disk's journal, waits for all of them */
+    WAL_SIZE_MAX = 64 << 20, /* total WAL size that forces a flush of idle families */
+    /* Sync incrementally. Otherwise the next sync of the Raft log, which shares the file
+     * system's journal, waits for all dirty bytes. */
+    BYTES_PER_SYNC = 512 << 10,
     INFO_LOG_SIZE_MAX = 1 << 20,
     INFO_LOGS_KEPT = 2,
     WARN_LEVEL = 2,
     BLOOM_BITS = 10,
-    COOL_CACHE_SIZE = 256 << 10,  /* what cooling leaves of the cache */
-    COOL_MEMTABLES_MAX = 1 << 20, /* bytes that are not worth a file for each family */
+    COOL_CACHE_SIZE = 256 << 10,  /* cache size left by rocks_cool() */
+    COOL_MEMTABLES_MAX = 1 << 20, /* smaller memtables are not worth flushing */
 };
 
-/* Of RocksDB's threads, those of all databases of the process: they do not hold up what people
- * wait for. Flushes must not starve when the processors are full, for then nothing can be
- * applied any more; to put tables together has time. */
+/* Nice values of RocksDB's threads, which all databases of the process share, so that they do
+ * not delay client requests. Flushes must not starve under full CPU load, because applying
+ * would then stop. Compactions can wait. */
 enum { FLUSHES_NICENESS = 4, COMPACTIONS_NICENESS = 15 };
 
 static void rocks_start_flushes(void *env)
@@ -40,7 +41,8 @@ static void rocks_start_compactions(void *env)
     rocksdb_env_set_background_threads(env, 1);
 }
 
-/* As many as BACKGROUND_JOBS would have RocksDB start, later. */
+/* Starts the threads that RocksDB would start later for BACKGROUND_JOBS, at a lower
+ * priority. */
 static void rocks_start_threads(void)
 {
     static bool has_flushes, has_compactions;
@@ -62,7 +64,7 @@ int rocks_error(char *error, struct strbuf *why)
     return rc;
 }
 
-/* In one part: of many, none would have room for the filter of a large table. */
+/* Uses one shard: with many, the filter of a large table would fit in none. */
 static rocksdb_cache_t *rocks_cache(void)
 {
     rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
@@ -73,9 +75,9 @@ static rocksdb_cache_t *rocks_cache(void)
     return cache;
 }
 
-/* Point-in-time recovery keeps what was synced when the tail is torn; the option that has
- * no setter finds a whole lost file. What both miss, the callers' own checks find
- * (replication/log/raftdb.h). */
+/* Point-in-time recovery keeps the synced writes when the WAL's tail is torn.
+ * track_and_verify_wals_in_manifest, which has no C setter, detects a lost WAL file. The
+ * callers' own checks detect the rest (replication/log/raftdb.h). */
 static int rocks_make_options(const struct rocks_config *config, struct rocks *r,
                               struct strbuf *why)
 {
@@ -109,8 +111,8 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocks_start_threads();
 
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
-    /* Table files travel to other nodes and into backups. RocksDB 9 would write format 6, which
-     * 7.8 cannot read. */
+    /* Table files are copied to other nodes and into backups. RocksDB 9 would write format 6,
+     * which 7.8 cannot read. */
     rocksdb_block_based_options_set_format_version(table, ROCKS_TABLE_FORMAT);
     if (config->has_read_cache) {
         r->cache = rocks_cache();
@@ -134,7 +136,7 @@ static bool rocks_is_retired(const struct rocks_config *config, const char *name
     return false;
 }
 
-/* Opens what is there, all of it as RocksDB demands, and drops the retired families. */
+/* Opens all existing families, as RocksDB requires, and drops the obsolete ones. */
 static void rocks_drop_retired(const struct rocks_config *config, const struct rocks *r,
                                char **names, size_t count)
 {
@@ -155,12 +157,12 @@ static void rocks_drop_retired(const struct rocks_config *config, const struct r
     if (db)
         rocksdb_close(db);
     if (error)
-        rocksdb_free(error); /* the real opening will say it better */
+        rocksdb_free(error); /* rocks_open() reports the error */
     free(families);
     free(options);
 }
 
-/* Families that are not ours come from a later version of the program. */
+/* An unknown family was created by a newer version of the program. */
 static int rocks_check_families(const struct rocks_config *config, const struct rocks *r,
                                 struct strbuf *why)
 {
@@ -169,7 +171,7 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
     char *error = NULL;
     char **names = rocksdb_list_column_families(r->options, config->path, &count, &error);
     if (error) {
-        rocksdb_free(error); /* nothing there, or open will say it better */
+        rocksdb_free(error); /* no database yet, or rocks_open() reports the error */
         rocksdb_list_column_families_destroy(names, count);
         return 0;
     }
@@ -197,7 +199,7 @@ static int rocks_explain(const struct rocks_config *config, char *error, struct 
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const int rc = rocks_error(error, &text);
     if (rc != ERR_CORRUPT && strstr(strbuf_span(&text).ptr, "/LOCK: ") &&
-        !strstr(text.data, "While open")) { /* not a LOCK file that cannot be opened */
+        !strstr(text.data, "While open")) { /* locked, rather than unable to open LOCK */
         strbuf_printf(why, "%s is open in another process (%s)", config->path, text.data);
         return ERR_STORAGE;
     }
@@ -229,7 +231,7 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
                                         config->families, options, r.families, &error);
     free(options);
     if (error) {
-        r.family_count = 0; /* no handle was made */
+        r.family_count = 0; /* no handles were created */
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): rocks_close() frees the array */
         return rocks_explain(config, error, why);
     }

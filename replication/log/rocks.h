@@ -15,7 +15,7 @@ struct rocks {
     rocksdb_t *db;
     rocksdb_options_t *options;
     rocksdb_cache_t *cache;
-    rocksdb_column_family_handle_t **families; /* as many, in the order of the names */
+    rocksdb_column_family_handle_t **families; /* in the order of rocks_config.families */
     size_t family_count;
 };
 
@@ -23,10 +23,9 @@ struct rocks_config {
     const char *path;
     const char *const *families; /* the first is "default" */
     size_t family_count;
-    const char *const
-        *retired; /* families of earlier builds, dropped; NULL ends; may be NULL */
+    const char *const *retired; /* obsolete families to drop; NULL-terminated, or NULL */
     bool may_create;
-    bool has_read_cache; /* rows are looked up by key: block cache and filters */
+    bool has_read_cache; /* for lookups by key: adds a block cache and filters */
     size_t write_buffer_size, db_write_buffer_size; /* bytes */
 };
 
@@ -34,7 +33,7 @@ struct rocks_config {
  * sentence added to why. */
 int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struct strbuf *why);
 
-/* A zeroed one is fine. */
+/* Accepts a zeroed struct. */
 void rocks_close(struct rocks *r);
 
 /* Bytes of all table files. Any thread. */

@@ -22,9 +22,9 @@ struct storemetrics {
 
 void storemetrics_init(struct storemetrics *m);
 
-/* Notes that count proposals ended so. */
+/* Counts proposals with this outcome. */
 void storemetrics_note(const struct storemetrics *m, enum storemetrics_result result,
                        uint64_t count);
 
-/* Notes one duration: monoclock_us() at its beginning and at its end. */
+/* Records one duration, given monoclock_us() at its start and at its end. */
 void storemetrics_took(struct metric *histogram, uint64_t from_us, uint64_t to_us);

@@ -17,21 +17,21 @@
 enum {
     WALCHECK_BLOCK_SIZE = 32 << 10,
     WALCHECK_HEADER_SIZE = 7,
-    WALCHECK_FULL = 1,        /* types: a whole write, */
-    WALCHECK_FIRST = 2,       /* the first part of one, */
-    WALCHECK_LAST = 4,        /* and its last; between them stand its others */
-    WALCHECK_BATCH_SIZE = 12, /* of a write of nothing: u64 sequence, le32 count */
+    WALCHECK_FULL = 1,        /* record type: a whole write */
+    WALCHECK_FIRST = 2,       /* record type: first fragment of a write */
+    WALCHECK_LAST = 4,        /* record type: last fragment; 3 is a middle one */
+    WALCHECK_BATCH_SIZE = 12, /* an empty write batch: u64 sequence, le32 count */
 };
 
-/* Undoes what LevelDB does lest a CRC be taken over bytes that hold one. */
+/* Reverses the masking that LevelDB applies to stored CRCs. */
 static uint32_t walcheck_unmask(uint32_t masked)
 {
     const uint32_t turned = masked - 0xa282ead8U;
     return turned >> 17 | turned << 15;
 }
 
-/* Bytes of the record that begins here, and its type; 0: none does. At least a header is there.
- */
+/* The size and type of the record that starts here; 0 if it is invalid. bytes must hold at
+ * least a header. */
 static size_t walcheck_record(struct span bytes, uint8_t *ret_type)
 {
     uint32_t crc;
@@ -47,7 +47,7 @@ static size_t walcheck_record(struct span bytes, uint8_t *ret_type)
     return whole;
 }
 
-/* Whether a write begins in this block behind damage, which may lie in one before. */
+/* Whether a write starts in this block after damage, which may be in an earlier block. */
 static bool walcheck_block(struct span block, bool *is_damaged)
 {
     while (block.size >= WALCHECK_HEADER_SIZE) {
@@ -56,14 +56,14 @@ static bool walcheck_block(struct span block, bool *is_damaged)
         if (size > 0 && *is_damaged && type <= WALCHECK_FIRST)
             return true;
         *is_damaged |= size == 0;
-        block = span_from(block, size ? size : 1); /* its size may be what is damaged */
+        block = span_from(block, size ? size : 1); /* the size field itself may be damaged */
     }
     return false;
 }
 
-/* A start that has found a torn log writes nothing into the next one, and syncs that, before
- * the torn one is removed: both may be there after another power cut. It has checked what it
- * found, so the damage is older than all that stands behind. */
+/* Whether a WAL starts with an empty batch. After recovering from a torn WAL, RocksDB syncs an
+ * empty batch to the next one before it removes the torn one, so both may exist after another
+ * power cut. That start had already checked the damage, so later writes do not prove a loss. */
 static bool walcheck_is_start(struct span block)
 {
     static const char nothing[4];
@@ -85,7 +85,7 @@ static int walcheck_file(const char *path, bool *is_damaged)
     ssize_t size = WALCHECK_BLOCK_SIZE;
     int rc = 0;
     for (bool is_first = true; rc == 0 && size == WALCHECK_BLOCK_SIZE; is_first = false) {
-        size = read(fd, bytes, WALCHECK_BLOCK_SIZE); /* a shorter one is the last */
+        size = read(fd, bytes, WALCHECK_BLOCK_SIZE); /* only the last block is short */
         if (size > 0 && is_first && walcheck_is_start(span_of(bytes, (size_t)size)))
             *is_damaged = false;
         if (size < 0)
@@ -97,7 +97,7 @@ static int walcheck_file(const char *path, bool *is_damaged)
     return rc;
 }
 
-/* The log that follows this number; 0: none. */
+/* The number of the next WAL file after this one; 0: none. */
 static uint64_t walcheck_next(const char *path, uint64_t number)
 {
     uint64_t next = 0;

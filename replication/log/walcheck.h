@@ -4,7 +4,7 @@
  *
  * Valid only if each write is synced before the next starts. A crash then tears at most the
  * last write, so a write after a damaged one proves that acknowledged data is lost. Damage to
- * the last write cannot be told from a torn write.
+ * the last write is indistinguishable from a torn write.
  *
  * The format is LevelDB's, which RocksDB uses while it recycles no logs: blocks of 32 KiB;
  * records of le32 masked CRC-32C (type and bytes), le16 size, u8 type, bytes. */

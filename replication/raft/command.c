@@ -95,7 +95,7 @@ int command_parse_header(struct span entry, struct command_header *ret_header)
 
 struct command_memory {
     struct arena *arena;
-    size_t left; /* bytes that may still be taken */
+    size_t left; /* bytes that may still be allocated */
     bool is_over;
 };
 
@@ -103,8 +103,7 @@ static void *command_allocate(void *data, size_t size)
 {
     struct command_memory *memory = data;
 
-    /* What is freed meanwhile is not given back: the parse of a command frees only when it
-     * fails. */
+    /* Freed memory is not credited back, because unpacking frees only when it fails. */
     if (size > memory->left) {
         memory->is_over = true;
         return NULL;
@@ -115,7 +114,7 @@ static void *command_allocate(void *data, size_t size)
 
 static void command_deallocate(void *data, void *pointer)
 {
-    (void)data, (void)pointer; /* it dies with the arena */
+    (void)data, (void)pointer; /* freed with the arena */
 }
 
 static bool command_has_good_text(const ProtobufCMessage *message);
@@ -156,7 +155,8 @@ static bool command_is_good_field(const ProtobufCMessage *message,
     return true;
 }
 
-/* Text of a message and of those inside it; as deep as store.proto nests. */
+/* Validates the strings of a message and its nested messages. store.proto bounds the recursion
+ * depth. */
 static bool command_has_good_text(const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *d = message->descriptor;
@@ -184,8 +184,8 @@ int command_parse(struct span entry, struct arena *arena, struct command_header 
         store__command__unpack(&allocator, body.size, (const uint8_t *)body.ptr);
     if (!command)
         return memory.is_over ? ERR_TOO_BIG : ERR_PROTOCOL;
-    /* A zero byte inside a text, a field twice, a number of needless length: each makes the
-     * bytes differ in size from what our encoder writes. */
+    /* A NUL in a string, a duplicated field or an overlong varint each make the size differ
+     * from our encoder's. */
     if (store__command__get_packed_size(command) != body.size)
         return ERR_PROTOCOL;
     if (!command_has_good_text(&command->base))

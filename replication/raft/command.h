@@ -27,8 +27,8 @@
 enum {
     COMMAND_HEADER_SIZE = 48,
     COMMAND_FORMAT = 1,
-    /* The highest level that this version knows: one more in each release that adds a command
-     * or a field of one, or changes what one does (command_level.h). */
+    /* The highest level that this version supports. Raise it in each release that adds a
+     * command or a field, or changes a command's effect (command_level.h). */
     COMMAND_LEVEL = 1,
     COMMAND_SIZE_MAX = 1 << 20, /* bytes of a packed command, without the header */
     /* Memory limit of an unpacked command. An import of 1,000 users takes about 1 MB; only
@@ -39,10 +39,10 @@ enum {
 struct command_header {
     uint8_t level;
     uint32_t group;
-    uint64_t stamp_us; /* set by the leader; never goes back along the log */
+    uint64_t stamp_us; /* set by the leader; never decreases along the log */
     uint64_t proposer_node;
     uint64_t proposer_epoch;
-    uint64_t sequence;          /* the proposer's, from 1 */
+    uint64_t sequence;          /* per proposer, from 1 */
     uint64_t oldest_unanswered; /* results of lower sequences may be forgotten */
 };
 
@@ -59,10 +59,11 @@ void command_propose(void *entry, uint64_t node, uint64_t epoch, uint64_t sequen
 /* Reads the header alone: 0, or ERR_PROTOCOL. */
 int command_parse_header(struct span entry, struct command_header *ret_header);
 
-/* Returns 0 and the command, all of it in the arena; ERR_TOO_BIG over a limit; ERR_PROTOCOL
- * for anything but an entry. */
+/* Returns 0 and the command, allocated in the arena; ERR_TOO_BIG if it exceeds a limit;
+ * ERR_PROTOCOL if it is malformed. */
 int command_parse(struct span entry, struct arena *arena, struct command_header *ret_header,
                   Store__Command **ret_command);
 
-/* The kind of command, from its first bytes alone and unchecked; NOT_SET if there are none. */
+/* The command's kind, read from its first bytes without validation; NOT_SET if it is too
+ * short. */
 Store__Command__BodyCase command_body_case(struct span entry);

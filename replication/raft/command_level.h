@@ -12,7 +12,7 @@
 
 #include "presenced/store/v1/store.pb-c.h"
 
-/* A command of this body in which this field is set has at least this level. */
+/* A command of this kind that sets this field needs at least this level. */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): only in a small constant table */
 struct command_level_rule {
     Store__Command__BodyCase body;

@@ -13,8 +13,9 @@
 #include "replication/raft/consensus_member.h"
 #include "replication/raft/consensus_peer.h"
 
-/* A follower that lacks the log is offered the state again after this: it may not have heard,
- * or have given up. One that is at it takes no notice. */
+/* Interval for repeating InstallSnapshot to a follower that needs compacted entries. It may
+ * have missed the message or given up. A follower that is already fetching ignores the
+ * repeat. */
 enum { OFFER_AGAIN_MS = 3000 };
 
 void *consensus_block_new(size_t size)
@@ -36,7 +37,8 @@ bool consensus_entry(const struct consensus *c, uint64_t index,
     return true;
 }
 
-/* Fence b: a leader commits an entry of its own term before it relies on anything. */
+/* Fence b (libraft workaround). Raft paper, sections 5.4.2 and 8: a new leader knows which
+ * entries are committed only after it has committed one of its own term. */
 static int ensure_own_entry(struct consensus *c)
 {
     const struct consensus_update *out = c->update;
@@ -71,7 +73,7 @@ static int step_durable(struct consensus *c, const struct consensus_event *in)
     const uint64_t kept =
         c->cut_count < CONSENSUS_CORE_CUTS_MAX ? c->cut_count : CONSENSUS_CORE_CUTS_MAX;
     if (c->generation - in->generation > kept)
-        return 0; /* older than we remember; a newer report covers it */
+        return 0; /* its truncations are forgotten; a newer report covers it */
     for (uint64_t i = c->cut_count - kept; i < c->cut_count; i++) {
         const struct consensus_core_cut *cut = &c->cuts[i % CONSENSUS_CORE_CUTS_MAX];
         if (cut->generation > in->generation && index >= cut->index)
@@ -84,13 +86,14 @@ static int step_durable(struct consensus *c, const struct consensus_event *in)
     return post_durable(c);
 }
 
-/* A sole voter elects itself without a new term; two lives, or two nodes one after the
- * other, would lead in the same term and could give one (index, term) two contents. */
+/* Increments the term. libraft lets a sole voter elect itself without a new term, so two
+ * incarnations or two successive nodes could be leader in one term and write different entries
+ * at the same (index, term). That would violate Log Matching (Raft paper, section 5.3). */
 static int leave_term(struct consensus *c)
 {
     char address[CONSENSUS_CORE_ADDRESS_SIZE];
     (void)snprintf(address, sizeof(address), "%" PRIu64, c->config.id);
-    /* A vote refused for its empty log, but its term is taken over. */
+    /* Inject a RequestVote with an empty log: libraft refuses the vote but adopts its term. */
     struct raft_message message = {
         .type = RAFT_REQUEST_VOTE, .server_id = c->config.id, .server_address = address};
     message.request_vote = (struct raft_request_vote){.version = 2,
@@ -101,23 +104,24 @@ static int leave_term(struct consensus *c)
     event.receive.message = &message;
     const size_t said = c->update->message_count;
     const int rc = consensus_core_step(c, &event);
-    c->update->message_count = said; /* the refusal */
+    c->update->message_count = said; /* drop the refusal */
     return rc;
 }
 
 static int step_tick(struct consensus *c)
 {
     if (c->raft.now < raft_timeout(&c->raft))
-        return 0; /* fence h */
+        return 0; /* fence h: libraft must not get an early timeout */
     const struct membership_member *self =
         membership_find(consensus_membership(c), c->config.id);
-    /* Fence l: a candidate that has become the sole voter would wait for votes for ever. */
+    /* Fence l (libraft workaround): a candidate that has become the sole voter would wait for
+     * votes forever. */
     if (raft_state(&c->raft) != RAFT_LEADER && self && self->role == MEMBERSHIP_VOTER &&
         membership_voter_count(&c->members) == 1 && c->posted == c->last && !c->is_installing) {
         const int rc = leave_term(c);
         if (rc < 0)
             return rc;
-        c->raft.election_timer_start = 0; /* due at once */
+        c->raft.election_timer_start = 0; /* expire the timer now */
     }
     struct raft_event event = consensus_core_event(c, RAFT_TIMEOUT);
     return consensus_core_step(c, &event);
@@ -175,8 +179,9 @@ static int step_compacted(struct consensus *c, const struct consensus_event *in)
     return consensus_core_step(c, &event);
 }
 
-/* Fence j: a snapshot is fed to the core only when it lies here, verified; the core counts
- * it as from the leader of today, for committed state does not age. */
+/* Fence j (libraft workaround): libraft gets InstallSnapshot only after the snapshot is fetched
+ * and verified. It is attributed to the current leader, which is safe because committed state
+ * stays valid in later terms. */
 static int step_pulled(struct consensus *c, const struct consensus_snapshot *s)
 {
     const uint64_t leader = consensus_leader(c);
@@ -213,7 +218,7 @@ static int step_installed(struct consensus *c, uint64_t index)
     return consensus_core_step(c, &event);
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Stepping and lifecycle -------------------------------------------------------------- */
 
 static int step_event(struct consensus *c, const struct consensus_event *in)
 {
@@ -263,7 +268,8 @@ static struct position position_of(const struct consensus *c)
                              .commit = c->commit};
 }
 
-/* What follows from any event: a durable report held back, the own barrier, commit news. */
+/* Runs after every event: reports a withheld durable index, appends a new leader's barrier
+ * entry, and sends the new commit index. */
 static int conclude(struct consensus *c, const struct position *before)
 {
     int rc = post_durable(c);
@@ -358,7 +364,7 @@ static int boot_core(struct consensus *c, const struct consensus_boot *b, bool i
     c->commit = c->apply_to = b->applied;
     const int rc = consensus_core_step(c, &event);
     if (rc == 0)
-        raft_free(event.start.entries); /* in failure the core has */
+        raft_free(event.start.entries); /* on failure libraft has freed them */
     return rc;
 }
 
@@ -434,7 +440,7 @@ size_t consensus_held_size(const struct consensus *c)
     return c->cache.size;
 }
 
-/* The library's getters do not write, though some take what they could write to. */
+/* Casts const away: some of libraft's getters take a non-const pointer but do not write. */
 static struct raft *core_of(const struct consensus *c)
 {
     return (struct raft *)(uintptr_t)&c->raft;
@@ -526,7 +532,7 @@ bool consensus_is_caught_up(const struct consensus *c, uint64_t member)
     int status = RAFT_CATCH_UP_NONE;
     return consensus_role(c) == CONSENSUS_LEADER &&
            raft_catch_up(core_of(c), member, &status) == 0 &&
-           status == RAFT_CATCH_UP_FINISHED && /* which lasts for the term */
+           status == RAFT_CATCH_UP_FINISHED && /* stays set for the whole term */
            consensus_match(c, member) >= c->raft.trail.offset;
 }
 

@@ -25,8 +25,8 @@
 struct consensus;
 
 enum {
-    CONSENSUS_MESSAGE_ENTRIES_MAX = 1024, /* per append message, see also: */
-    CONSENSUS_MESSAGE_SIZE_MAX = 1 << 20, /* bytes of payload, one entry at least */
+    CONSENSUS_MESSAGE_ENTRIES_MAX = 1024, /* per AppendEntries message */
+    CONSENSUS_MESSAGE_SIZE_MAX = 1 << 20, /* payload bytes; one entry always fits */
 };
 
 enum consensus_role { CONSENSUS_FOLLOWER, CONSENSUS_CANDIDATE, CONSENSUS_LEADER };
@@ -45,7 +45,7 @@ struct consensus_entry {
 };
 
 struct consensus_snapshot {
-    uint64_t index; /* last entry it contains */
+    uint64_t index; /* last included index */
     uint64_t term;
     uint64_t configuration_index;
     struct span configuration; /* membership.h */
@@ -53,7 +53,7 @@ struct consensus_snapshot {
 
 struct consensus_config {
     uint64_t id;   /* > 0 */
-    uint32_t seed; /* of the election timers; not 0 */
+    uint32_t seed; /* for the election timers; not 0 */
     uint32_t election_timeout_ms;
     uint32_t heartbeat_timeout_ms;
     uint32_t in_flight_max; /* entries sent to a follower and not yet acknowledged */
@@ -76,7 +76,7 @@ enum consensus_message_type {
 
 struct consensus_message {
     enum consensus_message_type type;
-    uint8_t version; /* carried as it is */
+    uint8_t version; /* libraft's message version, passed through */
     uint64_t from;   /* authenticated by the transport */
     uint64_t to;
     uint64_t term;
@@ -98,8 +98,8 @@ struct consensus_message {
 enum consensus_event_type {
     CONSENSUS_RECEIVED,  /* message */
     CONSENSUS_DURABLE,   /* generation, index: the log up to index is on disk */
-    CONSENSUS_PULLED,    /* snapshot: fetched and verified, may be installed */
-    CONSENSUS_INSTALLED, /* snapshot: it is the state now, durably */
+    CONSENSUS_PULLED,    /* snapshot: fetched and verified, ready to install */
+    CONSENSUS_INSTALLED, /* snapshot: it is now the durable state */
     CONSENSUS_CHANGED,   /* index, payload: this CHANGE entry is being applied */
     CONSENSUS_COMPACTED, /* snapshot, trailing: state at snapshot.index is durable */
     CONSENSUS_TICK,      /* ignored before consensus_wake_at_ms() */
@@ -109,7 +109,7 @@ enum consensus_event_type {
     CONSENSUS_MEMBER_SET,
     CONSENSUS_MEMBER_REMOVED, /* member */
     CONSENSUS_CATCH_UP,       /* member: bring it up to date before it may vote */
-    CONSENSUS_TRANSFER,       /* member (0: the best): make it the leader */
+    CONSENSUS_TRANSFER,       /* member (0: the best one): make it the leader */
 };
 
 struct consensus_event {
@@ -119,7 +119,7 @@ struct consensus_event {
     uint64_t generation, index;
     struct span payload;
     struct consensus_snapshot snapshot;
-    uint32_t trailing; /* entries up to and with snapshot.index that stay in the log */
+    uint32_t trailing; /* retained entries up to and including snapshot.index */
     /* PROPOSED: payloads point into block, from consensus_block_new(). The core owns it after
      * the step, even on error. */
     void *block;
@@ -133,12 +133,12 @@ struct consensus_update {
     /* 1. Write {term, voted_for} and sync, before anything else. */
     bool has_vote;
     uint64_t term, voted_for;
-    /* 2. Drop the log from truncate_from on (0: nothing), and append the entries
-     * append_from to append_from + append_count - 1; they are had by consensus_entry().
-     * Report the write as CONSENSUS_DURABLE with this generation. */
+    /* 2. Drop the log from truncate_from on (0: nothing), and append the entries append_from to
+     * append_from + append_count - 1; get them with consensus_entry(). Report the write as
+     * CONSENSUS_DURABLE with this generation. */
     uint64_t truncate_from, append_from, append_count, generation;
     bool may_defer_write; /* they are committed, so the write is not urgent */
-    /* 3. Make the pulled snapshot the state and the log empty; then CONSENSUS_INSTALLED. */
+    /* 3. Install the fetched snapshot and empty the log; then report CONSENSUS_INSTALLED. */
     bool must_install;
     struct consensus_snapshot install;
     /* The leader requires this snapshot or a later one: fetch it, then report CONSENSUS_PULLED.
@@ -149,8 +149,9 @@ struct consensus_update {
     /* 4. Send. */
     struct consensus_message *messages;
     size_t message_count;
-    /* 5. Apply up to here: committed, and on this node's disk unless the write could be
-     * deferred. Flush no state beyond consensus_durable(). Never goes back. */
+    /* 5. Apply up to this index, which never decreases. The entries are committed, and on this
+     * node's disk unless the write could be deferred. Flush no state beyond
+     * consensus_durable(). */
     uint64_t apply_to;
     /* 6. The role, term or leader changed in this step. */
     bool has_role_change;
@@ -158,16 +159,16 @@ struct consensus_update {
     uint64_t proposed_index, proposed_term;
 };
 
-/* What is on disk. A new cluster's first node has one entry: CHANGE, index 1, term 1, and
- * term 1. A joining node has nothing: all zero, start_index 1. */
+/* The persistent state at startup. A new cluster's first node is in term 1 and has one entry:
+ * CHANGE, index 1, term 1. A joining node has nothing: all zero, start_index 1. */
 struct consensus_boot {
     uint64_t term, voted_for;
     bool has_snapshot;
     struct consensus_snapshot snapshot;
     uint64_t start_index;                  /* of the first entry; >= 1 */
-    const struct consensus_entry *entries; /* payloads needed of CHANGE only */
+    const struct consensus_entry *entries; /* only CHANGE entries need a payload */
     size_t entry_count;
-    uint64_t applied; /* by the state database: all up to it is known to be committed */
+    uint64_t applied; /* applied to the state database, and therefore committed */
 };
 
 /* Starts the core; execute its first update like any other. ERR_CORRUPT if the boot image is
@@ -194,19 +195,19 @@ enum consensus_role consensus_role(const struct consensus *c);
 uint64_t consensus_term(const struct consensus *c);
 uint64_t consensus_leader(const struct consensus *c); /* 0: not known */
 uint64_t consensus_commit(const struct consensus *c);
-uint64_t consensus_durable(const struct consensus *c); /* what of the log is on disk */
+uint64_t consensus_durable(const struct consensus *c); /* highest synced index */
 uint64_t consensus_last(const struct consensus *c);
 uint64_t consensus_wake_at_ms(const struct consensus *c);
-/* As a leader: the first entry of its own term; else 0. */
+/* On a leader: the index of the first entry of its term; else 0. */
 uint64_t consensus_own_index(const struct consensus *c);
 /* Whether this node is the leader and has committed an entry of its term, so that it may
  * acknowledge proposals and change members. */
 bool consensus_is_settled(const struct consensus *c);
 const struct membership *consensus_membership(const struct consensus *c);
-/* As a leader: CONSENSUS_CATCH_UP has finished and the member has not fallen behind the
+/* On a leader: whether CONSENSUS_CATCH_UP has finished and the member has not fallen behind the
  * compacted log since, so it may become a voter. */
 bool consensus_is_caught_up(const struct consensus *c, uint64_t member);
-/* As a leader: no change of members can begin now. */
+/* On a leader: whether a new membership change would be refused now. */
 bool consensus_is_changing(const struct consensus *c);
-/* Highest index known to be on a member's disk; 0 when not leading or unknown. */
+/* Highest index known to be on a member's disk; 0 if unknown or this node is not the leader. */
 uint64_t consensus_match(const struct consensus *c, uint64_t member);

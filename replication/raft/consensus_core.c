@@ -5,8 +5,8 @@
 #include "base/util/mem.h"
 #include "replication/raft/consensus_defer.h"
 
-/* The library's asserts are compiled out, so every precondition of its step is checked
- * here. Its entry types and member roles are the stored ones of ours. */
+/* libraft's asserts are compiled out, so every precondition of raft_step() is checked here. Its
+ * entry types and member roles must equal the values that we store. */
 _Static_assert((int)RAFT_COMMAND == CONSENSUS_COMMAND &&
                    (int)RAFT_BARRIER == CONSENSUS_BARRIER &&
                    (int)RAFT_CHANGE == CONSENSUS_CHANGE,
@@ -39,7 +39,7 @@ int consensus_core_fetch(struct consensus *c, uint64_t index, struct consensus_e
     return 0;
 }
 
-/* ---- What the core answers ------------------------------------------------------------ */
+/* ---- Processing the core's output -------------------------------------------------------- */
 
 static struct consensus_message *add_message(struct consensus *c)
 {
@@ -65,8 +65,8 @@ struct consensus_core_follower *consensus_core_follower(struct consensus *c, uin
     return NULL;
 }
 
-/* Fence i, and a on the sending side: pieces of bounded size, each with a CHANGE only at
- * its head, that together carry all the core asked for. */
+/* Fences i and a (libraft workarounds): splits an AppendEntries message into parts of bounded
+ * size. A CHANGE entry may only be the first of its part. */
 int consensus_core_append(struct consensus *c, uint64_t to,
                           const struct raft_append_entries *in, bool is_deferrable)
 {
@@ -118,7 +118,7 @@ static int take_message(struct consensus *c, const struct raft_message *in)
     struct consensus_message *m = add_message(c);
     m->to = in->server_id;
     switch (in->type) {
-    case RAFT_APPEND_ENTRIES: /* above */
+    case RAFT_APPEND_ENTRIES: /* handled above */
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
         m->type = CONSENSUS_APPEND_RESULT;
@@ -147,7 +147,7 @@ static int take_message(struct consensus *c, const struct raft_message *in)
         m->features = in->request_vote_result.features;
         m->capacity = in->request_vote_result.capacity;
         break;
-    case RAFT_INSTALL_SNAPSHOT: /* its configuration and data are not set by the core */
+    case RAFT_INSTALL_SNAPSHOT: /* the core sets neither configuration nor data */
         m->type = CONSENSUS_INSTALL;
         m->version = in->install_snapshot.version;
         m->term = in->install_snapshot.term;
@@ -166,7 +166,8 @@ static int take_message(struct consensus *c, const struct raft_message *in)
     return 0;
 }
 
-/* Fence f: what an older write reports holds only below the cut. */
+/* Fence f (libraft workaround): records a truncation. A durable report of an older write counts
+ * only below it. */
 static void cut_log(struct consensus *c, uint64_t index)
 {
     c->generation++;
@@ -192,7 +193,7 @@ static int take_entries(struct consensus *c, const struct raft_update *up)
         if (out->truncate_from == 0 && out->append_count == 0)
             out->truncate_from = index;
         else
-            c->is_broken = true; /* one write holds one truncation, at its head */
+            c->is_broken = true; /* a write may have only one truncation, at its start */
     }
     if (index != c->last + 1) {
         logcache_block_unref(block);
@@ -267,7 +268,7 @@ int consensus_core_step(struct consensus *c, struct raft_event *event)
     if (up.flags & (RAFT_UPDATE_MESSAGES))
         for (unsigned i = 0; rc == 0 && i < up.messages.n; i++)
             rc = take_message(c, &up.messages.batch[i]);
-    /* Fence e: the core's may go back; ours does not. */
+    /* Fence e (libraft workaround): the core's commit index may decrease; ours must not. */
     if (raft_commit_index(&c->raft) > c->commit)
         c->commit = raft_commit_index(&c->raft);
     return rc;
@@ -323,7 +324,7 @@ int consensus_core_spread(struct consensus *c)
 {
     const struct raft_configuration *conf = &c->raft.configuration;
     if (c->durable < c->own_index)
-        return 0; /* who hears of a new term sends proposals, and we cannot take them yet */
+        return 0; /* followers would send proposals, which we cannot accept yet */
     for (unsigned i = 0; i < conf->n && i < MEMBERSHIP_MAX; i++) {
         const uint64_t to = conf->servers[i].id;
         if (to == c->config.id)

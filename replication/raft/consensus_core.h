@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Internals of consensus.c: libraft's state, and one step whose output is added to the current
- * update. Only consensus*.c include this header and raft.h. */
+ * update. Only consensus*.c include this header and raft.h.
+ *
+ * In these files "the core" is libraft. A "fence" is a workaround for one of its defects; the
+ * fences are lettered, and tests refer to them by letter. */
 #pragma once
 
 #include <raft.h>
@@ -12,7 +15,7 @@
 
 enum { CONSENSUS_CORE_CUTS_MAX = 64, CONSENSUS_CORE_ADDRESS_SIZE = MEMBERSHIP_ADDRESS_MAX + 1 };
 
-/* A truncation from index on, which began a generation of the log. */
+/* A truncation from index on. Each one starts a new generation of the log. */
 struct consensus_core_cut {
     uint64_t generation;
     uint64_t index;
@@ -21,7 +24,7 @@ struct consensus_core_cut {
 struct consensus_core_follower {
     uint64_t id;     /* 0: free */
     uint64_t commit; /* the commit index sent to it, capped at the entries it has */
-    uint64_t held_after, held_to; /* entries that the core takes for sent */
+    uint64_t held_after, held_to; /* held entries that the core considers sent */
     uint8_t version;              /* of the core's messages */
     bool is_deferred;
 };
@@ -52,20 +55,21 @@ struct consensus {
     uint64_t posted;  /* durable index reported to the core */
     uint64_t commit;
     uint64_t apply_to;
-    uint64_t own_index; /* as a leader: first entry of the own term */
+    uint64_t own_index; /* on a leader: first entry of its term */
     struct consensus_core_deferral deferral;
     struct consensus_snapshot snapshot;
     struct strbuf snapshot_configuration;
     uint64_t heard_ms; /* time of the last message from the leader */
     bool is_installing;
-    struct raft_snapshot_metadata installing; /* its configuration is ours till fed back */
+    /* We own its configuration until the core gets it back. */
+    struct raft_snapshot_metadata installing;
     bool is_broken;
 };
 
 /* Marks the core as broken; returns ERR_CORRUPT. */
 int consensus_core_break(struct consensus *c);
 
-/* An entry from memory, or a copy of what is on disk, for the time of this step. */
+/* Gets an entry from memory, or a copy from disk that is valid during this step. */
 int consensus_core_fetch(struct consensus *c, uint64_t index,
                          struct consensus_entry *ret_entry);
 
@@ -88,7 +92,7 @@ struct raft_event consensus_core_event(const struct consensus *c, enum raft_even
  * or ERR_CORRUPT. */
 int consensus_core_step(struct consensus *c, struct raft_event *event);
 
-/* Submits entries that share the block of the first, which passes to the core. */
+/* Submits entries that share the first one's block. The core takes ownership of the block. */
 int consensus_core_submit(struct consensus *c, struct raft_entry *entries, size_t count);
 
 /* Submits a barrier: an entry of this term that does nothing. Returns 0 or ERR_CORRUPT. */

@@ -102,7 +102,7 @@ int consensus_defer_conclude(struct consensus *c, bool has_committed)
 
 /* ---- Follower --------------------------------------------------------------------------- */
 
-/* The leader expects no answer to a mere commit index, unless it is rejected. */
+/* Drops the reply to a message that carries only a commit index, unless it is a rejection. */
 static void defer_drop_answer(struct consensus *c)
 {
     struct consensus_update *u = c->update;
@@ -117,14 +117,15 @@ void consensus_defer_received(struct consensus *c, const struct consensus_messag
         defer_drop_answer(c);
         return;
     }
-    /* With its last entry in the log, the whole log up to it is the leader's (Log Matching). */
+    /* Raft paper, section 5.3 (Log Matching): if the message's last entry is in our log, so are
+     * all of the leader's entries before it. */
     const uint64_t last = in->prev_log_index + in->entry_count;
     struct consensus_entry e;
     if (in->term != raft_current_term(&c->raft) || in->leader_commit < last ||
         c->is_installing || !consensus_entry(c, last, &e) ||
         e.term != in->entries[in->entry_count - 1].term)
         return;
-    /* The core must learn from its own disk of a change of membership. */
+    /* Stop at a membership change: the core may apply it only once it is on our disk. */
     while (c->apply_to < last && consensus_entry(c, c->apply_to + 1, &e) &&
            e.type != CONSENSUS_CHANGE)
         c->apply_to++;

@@ -18,7 +18,7 @@
 
 enum {
     CONSENSUS_DEFER_STALL_MS = 20,
-    CONSENSUS_DEFER_CHOICE_MS = 1000, /* then the fastest voters are chosen again */
+    CONSENSUS_DEFER_CHOICE_MS = 1000, /* interval for choosing the fastest voters */
 };
 
 /* Leader: sends or holds an AppendEntries message of the core. */
@@ -28,7 +28,7 @@ int consensus_defer_append(struct consensus *c, uint64_t to,
 /* Leader, at the end of each step: sends what is due, and chooses the quorum. */
 int consensus_defer_conclude(struct consensus *c, bool has_committed);
 
-/* When held entries are due at the latest; UINT64_MAX: none are held. */
+/* The deadline for sending held entries; UINT64_MAX: none are held. */
 uint64_t consensus_defer_wake_ms(const struct consensus *c);
 
 /* Follower: call after the core has processed a deferrable message. */

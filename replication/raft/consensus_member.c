@@ -4,7 +4,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 
-/* Fences b, c, d: one step at a time, alone, by a leader that is sure of its term. */
+/* Fences b, c and d (libraft workarounds). Raft dissertation, 4.1: only one membership change
+ * at a time, and only after the leader has committed an entry of its term. */
 static int member_can_change(const struct consensus *c)
 {
     if (raft_state((struct raft *)&c->raft) != RAFT_LEADER || raft_transferee(&c->raft) != 0)
@@ -56,11 +57,11 @@ int consensus_member_catch_up(struct consensus *c, uint64_t member)
     if (!m)
         return ERR_NOT_FOUND;
     if (m->role == MEMBERSHIP_VOTER || member == c->config.id)
-        return ERR_EXISTS; /* fence g */
+        return ERR_EXISTS; /* fence g: only a non-voter can catch up */
     struct raft_event event = consensus_core_event(c, RAFT_CATCH_UP);
     event.catch_up.server_id = member;
-    /* The core ends a round only when the member acknowledges a new entry: on a quiet
-     * cluster there would be none. */
+    /* The core ends a catch-up round only when the member acknowledges a new entry. An idle
+     * cluster has none, so append a barrier. */
     const int stepped = consensus_core_step(c, &event);
     return stepped < 0 ? stepped : consensus_core_barrier(c);
 }

@@ -7,8 +7,9 @@
 #include "base/util/err.h"
 #include "replication/raft/consensus_defer.h"
 
-/* A node that was away misses a term an election. Beyond this many nobody was away: a peer that
- * counts wrongly would use up the numbers for all. */
+/* The largest accepted increase of the term. An absent node misses one term per election, never
+ * this many. Without a limit, a faulty node could exhaust the term numbers for the whole
+ * cluster. */
 #define TERM_LEAP_MAX (1ULL << 32)
 
 static int check_append(const struct consensus *c, const struct consensus_message *in)
@@ -34,7 +35,8 @@ static int check_append(const struct consensus *c, const struct consensus_messag
     return 0;
 }
 
-/* Feeds entries from..end of an append message; their bytes are copied to one block. */
+/* Passes the entries [from, end) of an AppendEntries message to the core, copied into one
+ * block. */
 static int feed_part(struct consensus *c, struct raft_message *message,
                      const struct consensus_message *in, size_t from, size_t end)
 {
@@ -65,7 +67,8 @@ static int feed_part(struct consensus *c, struct raft_message *message,
     append->prev_log_term = from ? in->entries[from - 1].term : in->prev_log_term;
     append->entries = entries;
     append->n_entries = (unsigned)(end - from);
-    /* Fence e: a commit index beyond what this message vouches for is cut off. */
+    /* Fence e (libraft workaround). Raft paper, figure 2: the commit index is min(leaderCommit,
+     * index of the last new entry). */
     const uint64_t vouched = in->prev_log_index + end;
     append->leader_commit = in->leader_commit < vouched ? in->leader_commit : vouched;
     struct raft_event event = consensus_core_event(c, RAFT_RECEIVE);
@@ -73,9 +76,9 @@ static int feed_part(struct consensus *c, struct raft_message *message,
     return consensus_core_step(c, &event);
 }
 
-/* The core rejects an append whose predecessor it has compacted. The leader would then search
- * ever further back, and offer a snapshot that is too old. Committed entries match its log, so
- * they are acknowledged instead. */
+/* The core rejects an AppendEntries message whose previous entry it has compacted. The leader
+ * would then search ever further back, and offer a snapshot that is too old. Committed entries
+ * match the leader's log, so they are acknowledged instead. */
 static void acknowledge_compacted(struct consensus *c, const struct consensus_message *in)
 {
     const uint64_t committed = c->apply_to < c->durable ? c->apply_to : c->durable;
@@ -88,16 +91,18 @@ static void acknowledge_compacted(struct consensus *c, const struct consensus_me
     answer->last_log_index = committed;
 }
 
-/* Fence a: the core records a CHANGE at the index of the first entry it is given, so each
- * part has one only at its head. After a refused part the rest would be a gap. */
+/* Fence a (libraft workaround): the core records a CHANGE at the index of the message's first
+ * entry, so the message is split before each CHANGE. After a rejected part, the rest would
+ * leave a gap and is dropped. */
 static int receive_append(struct consensus *c, struct raft_message *message,
                           const struct consensus_message *in)
 {
     int rc = check_append(c, in);
     if (rc == 0 && in->term >= raft_current_term(&c->raft))
         c->heard_ms = c->raft.now;
-    /* The core checks no predecessor before entry 1. If it has compacted that entry, it would
-     * take the message for new entries. So the committed entry 1 becomes the predecessor. */
+    /* The core does no consistency check before entry 1. If it has compacted that entry, it
+     * would treat the message as new entries. So the committed entry 1 is skipped and becomes
+     * the previous entry. */
     size_t from = in->prev_log_index == 0 && in->entry_count > 0 && c->snapshot.index > 0;
     do {
         size_t end = from < in->entry_count ? from + 1 : from;
@@ -139,9 +144,10 @@ static int receive_install(struct consensus *c, const struct consensus_message *
     return 0;
 }
 
-/* Fence m: the core gives no vote while it takes itself for a standby. But the entry that made
- * this node a voter may be on the candidate's side alone, which then could never win. Who may
- * vote is the candidate's to know (Raft, 6). Returns the former role, or -1. */
+/* Fence m (libraft workaround): the core refuses to vote while it considers itself a standby.
+ * But only the candidate may have the entry that made this node a voter, and it could then
+ * never win. Raft dissertation, 4.1: a server votes without consulting its own configuration.
+ * Sets this node's role and returns the previous one, or -1. */
 static int lend_vote(struct consensus *c, int role)
 {
     const struct raft_configuration *conf = &c->raft.configuration;
@@ -206,7 +212,7 @@ int consensus_peer_received(struct consensus *c, const struct consensus_message 
         return receive_vote(c, &message, in);
     case CONSENSUS_VOTE_RESULT:
         if (state != RAFT_CANDIDATE)
-            return 0; /* the core would read another state's fields */
+            return 0; /* the core would read candidate fields that are not valid */
         message.type = RAFT_REQUEST_VOTE_RESULT;
         message.request_vote_result =
             (struct raft_request_vote_result){.version = in->version,

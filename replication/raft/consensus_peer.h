@@ -5,5 +5,5 @@
 
 #include "replication/raft/consensus_core.h"
 
-/* Returns 0; ERR_PROTOCOL, and nothing has changed; or ERR_CORRUPT. */
+/* Returns 0; ERR_PROTOCOL if the message was dropped without effect; or ERR_CORRUPT. */
 int consensus_peer_received(struct consensus *c, const struct consensus_message *in);

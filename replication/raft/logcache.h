@@ -29,20 +29,20 @@ struct logcache {
 
 void logcache_done(struct logcache *c);
 
-/* A block that frees memory by calling release on it, with the last of its entries. Holds
- * one reference for the caller, who ends it by logcache_block_unref(). */
+/* Creates a block, which calls release on its memory when the last of its entries is removed.
+ * The caller holds one reference and drops it with logcache_block_unref(). */
 struct logcache_block *logcache_block_new(void *memory, void (*release)(void *memory));
 void logcache_block_unref(struct logcache_block *block);
 
-/* Appends at index, which is one behind the last entry unless the cache is empty. */
+/* Appends at index, which must follow the last entry unless the cache is empty. */
 void logcache_append(struct logcache *c, uint64_t index, uint64_t term, uint8_t type,
                      struct span payload, struct logcache_block *block);
 
-/* Forgets the entries from index on. */
+/* Removes the entries from index on. */
 void logcache_truncate(struct logcache *c, uint64_t index);
 
-/* Forgets the entries up to index, that one included. */
+/* Removes the entries up to and including index. */
 void logcache_drop(struct logcache *c, uint64_t index);
 
-/* NULL when it is not here; else borrowed until the cache changes. */
+/* NULL if the entry is not cached; else borrowed until the cache changes. */
 const struct logcache_entry *logcache_find(const struct logcache *c, uint64_t index);

@@ -143,7 +143,7 @@ bool membership_is_one_step(const struct membership *from, const struct membersh
         return false;
 
     size_t changed = large->count - small->count;
-    size_t skipped = 0; /* where the odd one of the larger stands */
+    size_t skipped = 0; /* 1 once the larger list's extra member is passed */
     for (size_t i = 0; i < small->count; i++) {
         if (skipped == 0 && changed == 1 && small->count < large->count &&
             !membership_has_same(&small->members[i], &large->members[i]))

@@ -15,9 +15,9 @@
 enum { MEMBERSHIP_MAX = 16, MEMBERSHIP_ADDRESS_MAX = 31 };
 
 enum membership_role {
-    MEMBERSHIP_STANDBY = 0, /* gets the log, has no vote */
+    MEMBERSHIP_STANDBY = 0, /* receives the log, has no vote */
     MEMBERSHIP_VOTER = 1,
-    MEMBERSHIP_SPARE = 2, /* gets nothing */
+    MEMBERSHIP_SPARE = 2, /* receives nothing */
 };
 
 struct membership_member {
@@ -41,9 +41,10 @@ size_t membership_voter_count(const struct membership *m);
 
 /* Sets a member's role, adding the member if need be. ERR_FULL when there is no room. */
 int membership_set(struct membership *m, uint64_t id, enum membership_role role);
-/* ERR_NOT_FOUND when it is not there. */
+/* ERR_NOT_FOUND if it is not a member. */
 int membership_remove(struct membership *m, uint64_t id);
 
 /* Whether exactly one member was added, removed or given another role, with the order of the
- * others kept. Only such a step guarantees overlapping majorities. */
+ * others unchanged. Only such a step guarantees overlapping majorities (Raft dissertation,
+ * 4.1). */
 bool membership_is_one_step(const struct membership *from, const struct membership *to);

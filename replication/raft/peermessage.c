@@ -15,7 +15,7 @@ static struct span wire_span(ProtobufCBinaryData bytes)
     return span_of(bytes.data, bytes.len);
 }
 
-/* ---- Out ------------------------------------------------------------------------------ */
+/* ---- Encoding ---------------------------------------------------------------------------- */
 
 static void format_append(const struct consensus_message *m, Peer__Message wire,
                           struct strbuf *out)
@@ -72,7 +72,7 @@ static void format_consensus(const struct consensus_message *m, Peer__Message wi
         vote.last_log_term = m->last_log_term;
         wire.body_case = m->type == CONSENSUS_VOTE ? PEER__MESSAGE__BODY_VOTE
                                                    : PEER__MESSAGE__BODY_TIMEOUT_NOW;
-        wire.vote = &vote; /* of the same type */
+        wire.vote = &vote; /* timeout_now shares this union member's type */
         break;
     case CONSENSUS_VOTE_RESULT:
         vote_result.is_granted = m->is_granted;
@@ -150,7 +150,7 @@ void peermessage_format(const struct peermessage *m, struct strbuf *out)
     rpc_message_pack(&wire.base, out);
 }
 
-/* ---- In ------------------------------------------------------------------------------- */
+/* ---- Decoding ---------------------------------------------------------------------------- */
 
 static void parse_append(const Peer__Append *append, struct arena *arena,
                          struct consensus_message *ret)
@@ -180,7 +180,7 @@ static void parse_vote(const Peer__Vote *vote, enum consensus_message_type type,
     ret->last_log_term = vote->last_log_term;
 }
 
-/* What the consensus core sends; false for another message. */
+/* Parses a Raft message. Returns false for any other kind. */
 static bool parse_consensus(const Peer__Message *wire, struct arena *arena,
                             struct consensus_message *ret)
 {

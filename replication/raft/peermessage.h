@@ -18,14 +18,14 @@ enum peermessage_kind {
 };
 
 enum {
-    PEERMESSAGE_SIZE_MAX = 4 << 20,        /* bytes: an entry of 1 MiB, and one more, fit */
+    PEERMESSAGE_SIZE_MAX = 4 << 20,        /* bytes; fits a full batch plus a 1 MiB entry */
     PEERMESSAGE_PROPOSE_SIZE_MAX = 1 << 20 /* a batch of entries ends at this size */
 };
 
 struct peermessage {
     enum peermessage_kind kind;
     uint32_t group;
-    struct consensus_message consensus; /* from and to are the link's */
+    struct consensus_message consensus; /* from and to are not encoded */
     const struct span *entries;
     size_t entry_count;
     uint64_t round, index, term;

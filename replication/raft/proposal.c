@@ -27,8 +27,8 @@ void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *nod
     proposal_fill(p, &command);
 }
 
-/* Results seldom hold more than numbers, and need no memory then; the rest is copied by way of
- * its bytes. */
+/* Most results hold only numbers and need no allocation. The others are copied by packing and
+ * unpacking them. */
 void proposal_set_result(struct proposal *p, const Store__Result *result)
 {
     if (!result->session && result->n_rows == 0 && result->value.len == 0 &&

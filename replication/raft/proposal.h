@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Proposal: a request to commit one command, and its result.
  *
- * Embed it, set home and answered, fill it and call replica_propose(). The replica owns it
- * until it is answered, exactly once, on its home loop. Zeroed is ready.
+ * Embed it, set `home` (the originating loop) and `answered`, fill it and call
+ * replica_propose(). The replica owns it until it is answered, exactly once, on that loop.
+ * Zeroed is ready.
  *
- * If the home loop stops first, there is no answer: the proposal's contents are released, and
- * the loop's owner must free the embedding object. */
+ * If the loop stops first, there is no answer: the proposal's contents are released, and the
+ * loop's owner must free the embedding object. */
 #pragma once
 
 #include <stdbool.h>
@@ -20,9 +21,9 @@ struct loop;
 enum { PROPOSAL_WAIT_MS = 100 };
 
 struct proposal {
-    struct message message; /* must stay first; the replica's while proposed */
+    struct message message; /* must be first; owned by the replica while proposed */
     struct loop *home;      /* where the answer is delivered; not NULL */
-    /* Called on home with its owner. The proposal is the caller's again. */
+    /* Called on the originating loop with its owner. The caller owns the proposal again. */
     void (*answered)(struct proposal *p, void *owner);
     /* 0: committed and applied; result is set. Refused without entering the log:
      * ERR_NOT_LEADER, ERR_FULL, ERR_NO_SPACE, ERR_CLOSED, ERR_TOO_BIG, ERR_DENIED (on a
@@ -33,22 +34,22 @@ struct proposal {
     struct strbuf command; /* header and packed command: proposal_fill() */
     bool may_wait; /* up to PROPOSAL_WAIT_MS, to share the commit of this node's next one */
 
-    /* The replica's. */
-    Store__Result numbers; /* what result points to when it holds nothing else */
+    /* Private to the replica. */
+    Store__Result numbers; /* storage for a result that has only numbers */
     struct proposal *next;
     uint64_t sequence;
     uint64_t since_us; /* monoclock_us() of its arrival */
 };
 
-/* Puts a command into a proposal. Any former command or result is released. A command over
- * COMMAND_SIZE_MAX leaves it empty; replica_propose() says so. */
+/* Stores a command in a proposal, releasing any previous command or result. A command over
+ * COMMAND_SIZE_MAX leaves it empty, and replica_propose() then returns ERR_TOO_BIG. */
 void proposal_fill(struct proposal *p, const Store__Command *command);
 
 /* The same with NodeUp of a node, its new epoch and the process's boot id. */
 void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *node_name,
                            uint64_t epoch, uint64_t boot_id);
 
-/* Gives it a copy of a result. */
+/* Stores a copy of a result. */
 void proposal_set_result(struct proposal *p, const Store__Result *result);
 
 /* Releases command and result; the proposal can be filled again. Not while proposed. */

@@ -27,7 +27,7 @@ bool proposal_dedupe_take(struct proposal_dedupe *f, uint64_t term,
         proposal_dedupe_reset(f);
     f->term = term;
     if (header->proposer_node == 0)
-        return true; /* nobody's: not numbered */
+        return true; /* no proposer, so no sequence */
     struct proposal_dedupe_proposer *p = proposal_dedupe_find(f, header->proposer_node);
     if (!p || header->proposer_epoch > p->epoch) {
         if (header->sequence != header->oldest_unanswered)

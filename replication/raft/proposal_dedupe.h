@@ -17,17 +17,17 @@
 #include "replication/raft/membership.h"
 
 struct proposal_dedupe_proposer {
-    uint64_t node, epoch, next; /* next: the sequence that must come */
+    uint64_t node, epoch, next; /* next: the expected sequence */
 };
 
 struct proposal_dedupe {
     uint64_t term;
     struct proposal_dedupe_proposer proposers[MEMBERSHIP_MAX];
-    size_t count, replaced; /* replaced: how many had to make room */
+    size_t count, replaced; /* replaced: number of evictions */
 };
 
-/* Whether the entry with this header, the next one to come, goes into the log of the term.
- * A proposer that is not known in this term begins with its oldest unanswered one. */
+/* Whether the entry with this header is appended in this term. A proposer's first entry in a
+ * term must be its oldest unanswered one. */
 bool proposal_dedupe_take(struct proposal_dedupe *f, uint64_t term,
                           const struct command_header *header);
 

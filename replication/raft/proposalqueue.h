@@ -17,11 +17,11 @@ struct proposalqueue {
 
 void proposalqueue_push(struct proposalqueue *q, struct proposal *p);
 
-/* The first; there must be one. */
+/* Removes and returns the first proposal. The queue must not be empty. */
 struct proposal *proposalqueue_pop(struct proposalqueue *q);
 
 /* Returns a proposal to its originating loop with its outcome. */
 void proposalqueue_answer(struct proposal *p, int rc);
 
-/* For message.discard of a proposal that met a loop already stopped: answers ERR_CLOSED. */
+/* For message.discard when the target loop has stopped: answers ERR_CLOSED. */
 void proposalqueue_turned_away(struct message *self);

@@ -12,8 +12,8 @@
 #include "replication/raft/proposalqueue.h"
 
 struct proposer {
-    uint64_t node, epoch; /* epoch 0: the node is not up, nothing may be numbered */
-    uint64_t sequence;    /* last one given out */
+    uint64_t node, epoch; /* epoch 0: the node is not up and cannot number proposals */
+    uint64_t sequence;    /* last one assigned */
     struct proposalqueue waiting, in_flight;
     struct proposal *unsent; /* first in flight not sent to the current leader */
 };
@@ -21,7 +21,7 @@ struct proposer {
 /* Numbers the waiting proposals and puts them in flight. */
 void proposer_number(struct proposer *p);
 
-/* Everything in flight is to be sent again. */
+/* Marks all proposals in flight as unsent. */
 void proposer_resend(struct proposer *p);
 
 /* Returns the next batch of unsent entries, oldest first, and marks them sent: at most max,
@@ -30,6 +30,6 @@ void proposer_resend(struct proposer *p);
 size_t proposer_next_run(struct proposer *p, size_t size_max, struct span *ret_entries,
                          size_t max);
 
-/* Takes the proposal whose entry is being applied; NULL when it is not ours, or a copy of
- * one that was answered. */
+/* Removes and returns the proposal whose entry is being applied; NULL if it is not ours, or a
+ * duplicate of an answered one. */
 struct proposal *proposer_applied(struct proposer *p, const struct command_header *header);

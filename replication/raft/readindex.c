@@ -45,7 +45,7 @@ void readindex_again(struct readindex *r)
 void readindex_answered(struct readindex *r, uint64_t round, uint64_t index)
 {
     if (round > r->round)
-        return; /* of another life */
+        return; /* an answer to another incarnation */
     if (round == r->round)
         r->is_asked = false;
     for (struct readindex_read *read = r->first; read; read = read->next)
@@ -67,7 +67,7 @@ struct readindex_read *readindex_pop(struct readindex *r, uint64_t applied)
 {
     const struct readindex_read *read = r->first;
     if (!read || read->index == 0 || read->index > applied)
-        return NULL; /* later ones have no lower index */
+        return NULL; /* later reads never have a lower index */
     return readindex_drop(r);
 }
 

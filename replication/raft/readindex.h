@@ -21,18 +21,19 @@ struct loop;
 
 enum { READINDEX_READS_MAX = 1 << 16 }; /* pending; more than a node's sessions issue */
 
-/* One read. Embed it, set home and ready; replica_read() it. */
+/* One read. Embed it, set `home` and `ready`, and pass it to replica_read(). */
 struct readindex_read {
-    struct message message; /* the replica's until ready() */
+    struct message message; /* owned by the replica until ready() */
     struct loop *home;
-    /* Called on home with its owner. rc 0: the state now reflects some moment since the call.
-     * Otherwise ERR_NOT_LEADER (no leader), ERR_FULL or ERR_CLOSED. */
+    /* Called on the originating loop with its owner. rc 0: the state now includes every write
+     * committed before the call. Otherwise ERR_NOT_LEADER (no leader), ERR_FULL or
+     * ERR_CLOSED. */
     void (*ready)(struct readindex_read *read, void *owner);
     int rc;
 
     struct readindex_read *next;
-    uint64_t round; /* first asked in; 0: not yet */
-    uint64_t index; /* to be applied; 0: not known yet */
+    uint64_t round; /* first round that requested it; 0: none yet */
+    uint64_t index; /* the read index; 0: not known yet */
 };
 
 struct readindex_asker {
@@ -40,15 +41,16 @@ struct readindex_asker {
 };
 
 struct readindex {
-    /* The reader's side: reads in the order they came. */
-    struct readindex_read *first, *last; /* last: only while there is a first */
+    /* The reader's side: reads in arrival order. */
+    struct readindex_read *first, *last; /* last is valid only if first is set */
     size_t read_count;
-    uint64_t round; /* last sent; start each incarnation elsewhere: answers may be late */
-    bool is_asked;  /* and not answered */
+    /* The last round sent. Each incarnation needs its own range, as answers may be late. */
+    uint64_t round;
+    bool is_asked; /* a request is outstanding */
 
     /* The leader's side. */
-    struct readindex_asker asking[MEMBERSHIP_MAX], /* of the round under way */
-        next[MEMBERSHIP_MAX];                      /* come since */
+    struct readindex_asker asking[MEMBERSHIP_MAX], /* in the current round */
+        next[MEMBERSHIP_MAX];                      /* arrived since it began */
     size_t asking_count, next_count;
     uint64_t term_round, term, index;
     uint64_t agreed[MEMBERSHIP_MAX];
@@ -70,10 +72,10 @@ void readindex_again(struct readindex *r);
 /* The leader's answer, which also covers reads from earlier rounds. */
 void readindex_answered(struct readindex *r, uint64_t round, uint64_t index);
 
-/* Takes the next read that is ready at this applied index; NULL: none. */
+/* Removes and returns the next read that is ready at this applied index; NULL: none. */
 struct readindex_read *readindex_pop(struct readindex *r, uint64_t applied);
 
-/* Takes the next read, whatever it waits for; NULL: none. */
+/* Removes and returns the next read, ready or not; NULL: none. */
 struct readindex_read *readindex_drop(struct readindex *r);
 
 /* ---- The leader's side ------------------------------------------------------------------ */
