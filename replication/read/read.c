@@ -11,7 +11,8 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-/* Rows are made with plain allocation that aborts, so free_unpacked(row, NULL) fits. */
+/* Rows use the plain allocator, which aborts on failure, so free_unpacked(row, NULL) can free
+ * them. */
 static void *read_allocate(void *data, size_t size)
 {
     (void)data;
@@ -49,7 +50,7 @@ int read_row(const struct statedb_view *view, enum keyspace_cf cf, const struct 
     ProtobufCMessage *row = read_unpack(type, strbuf_span(&value));
     if (!row)
         return ERR_CORRUPT;
-    memcpy(ret_row, &row, sizeof(void *)); /* of the caller's type, whose first field it is */
+    memcpy(ret_row, &row, sizeof(void *)); /* the caller's type starts with this base */
     return 1;
 }
 
@@ -96,7 +97,7 @@ int read_table(const struct statedb_view *view, char kind, bool is_backwards,
     return rc < 0 ? rc : read_rows(scan, type, each, arg);
 }
 
-/* A caller's callback and its argument, under way through read_walk(). */
+/* The caller's callback and argument, passed through read_walk(). */
 struct read_caller {
     const struct statedb_view *view;
     union {
@@ -224,7 +225,7 @@ int read_users(const struct statedb_view *view, struct span after, size_t max,
     if (span_is_none(after))
         key.size--;
     else
-        strbuf_add_byte(&key, '\0'); /* the key right behind it */
+        strbuf_add_byte(&key, '\0'); /* the first key after it */
     return read_walk(view, KEYSPACE_USERS, &key, sizeof(uint32_t), &store__user_row__descriptor,
                      read_user_found, &c);
 }
@@ -424,7 +425,7 @@ int read_inbox_has(const struct statedb_view *view, struct span user, uint64_t i
     return statedb_get(view, KEYSPACE_INBOX, strbuf_span(&key), &value);
 }
 
-/* ---- Coming back without a password ----------------------------------------------------- */
+/* ---- Authentication ---------------------------------------------------------------------- */
 
 int read_token(const struct statedb_view *view, struct span user, struct span agent,
                Store__TokenRow **ret_row)

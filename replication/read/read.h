@@ -34,7 +34,7 @@ typedef bool (*read_user_fn)(struct span user, const Store__UserRow *row, void *
 int read_users(const struct statedb_view *view, struct span after, size_t max,
                read_user_fn each, void *arg);
 
-/* Every roster row, hidden ones too: is_listed and is_pending_in tell. */
+/* All roster rows, including hidden ones: check is_listed and is_pending_in. */
 typedef bool (*read_roster_fn)(struct span contact, const Store__RosterRow *row, void *arg);
 int read_roster(const struct statedb_view *view, struct span user, read_roster_fn each,
                 void *arg);
@@ -49,11 +49,11 @@ int read_blocks(const struct statedb_view *view, struct span user, read_block_fn
  * (XEP-0191). Returns 1 or 0. */
 int read_is_blocked(const struct statedb_view *view, struct span user, struct span address);
 
-/* A preference row, or 0: the default, ALWAYS. */
+/* The user's archive preferences. Returns 0 if there are none; the default is ALWAYS. */
 int read_prefs(const struct statedb_view *view, struct span user,
                Store__ArchivePrefs **ret_row);
 
-/* Also a session that has ended, for 10 minutes: ended_us tells. */
+/* Also finds a session for 10 minutes after it has ended: check ended_us. */
 int read_session(const struct statedb_view *view, struct span session_id,
                  Store__SessionRow **ret_row);
 /* Active sessions, of one user or of all. */

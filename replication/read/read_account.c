@@ -13,7 +13,7 @@ struct note_caller {
     size_t left;
 };
 
-/* A mention: what is named, then one byte and the user. */
+/* A mention key is the named text, then a type byte and the user. */
 static int note_found(struct span key, ProtobufCMessage *row, void *arg)
 {
     struct note_caller *c = arg;
@@ -45,7 +45,7 @@ int read_account_policies(const struct statedb_view *view, struct span after,
     const size_t prefix_size = key.size;
     if (!span_is_none(after)) {
         strbuf_add(&key, after);
-        strbuf_add(&key, SPAN("\0\0")); /* the key right behind it */
+        strbuf_add(&key, SPAN("\0\0")); /* the first key after it */
     }
     return read_walk(view, KEYSPACE_MENTIONS, &key, prefix_size, NULL, note_found, &c);
 }

@@ -9,8 +9,8 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-/* The rows of a query: those of one archive, or of one conversation in it. All families end
- * their keys with the index. */
+/* The rows of a query: a whole archive, or one conversation in it. In all families the key ends
+ * with the log index. */
 struct archive_range {
     const struct statedb_view *view;
     const struct read_archive_query *query;
@@ -18,15 +18,15 @@ struct archive_range {
     uint64_t low, high;     /* indexes: low <= index <= high */
 };
 
-/* ---- Rows in the order of their indexes ---------------------------------------------------
- */
+/* ---- Scanning in index order ------------------------------------------------------------- */
 
-/* A conversation stands in two families: what both sides keep, and what the user alone does. */
+/* A conversation is stored in two families: messages that both sides archive, and those that
+ * only the user does. */
 enum { ARCHIVE_SOURCES = 2 };
 
 struct archive_source {
-    struct statedb_scan *scan; /* NULL: nothing is there */
-    struct span value;         /* of the row it stands at */
+    struct statedb_scan *scan; /* NULL: no rows */
+    struct span value;         /* of the current row */
     uint64_t index;            /* 0: at the end */
 };
 
@@ -64,7 +64,7 @@ static int archive_source_open(const struct archive_range *r, enum keyspace_cf c
 
     archive_key(r, cf, r->low, &lower);
     archive_key(r, cf, r->high, &upper);
-    strbuf_add_byte(&upper, '\0'); /* the key right behind high */
+    strbuf_add_byte(&upper, '\0'); /* the first key after high */
     const int rc = statedb_scan_open(r->view, cf, strbuf_span(&lower), strbuf_span(&upper),
                                      is_backwards, &source->scan);
     if (rc == 0)
@@ -97,7 +97,7 @@ static int archive_scan_open(const struct archive_range *r, bool is_backwards,
 }
 
 /* The next row's index, 0 at the end; its value is borrowed until the next call. A row that a
- * trim is just moving may stand in both sources. */
+ * concurrent trim moves may appear in both sources. */
 static uint64_t archive_scan_next(struct archive_scan *scan, struct span *ret_value)
 {
     const struct archive_source *one = &scan->sources[0], *other = &scan->sources[1];
@@ -112,7 +112,7 @@ static uint64_t archive_scan_next(struct archive_scan *scan, struct span *ret_va
     return scan->shown = one->index;
 }
 
-/* The stamp in a value of the range. */
+/* Extracts the timestamp from a row's value. */
 static int archive_stamp(const struct archive_range *r, struct span value, uint64_t *ret_us)
 {
     if (!span_is_none(r->with)) {
@@ -131,7 +131,8 @@ static int archive_stamp(const struct archive_range *r, struct span value, uint6
 /* ---- Bounds -------------------------------------------------------------------------------
  */
 
-/* The first (or last) row of a range: 1 with index and stamp, 0 when it is empty. */
+/* Finds the first (or last) row of a range. Returns 1 with its index and timestamp, or 0 if the
+ * range is empty. */
 static int archive_edge(const struct archive_range *r, bool is_last, uint64_t *ret_index,
                         uint64_t *ret_us)
 {
@@ -152,8 +153,8 @@ static int archive_edge(const struct archive_range *r, bool is_last, uint64_t *r
     return rc < 0 ? rc : index != 0;
 }
 
-/* The lowest index from which on no row of the range is older than `us`. Stamps grow with
- * the index: each look at one row settles half of what is left. */
+/* Binary search for the lowest index from which on no row is older than `us`. Timestamps grow
+ * with the index. */
 static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *ret_index)
 {
     struct archive_range part = *r;
@@ -174,8 +175,8 @@ static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *
     return 0;
 }
 
-/* Up to which index the archive is that of a removed room or user, and still being erased; 0:
- * none. */
+/* The index up to which the archive belongs to a removed room or user and is still being
+ * erased; 0: none. */
 static int archive_gone(const struct statedb_view *view, struct span user, uint64_t *ret_index)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
@@ -188,8 +189,7 @@ static int archive_gone(const struct statedb_view *view, struct span user, uint6
     return rc < 0 ? rc : 0;
 }
 
-/* Turns the bounds of a query into a range of indexes; 0 when nothing can be in it, else
- * 1. */
+/* Converts the bounds of a query to a range of indexes. Returns 0 if it is empty, else 1. */
 static int archive_bound(struct archive_range *r)
 {
     const struct read_archive_query *q = r->query;
@@ -202,7 +202,7 @@ static int archive_bound(struct archive_range *r)
         return rc;
     r->low = (q->after > gone ? q->after : gone) + 1;
     r->high = q->before ? q->before - 1 : UINT64_MAX - 1;
-    /* The last row there is makes the bisection short. */
+    /* Starting from the last existing row shortens the binary search. */
     rc = archive_edge(r, true, &index, &stamp_us);
     if (rc <= 0)
         return rc;
@@ -240,8 +240,8 @@ static struct span archive_bare(const char *address)
     return span_first(text, span_index(text, '/'));
 }
 
-/* The row of a message for the user of the range; false when a full address in the query
- * does not match. */
+/* Fills in a message's row from the user's point of view. Returns false if the query has a full
+ * JID that does not match. */
 static bool archive_describe(const struct archive_range *r, uint64_t index,
                              const Store__MessageRow *m, struct read_archive_row *ret_row)
 {
@@ -255,11 +255,11 @@ static bool archive_describe(const struct archive_range *r, uint64_t index,
                                          .message = m};
     if (span_is_none(with) || with.size == r->with.size)
         return true;
-    return span_is(with, is_sent ? m->to : m->from) || /* to oneself: either side */
+    return span_is(with, is_sent ? m->to : m->from) || /* to oneself: either JID may match */
            (span_equal(r->with, r->user) && span_is(with, m->from));
 }
 
-/* Calls each for the rows of a range until it returns 0 (or an error). */
+/* Called for each row of a range until it returns 0 or an error. */
 typedef int (*archive_each_fn)(const struct read_archive_row *row, void *arg);
 
 static int archive_walk(const struct archive_range *r, bool is_backwards, archive_each_fn each,
@@ -348,7 +348,7 @@ static int archive_count_found(const struct read_archive_row *row, void *arg)
     return page->left > 0;
 }
 
-/* Rows of a range without a look at their messages. */
+/* Counts the rows of a range without reading their messages. */
 static int archive_count_keys(const struct archive_range *r, uint64_t most, uint64_t *ret_count)
 {
     struct archive_scan scan;

@@ -16,12 +16,13 @@
 struct statedb_view;
 
 struct read_archive_query {
-    struct span with;  /* SPAN_NONE: everybody. A bare address matches all of its resources,
-                        * a full one only itself */
-    uint64_t start_us; /* stamp ≥ it; 0: no bound */
-    uint64_t end_us;   /* stamp ≤ it; 0: no bound */
-    uint64_t after;    /* index > it; 0: no bound */
-    uint64_t before;   /* index < it; 0: no bound */
+    /* SPAN_NONE: all contacts. A bare JID matches all of its resources, a full JID only
+     * itself. */
+    struct span with;
+    uint64_t start_us; /* timestamp ≥ start_us; 0: no bound */
+    uint64_t end_us;   /* timestamp ≤ end_us; 0: no bound */
+    uint64_t after;    /* index > after; 0: no bound */
+    uint64_t before;   /* index < before; 0: no bound */
     uint32_t max;      /* page size; 0: only is_complete is returned */
     bool is_backwards; /* the last page within the bounds instead of the first */
 };
@@ -47,8 +48,8 @@ int read_archive(const struct statedb_view *view, struct span user,
 /* Whether the archive of a user holds a row of this index: 1 or 0. */
 int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index);
 
-/* How many rows the bounds of a query hold (its max and direction do not matter), counted
- * up to `most`. */
+/* Counts the rows within the bounds of a query, up to `most`. Its max and direction are
+ * ignored. */
 int read_archive_count(const struct statedb_view *view, struct span user,
                        const struct read_archive_query *query, uint64_t most,
                        uint64_t *ret_count);

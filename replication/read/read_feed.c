@@ -10,12 +10,12 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-/* ---- Two families, one order ------------------------------------------------------------ */
+/* ---- Merging two families by index ------------------------------------------------------- */
 
 /* A family that is walked in the order of the index in its keys. */
 struct feed_source {
     struct statedb_scan *scan;
-    struct span key, value; /* of the row it stands at */
+    struct span key, value; /* of the current row */
     size_t tail;            /* bytes from the index to the end of a key */
     uint64_t index;         /* UINT64_MAX: at the end */
 };
@@ -51,12 +51,12 @@ struct feed_merge {
     const struct statedb_view *view;
     read_feed_fn each;
     void *arg;
-    struct span user; /* SPAN_NONE: everybody's rows */
+    struct span user; /* SPAN_NONE: all users */
     struct feed_source sources[2];
-    struct arena arena;   /* of one entry */
-    struct strbuf domain; /* of the cluster */
+    struct arena arena;   /* reset for each entry */
+    struct strbuf domain; /* the cluster's default domain */
     bool has_domain;
-    bool is_over; /* the caller wants no more */
+    bool is_over; /* the callback has stopped the walk */
 };
 
 static uint64_t feed_merge_index(const struct feed_merge *m)
@@ -85,7 +85,7 @@ static void *feed_allocate(void *arena, size_t size)
 
 static void feed_deallocate(void *arena, void *pointer)
 {
-    (void)arena; /* all of it dies with the entry */
+    (void)arena; /* freed with the arena */
     (void)pointer;
 }
 
@@ -96,7 +96,7 @@ static void *feed_unpack(struct feed_merge *m, const ProtobufCMessageDescriptor 
     return protobuf_c_message_unpack(type, &allocator, bytes.size, (const uint8_t *)bytes.ptr);
 }
 
-/* ---- Rows made of messages -------------------------------------------------------------- */
+/* ---- Rows derived from messages ---------------------------------------------------------- */
 
 static struct span feed_bare(const char *address)
 {
@@ -104,7 +104,7 @@ static struct span feed_bare(const char *address)
     return span_first(text, span_index(text, '/'));
 }
 
-/* Whether a bare address is of a domain of the cluster: 1, 0, or an error. */
+/* Whether a bare JID is in a domain of the cluster: 1, 0 or an error. */
 static int feed_is_local(struct feed_merge *m, struct span bare)
 {
     if (!m->has_domain) {
@@ -128,7 +128,7 @@ static void feed_show(struct feed_merge *m, uint64_t index, const Store__FeedRow
         m->is_over = !m->each(index, row, message, m->arg);
 }
 
-/* Shows what the message of an entry means to its two sides. */
+/* Passes the feed rows for a message's recipient and local sender to the callback. */
 static int feed_derive(struct feed_merge *m, uint64_t index, const Store__MessageRow *message)
 {
     const struct span from = feed_bare(message->from), to = feed_bare(message->to);
@@ -145,7 +145,7 @@ static int feed_derive(struct feed_merge *m, uint64_t index, const Store__Messag
     feed_show(m, index, &row, message);
     if (message->room)
         return 0;
-    /* Whom a session sent for is ours. */
+    /* A message from a session always has a local sender. */
     const int rc = message->session_id.len > 0 ? 1 : feed_is_local(m, from);
     if (rc != 1)
         return rc;
@@ -157,12 +157,12 @@ static int feed_derive(struct feed_merge *m, uint64_t index, const Store__Messag
     return 0;
 }
 
-/* ---- Everybody's feed ------------------------------------------------------------------- */
+/* ---- The feed of all users --------------------------------------------------------------- */
 
 enum { FEED_ROWS, FEED_MESSAGES };
 
-/* Shows the stored rows of an entry. A bounce of an earlier build is told by its row alone:
- * *is_bounced becomes true. */
+/* Passes an entry's stored rows to the callback. Sets *is_bounced for a BOUNCE row, because
+ * earlier builds marked a bounce only there. */
 static int feed_stored(struct feed_merge *m, uint64_t index, const Store__MessageRow *message,
                        bool *is_bounced)
 {
@@ -203,7 +203,7 @@ static int feed_entry(struct feed_merge *m, uint64_t index)
     return rc;
 }
 
-/* 1 when rows behind `after` were trimmed. */
+/* Returns 1 if rows after the index `after` were trimmed. */
 static int feed_is_trimmed(const struct statedb_view *view, uint64_t after)
 {
     uint64_t trimmed = 0;
@@ -212,8 +212,8 @@ static int feed_is_trimmed(const struct statedb_view *view, uint64_t after)
     return rc < 0 ? rc : trimmed > after + 1;
 }
 
-/* What was trimmed while it was read may have been missed, most of all when the state of
- * another node took the place of ours meanwhile. */
+/* Checks for trimming again, because rows may have been trimmed during the read, especially by
+ * a snapshot installation. */
 static int feed_end(struct feed_merge *m, int rc, uint64_t after)
 {
     rc = feed_merge_end(m, rc);

@@ -17,9 +17,9 @@
 
 struct statedb_view;
 
-/* Rows are borrowed for the call. message: the stored message of the entry, of MESSAGE, SENT,
- * ROOM_MESSAGE and BOUNCE; NULL with the other kinds, and when it was erased since. Returns
- * false to end the walk. */
+/* Rows are borrowed for the call. message: the entry's stored message for MESSAGE, SENT,
+ * ROOM_MESSAGE and BOUNCE; NULL for other kinds, or if it has been erased. Returns false to end
+ * the walk. */
 typedef bool (*read_feed_fn)(uint64_t index, const Store__FeedRow *row,
                              const Store__MessageRow *message, void *arg);
 
@@ -28,8 +28,8 @@ typedef bool (*read_feed_fn)(uint64_t index, const Store__FeedRow *row,
  * is installed: the rows that the other node retained after it are returned. */
 int read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each, void *arg);
 
-/* Only the MESSAGE and SENT rows of one user, or the ROOM_MESSAGE rows of a room; the same
- * returns. */
+/* Only the MESSAGE and SENT rows of one user, or the ROOM_MESSAGE rows of a room. Returns as
+ * above. */
 int read_feed_of(const struct statedb_view *view, struct span user, uint64_t after,
                  read_feed_fn each, void *arg);
 

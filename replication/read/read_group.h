@@ -13,6 +13,6 @@ struct statedb_view;
 typedef bool (*read_group_fn)(const Store__GroupRow *row, void *arg);
 int read_group_table(const struct statedb_view *view, read_group_fn each, void *arg);
 
-/* The last changes of the nodes' states, the newest first. */
+/* The recent node state changes, newest first. */
 typedef bool (*read_group_event_fn)(const Store__NodeEventRow *row, void *arg);
 int read_group_events(const struct statedb_view *view, read_group_event_fn each, void *arg);

@@ -40,7 +40,7 @@ int read_item_node(const struct statedb_view *view, struct span user, struct spa
 static int read_item_node_found(struct span key, ProtobufCMessage *row, void *arg)
 {
     const struct read_item_caller *c = arg;
-    /* the name stands behind the byte that says what the row is */
+    /* The name follows the row's type byte. */
     return c->node(span_from(keyspace_text_at(key, 1), 1), (Store__ItemNodeRow *)row, c->arg);
 }
 

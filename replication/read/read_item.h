@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What users have published: nodes and the items in them. Ownership, threads and errors as in
+/* Reads the nodes and items that users have published. Ownership, threads and errors as in
  * read.h. */
 #pragma once
 
@@ -24,7 +24,7 @@ int read_item(const struct statedb_view *view, struct span user, struct span nod
               struct span id, Store__ItemRow **ret_row);
 int read_item_at(const struct statedb_view *view, struct span user, struct span node,
                  uint64_t number, Store__ItemRow **ret_row);
-/* The number of an item, by which its node is in order; 0: it is not there. */
+/* The number of an item, which orders it within its node; 0 if it does not exist. */
 int read_item_number(const struct statedb_view *view, struct span user, struct span node,
                      struct span id, uint64_t *ret_number);
 

@@ -10,7 +10,7 @@
 
 struct statedb_view;
 
-/* All nodes in the order of their ids, removed ones too: is_removed tells. */
+/* All nodes in the order of their ids, including removed ones: check is_removed. */
 typedef bool (*read_node_fn)(const Store__NodeRow *row, void *arg);
 int read_node_table(const struct statedb_view *view, read_node_fn each, void *arg);
 

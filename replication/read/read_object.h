@@ -25,10 +25,10 @@
 struct statedb_view;
 
 enum {
-    /* The kinds that appliers know. */
+    /* The kinds that the applier treats specially. */
     READ_OBJECT_DOMAIN = 1,        /* key: the prepared domain */
     READ_OBJECT_USER = 2,          /* key: the bare address */
-    READ_OBJECT_PUSH_DEVICE = 202, /* key: the bare address, a slash and more */
+    READ_OBJECT_PUSH_DEVICE = 202, /* key: the bare address, '/' and a suffix */
     READ_OBJECT_UUID = 2,          /* the unique index that every kind has */
 };
 

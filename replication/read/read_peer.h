@@ -52,7 +52,7 @@ void read_peer_key(struct strbuf *key, enum read_peer_tag tag, uint64_t peer,
 void read_peer_entry_key(struct strbuf *key, uint64_t peer, Peering__DirectoryEntry__Kind kind,
                          struct span address);
 
-/* NULL: there is none. */
+/* These return NULL if the row does not exist. */
 Store__PeeringRow *read_peer_identity(const struct statedb_view *view, struct arena *arena);
 Store__FederationRow *read_peer_federation(const struct statedb_view *view,
                                            struct arena *arena);
@@ -74,7 +74,7 @@ struct read_peer_list read_peer_all(const struct statedb_view *view, struct aren
 /* The peer that is home to a bare address or a domain, or 0. */
 uint64_t read_peer_home(const struct statedb_view *view, struct span address);
 
-/* Queued items after a position. size: of the stored row. */
+/* Queued items after a position. size: bytes of the stored row. */
 typedef bool (*read_peer_item_fn)(Peering__Item *item, size_t size, void *arg);
 void read_peer_outbox(const struct statedb_view *view, uint64_t peer, uint64_t after,
                       struct arena *arena, read_peer_item_fn each, void *arg);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Probes as the store has them (apply_probe.h). Threads and errors as in read.h. */
+/* Reads probes (apply_probe.h). Threads and errors as in read.h. */
 #pragma once
 
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 struct statedb_view;
 
-/* Sets ret_value to the register's: empty when it was never set. Returns 1, 0 or an error. */
+/* Sets ret_value to a register's value, empty if it was never set. Returns 1, 0 or an error. */
 int read_probe_register(const struct statedb_view *view, const char *key,
                         struct strbuf *ret_value);
 

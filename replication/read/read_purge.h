@@ -14,7 +14,7 @@ struct statedb_view;
  * removal. */
 void read_purge_key(struct strbuf *key, uint32_t group, struct span user);
 
-/* The index up to which the archive under this name is that of a removed user; 0: none. */
+/* The index up to which the archive under this name belongs to a removed user; 0: none. */
 int read_purge_index(const struct statedb_view *view, struct span user, uint64_t *ret_index);
 
 /* The number of unfinished purges. Appends the user of the first one to ret_user. */

@@ -10,7 +10,7 @@ struct read_room_caller {
     read_room_member_fn member;
     read_room_occupant_fn occupant;
     void *arg;
-    size_t left; /* rooms to be told */
+    size_t left; /* rooms left in the page */
 };
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
@@ -39,7 +39,7 @@ static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
     if (c->left == 0)
         return 0;
     c->left--;
-    /* the name stands behind the byte that says what the row is */
+    /* The name follows the row's type byte. */
     return c->room(span_from(keyspace_text_at(key, 0), 1), (Store__RoomRow *)row, c->arg);
 }
 
@@ -53,7 +53,7 @@ int read_room_page(const struct statedb_view *view, struct span after, size_t ma
     const size_t prefix_size = key.size;
     if (!span_is_none(after)) {
         keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, after);
-        strbuf_add_byte(&key, '\0'); /* the key right behind it */
+        strbuf_add_byte(&key, '\0'); /* the first key after it */
     }
     return read_walk(view, KEYSPACE_ROOMS, &key, prefix_size, &store__room_row__descriptor,
                      read_room_found, &c);

@@ -35,13 +35,13 @@ typedef bool (*read_room_member_fn)(struct span address, const Store__RoomMember
 int read_room_members(const struct statedb_view *view, struct span room,
                       read_room_member_fn each, void *arg);
 
-/* One session in a room; one of those that have a nick. */
+/* Look up an occupant by session id, or one of the occupants with a nick. */
 int read_room_occupant(const struct statedb_view *view, struct span room,
                        struct span session_id, Store__RoomOccupantRow **ret_row);
 int read_room_nick(const struct statedb_view *view, struct span room, struct span nick,
                    Store__RoomOccupantRow **ret_row);
 typedef bool (*read_room_occupant_fn)(const Store__RoomOccupantRow *row, void *arg);
-/* All those that have the nick. */
+/* All occupants with the nick. */
 int read_room_nick_each(const struct statedb_view *view, struct span room, struct span nick,
                         read_room_occupant_fn each, void *arg);
 /* All sessions in a room, in unspecified order. */

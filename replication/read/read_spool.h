@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads what the store knows about spooled messages (Spooled in store.proto). Threads and
- * errors as in read.h. */
+/* Reads the stored state of spooled messages (Spooled in store.proto). Threads and errors as in
+ * read.h. */
 #pragma once
 
 #include <stddef.h>

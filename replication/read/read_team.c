@@ -19,7 +19,7 @@ int read_team(const struct statedb_view *view, const char *name, Store__TeamRow 
     return read_row(view, KEYSPACE_CLUSTER, &key, &store__team_row__descriptor, ret_row);
 }
 
-/* Moves a key that is a prefix to right behind the row that `after` names. */
+/* Extends a key prefix to the first key after the row named `after`. */
 static void team_begin_after(struct strbuf *key, struct span after)
 {
     if (span_is_none(after))
@@ -31,7 +31,7 @@ static void team_begin_after(struct strbuf *key, struct span after)
 static int team_found(struct span key, ProtobufCMessage *row, void *arg)
 {
     const struct team_caller *c = arg;
-    const struct span name = span_from(keyspace_text_at(key, 0), 1); /* behind the kind */
+    const struct span name = span_from(keyspace_text_at(key, 0), 1); /* after the type byte */
     return c->each(name, (const Store__TeamRow *)row, c->arg);
 }
 
@@ -42,7 +42,7 @@ int read_team_list(const struct statedb_view *view, struct span after, read_team
     struct team_caller c = {.each = each, .arg = arg};
 
     keyspace_team(&key, KEYSPACE_GROUP, SPAN(""));
-    const size_t prefix_size = --key.size; /* without the end of the name */
+    const size_t prefix_size = --key.size; /* drop the name's NUL */
     team_begin_after(&key, after);
     return read_walk(view, KEYSPACE_CLUSTER, &key, prefix_size, &store__team_row__descriptor,
                      team_found, &c);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Teams and who is in them. Ownership, threads and errors as in read.h. */
+/* Reads teams and their members. Ownership, threads and errors as in read.h. */
 #pragma once
 
 #include <stdbool.h>

@@ -14,8 +14,8 @@
 struct statedb_view;
 
 enum routing {
-    ROUTING_OURS,      /* of a domain of the cluster */
-    ROUTING_COMPONENT, /* of a domain with a setting ROUTING_SETTING */
+    ROUTING_OURS,      /* in a domain of the cluster */
+    ROUTING_COMPONENT, /* in a domain that has a ROUTING_SETTING */
     ROUTING_ELSEWHERE,
     ROUTING_PEER, /* see routing_peer() */
 };
@@ -24,17 +24,16 @@ enum routing {
 #define ROUTING_SETTING "component."
 enum {
     ROUTING_DOMAIN_MAX = 128 - sizeof(ROUTING_SETTING)
-}; /* what a setting's name has room for */
+}; /* limited by the length of a setting's name */
 
 /* While federation is on, all remote domains are homed at this pseudo-peer. */
 enum { ROUTING_FEDERATION = 1 };
-#define ROUTING_ANY_DOMAIN "*" /* its name in the table of homes */
+#define ROUTING_ANY_DOMAIN "*" /* its name in the directory of home clusters */
 
-/* Whether a domain is that of the rooms, the uploads or the pubsub service. own: the default
- * domain. */
+/* Whether a domain belongs to the room, upload or pubsub service. own: the default domain. */
 bool routing_is_service(struct span own, struct span domain);
 
-/* The domain of an address, bare or full, or the address itself when it is one. */
+/* The domain of a bare or full JID. A domain is returned unchanged. */
 struct span routing_domain(struct span address);
 
 /* Whether the cluster serves a prepared domain: the default one (own), or one with a domain

@@ -18,7 +18,7 @@
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statedb_scan.h"
 
-enum { BACKUP_RESTORE_STEP = 256 }; /* entries of one batch */
+enum { BACKUP_RESTORE_STEP = 256 }; /* entries per batch */
 
 struct backup_restore {
     struct statedb *db;
@@ -28,7 +28,7 @@ struct backup_restore {
     struct arena arena;
 };
 
-/* Returns 0, 1 when the state has refused it, or an error. */
+/* Returns 0, 1 if the command was refused, or an error. */
 static int backup_restore_apply(struct backup_restore *r, const Store__Command *command)
 {
     Store__Result result;
@@ -36,7 +36,7 @@ static int backup_restore_apply(struct backup_restore *r, const Store__Command *
     return rc == 0 && result.outcome != STORE__RESULT__OUTCOME__DONE ? 1 : rc;
 }
 
-/* rc: how the batch was filled. */
+/* Commits the batch, or abandons it if rc, the result of filling it, is an error. */
 static int backup_restore_commit(struct backup_restore *r, int rc)
 {
     struct statedb_batch *const batch = STEAL(r->batch);
@@ -54,7 +54,7 @@ struct backup_restore_session {
     uint64_t epoch;
 };
 
-/* Adds those that live to found, as struct backup_restore_session. */
+/* Appends each active session to found, as a struct backup_restore_session. */
 static int backup_restore_find_sessions(const struct backup_restore *r, struct strbuf *found)
 {
     struct statedb_scan *scan = NULL;
@@ -110,7 +110,7 @@ static int backup_restore_end_sessions(struct backup_restore *r)
 
 /* ---- The cluster ------------------------------------------------------------------------ */
 
-/* Everything that begins with the prefix, which becomes the key behind it. */
+/* Deletes all keys with the prefix. Overwrites prefix with the range's upper bound. */
 static void backup_restore_delete(struct backup_restore *r, enum keyspace_cf cf,
                                   struct strbuf *prefix)
 {
@@ -122,7 +122,7 @@ static void backup_restore_delete(struct backup_restore *r, enum keyspace_cf cf,
 
 static void backup_restore_forget(struct backup_restore *r)
 {
-    /* cluster, nodes, CA, join tokens, groups, events of nodes, key of TLS tickets */
+    /* Cluster, nodes, CA, join tokens, groups, node events, TLS ticket key. */
     static const char rows[] = {'c', 'n', 'a', 'j', 'g', 'v', 'k'};
     static const enum keyspace_cf families[] = {KEYSPACE_TOKENS, KEYSPACE_PROPOSERS,
                                                 KEYSPACE_PROPOSALS};
@@ -176,7 +176,7 @@ static void backup_restore_describe(const struct backup_restore *r, uint64_t nod
     about->configuration.data = (uint8_t *)strbuf_steal(&bytes);
 }
 
-/* ---- The whole -------------------------------------------------------------------------- */
+/* ---- Restoring --------------------------------------------------------------------------- */
 
 static int backup_restore_change(struct backup_restore *r, struct span founding,
                                  Store__Checkpoint *about, struct strbuf *why)
@@ -188,7 +188,7 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
         strbuf_add_text(why, "the parameters of the new cluster are invalid");
         return ERR_PROTOCOL;
     }
-    if (r->header.stamp_us < about->stamp_us) /* stamps never go back */
+    if (r->header.stamp_us < about->stamp_us) /* timestamps never decrease */
         r->header.stamp_us = about->stamp_us;
     rc = backup_restore_check_domain(r, command->cluster_init, why);
     if (rc < 0)
@@ -205,7 +205,8 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
     return rc;
 }
 
-/* A database lies where its index says (statedb_dir.h). */
+/* Moves the database to the staging directory for its new index (statedb_dir.h) and opens
+ * it. */
 static int backup_restore_settle(const char *data_dir, const char *from, uint64_t index,
                                  struct statedb_disk **ret_base, struct strbuf *why)
 {
@@ -235,6 +236,6 @@ int backup_restore_run(const char *data_dir, struct span founding, struct stated
     if (rc == 0)
         rc = backup_restore_settle(data_dir, path.data, about->index, ret_base, why);
     if (rc < 0)
-        (void)dirtree_remove(path.data); /* what was renamed the next start sweeps away */
+        (void)dirtree_remove(path.data); /* if already renamed, the next start removes it */
     return rc;
 }

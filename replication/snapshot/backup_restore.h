@@ -19,7 +19,7 @@
 
 struct statedb_disk;
 
-/* Log entries: more than a cluster makes in ten years. */
+/* More log entries than a cluster writes in ten years. */
 #define BACKUP_RESTORE_ERA UINT64_C(1000000000000)
 
 /* founding: a ClusterInit for the state's domain, with its timestamp, as a log entry

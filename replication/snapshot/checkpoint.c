@@ -29,7 +29,7 @@ static void free_digest(EVP_MD_CTX **digest)
 
 /* ---- The manifest ----------------------------------------------------------------------- */
 
-/* What a database calls its files: no way out of its directory. */
+/* Accepts only names that RocksDB uses, which rules out path traversal. */
 static bool is_plain_name(const char *name)
 {
     static const char plain[] =
@@ -110,7 +110,7 @@ int checkpoint_describe(const char *dir, const Store__Checkpoint *about,
     return rc;
 }
 
-/* Sorted names are different when neighbours are. */
+/* Names must be in strictly ascending order, which also makes them unique. */
 static int check_files(const Store__Checkpoint *c)
 {
     uint64_t size = 0;

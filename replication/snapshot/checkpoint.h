@@ -16,7 +16,7 @@
 
 enum {
     CHECKPOINT_CHUNK_MAX = 1 << 20,    /* bytes */
-    CHECKPOINT_MANIFEST_MAX = 4 << 20, /* bytes; about 60 a file */
+    CHECKPOINT_MANIFEST_MAX = 4 << 20, /* bytes; about 60 per file */
     CHECKPOINT_FILES_MAX = 1 << 15,    /* 2 TB at the database's file size */
     CHECKPOINT_NAME_MAX = 63,
     CHECKPOINT_HASH_SIZE = 32,
@@ -34,7 +34,7 @@ void checkpoint_free(Store__Checkpoint *c); /* NULL is fine */
 uint64_t checkpoint_id(struct span manifest);
 uint64_t checkpoint_size(const Store__Checkpoint *c); /* bytes of all files */
 
-/* Reads up to CHECKPOINT_CHUNK_MAX bytes of a file; ret_crc is their CRC-32C. ERR_INVALID when
- * there is nothing at that place, ERR_NOT_FOUND when the checkpoint is gone. */
+/* Reads up to CHECKPOINT_CHUNK_MAX bytes of a file; ret_crc is their CRC-32C. ERR_INVALID if
+ * the file or offset is out of range, ERR_NOT_FOUND if the checkpoint was removed. */
 int checkpoint_read(const char *dir, const Store__Checkpoint *c, uint32_t file, uint64_t offset,
                     struct strbuf *ret_bytes, uint32_t *ret_crc);

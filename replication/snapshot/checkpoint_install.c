@@ -16,14 +16,15 @@ enum { READERS_LOOK_MS = 50 };
 
 struct checkpoint_install {
     struct checkpoint_install_config config;
-    struct checkpoint_receive *arrival; /* the pool's thread's, like this: */
-    struct strbuf founding; /* of the state that arrives; empty: it is our cluster's */
+    struct checkpoint_receive *arrival; /* pool thread only, like founding */
+    /* ClusterInit for a restore; empty for our own cluster's snapshot. */
+    struct strbuf founding;
     struct checkpoint_install_retired
-        *retired; /* the loop's: they still have readers, or wait for the pool */
+        *retired; /* loop thread only; old states that wait for readers or the pool */
     struct wheel_timer look;
 };
 
-/* ---- Pieces ----------------------------------------------------------------------------- */
+/* ---- Receiving chunks -------------------------------------------------------------------- */
 
 /* Carries the state to the replication thread. */
 struct checkpoint_install_result {
@@ -41,7 +42,7 @@ static void result_came(struct message *self, void *owner)
     free(self);
 }
 
-/* The replica is closing: the next start sweeps the files away. */
+/* The replica is closing. The next start removes the files. */
 static void result_discarded(struct message *self)
 {
     const struct checkpoint_install_result *result =
@@ -57,7 +58,8 @@ static void end_arrival(struct checkpoint_install *t)
     t->arrival = NULL;
 }
 
-/* The files are a database: it becomes what it is to be here. */
+/* Adapts the received database: restores a backup as a new cluster, or drops the data that a
+ * witness does not keep. */
 static int make_own(struct checkpoint_install *t, Store__Checkpoint *about,
                     struct statedb_disk **base, struct strbuf *why)
 {
@@ -83,7 +85,7 @@ static int finish_arrival(struct checkpoint_install *t)
         result_discarded(&result->message);
     if (rc < 0 && why.size > 0)
         log_warn("store: a snapshot cannot be installed", LOG_STR("why", why.data));
-    return rc == ERR_CORRUPT ? ERR_PROTOCOL : rc; /* nothing of it is worth keeping */
+    return rc == ERR_CORRUPT ? ERR_PROTOCOL : rc; /* fatal: resending a chunk cannot help */
 }
 
 static int take_bytes(struct checkpoint_install *t, const struct checkpoint_install_piece *p)
@@ -137,10 +139,10 @@ int checkpoint_install_take(struct checkpoint_install *t, struct checkpoint_inst
     return pool_submit(t->config.pool, &p->job);
 }
 
-/* ---- Former states ---------------------------------------------------------------------- */
+/* ---- Removing old states ----------------------------------------------------------------- */
 
 struct checkpoint_install_retired {
-    struct pool_job job; /* first */
+    struct pool_job job; /* must be first */
     struct statedb_disk *base;
     struct checkpoint_install_retired *next;
 };
@@ -151,7 +153,7 @@ static void remove_base(struct pool_job *job)
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_add_text(&path, former->base->path);
     statedb_disk_close(STEAL(former->base));
-    (void)dirtree_remove(path.data); /* or the next start does */
+    (void)dirtree_remove(path.data); /* best effort: the next start removes leftovers */
 }
 
 static void base_removed(struct message *self, void *owner)
@@ -197,7 +199,7 @@ void checkpoint_install_retire(struct checkpoint_install *t, struct statedb_disk
     readers_looked(&t->look, t);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct checkpoint_install *
 checkpoint_install_new(const struct checkpoint_install_config *config)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Receives another node's snapshot in chunks (checkpoint_receive.h) until it can replace our
- * state. The caller submits one piece and is told which comes next:
+ * state. The caller submits one chunk, and the answer names the next:
  *
  *   manifest -> chunk -> ... -> chunk -> opened, checked -> replicator_fetched()
  *                                     a backup: restored -> replicator_bootstrap_restored()
  *
- * Threads: files are accessed only on the pool's thread; pieces arrive through replica_take(),
+ * Threads: files are accessed only on the pool's thread; chunks arrive through replica_take(),
  * from one caller at a time. */
 #pragma once
 
@@ -21,9 +21,9 @@ struct checkpoint_install;
 
 /* Embedded by the caller; returns with the position of the next chunk. */
 struct checkpoint_install_piece {
-    struct pool_job job; /* first; the caller sets home, the taker owns the rest */
-    void (*taken)(struct checkpoint_install_piece *p, void *owner); /* on home */
-    void (*dropped)(struct checkpoint_install_piece *p); /* home is closed: free it */
+    struct pool_job job; /* must be first; the caller sets only job.home */
+    void (*taken)(struct checkpoint_install_piece *p, void *owner); /* on job.home */
+    void (*dropped)(struct checkpoint_install_piece *p); /* job.home closed; free p */
 
     bool is_manifest;    /* starts a new checkpoint, or resumes the same one */
     struct strbuf bytes; /* the caller releases it */
@@ -36,11 +36,11 @@ struct checkpoint_install_piece {
      * ERR_STORAGE, ERR_CLOSED, ERR_EXISTS (a state of that index is still in use). */
     int rc;
     bool is_over;  /* with rc 0: the replicator now owns the state */
-    uint32_t file; /* the chunk wanted next */
+    uint32_t file; /* position of the next chunk to send */
     uint64_t offset;
-    uint64_t received, size; /* bytes of the whole */
+    uint64_t received, size; /* bytes of the whole snapshot */
 
-    struct checkpoint_install *taker; /* the taker's */
+    struct checkpoint_install *taker; /* private */
 };
 
 struct checkpoint_install_config {
@@ -48,7 +48,7 @@ struct checkpoint_install_config {
     uint64_t free_space_min;
     bool is_witness;   /* keeps only the cluster's own state */
     struct loop *loop; /* of the replication thread */
-    struct pool *pool; /* of one thread */
+    struct pool *pool; /* must have one thread */
     /* Called on the loop; the callee takes ownership. */
     void (*fetched)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
     void (*restored)(Store__Checkpoint *about, struct statedb_disk *base, void *owner);
@@ -59,7 +59,7 @@ checkpoint_install_new(const struct checkpoint_install_config *config);
 /* Call after the pool is freed. NULL is fine. */
 void checkpoint_install_free(struct checkpoint_install *t);
 
-/* Returns 0, and p comes back; or ERR_FULL, ERR_CLOSED. Any thread. */
+/* Returns 0, and a callback on p follows; or ERR_FULL, ERR_CLOSED. Any thread. */
 int checkpoint_install_take(struct checkpoint_install *t, struct checkpoint_install_piece *p);
 
 /* Closes an unreferenced database after its last reader and removes its files. On the loop's

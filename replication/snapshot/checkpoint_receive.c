@@ -25,7 +25,7 @@ struct checkpoint_receive {
     char *data_dir;
     struct strbuf dir, state, part; /* paths */
     Store__Checkpoint *checkpoint;
-    uint32_t file; /* the one that is under way; n_files: none is missing */
+    uint32_t file; /* the file being received; n_files: all have arrived */
     uint64_t offset, received;
     int fd;             /* of the part; -1: not open */
     EVP_MD_CTX *digest; /* of the part so far */
@@ -58,7 +58,8 @@ static int begin_part(struct checkpoint_receive *in)
     return 0;
 }
 
-/* Goes on behind what a former life has received; the hash decides in the end. */
+/* Resumes after the bytes that an earlier attempt received. The file's hash verifies them at
+ * the end. */
 static int resume_part(struct checkpoint_receive *in)
 {
     char piece[HASH_PIECE_SIZE];
@@ -76,7 +77,8 @@ static int resume_part(struct checkpoint_receive *in)
     return in->offset < in->checkpoint->files[in->file]->size ? 0 : begin_part(in);
 }
 
-/* The part is whole: it becomes the file it is. ERR_CORRUPT: it begins anew. */
+/* Verifies the completed part and renames it to its final name. On ERR_CORRUPT the file starts
+ * over. */
 static int end_part(struct checkpoint_receive *in)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
@@ -96,7 +98,7 @@ static int end_part(struct checkpoint_receive *in)
     return 0;
 }
 
-/* Passes over the files that are there, to the first that is missing. */
+/* Skips the complete files and opens the first missing one. */
 static int next_file(struct checkpoint_receive *in)
 {
     for (; in->file < in->checkpoint->n_files; in->file++) {
@@ -134,7 +136,8 @@ static bool is_the_same(const struct strbuf *path, struct span manifest)
     return span_equal(strbuf_span(&former), manifest);
 }
 
-/* The manifest comes last and whole: without it nothing here counts. */
+/* Recreates the directory. The manifest is written last and atomically; without it, the
+ * contents are discarded. */
 static int write_manifest(const struct checkpoint_receive *in, const struct strbuf *path,
                           struct span manifest)
 {
@@ -185,10 +188,12 @@ int checkpoint_receive_open(const char *data_dir, struct span manifest, uint64_t
     strbuf_printf(&path, "%s/manifest", in->dir.data);
     if (!in->digest)
         return ERR_STORAGE;
+    /* With the same manifest, state/ is missing if checkpoint_receive_finish() was cut short.
+     */
     if (!is_the_same(&path, manifest))
         rc = write_manifest(in, &path, manifest);
     else if (mkdir(in->state.data, 0700) != 0 && errno != EEXIST)
-        rc = ERR_STORAGE; /* gone when checkpoint_receive_finish() was interrupted */
+        rc = ERR_STORAGE;
     if (rc == 0)
         rc = next_file(in);
     if (rc == 0)
@@ -261,9 +266,10 @@ int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, ui
     return next_file(in);
 }
 
-/* ---- The end ---------------------------------------------------------------------------- */
+/* ---- Finishing --------------------------------------------------------------------------- */
 
-/* The files are whole; that they are the state they claim to be says the state itself. */
+/* Verifies the database's applied row against the manifest. The file hashes prove only that the
+ * transfer was correct. */
 static int check_base(const struct statedb_disk *base, const Store__Checkpoint *c,
                       struct strbuf *why)
 {
@@ -282,7 +288,7 @@ int checkpoint_receive_finish(struct checkpoint_receive *in, struct statedb_disk
     struct stat st;
     statedb_dir_aside(&place, in->data_dir, in->checkpoint->index);
     if (stat(place.data, &st) == 0) {
-        strbuf_printf(why, "%s already exists", place.data); /* and in use */
+        strbuf_printf(why, "%s already exists", place.data); /* and is in use */
         return ERR_EXISTS;
     }
     if (dirtree_sync(in->state.data) < 0 || rename(in->state.data, place.data) != 0 ||

@@ -26,14 +26,14 @@ struct statedb_disk;
 int checkpoint_receive_open(const char *data_dir, struct span manifest, uint64_t free_min,
                             struct checkpoint_receive **ret_arrival);
 
-/* Keeps what was received. NULL is fine. */
+/* Leaves the received files on disk. NULL is fine. */
 void checkpoint_receive_close(struct checkpoint_receive *in);
 
 const Store__Checkpoint *checkpoint_receive_checkpoint(const struct checkpoint_receive *in);
-/* After completion: passes ownership to the caller; the arrival can then only be closed. */
+/* After completion: passes ownership to the caller; the receiver can then only be closed. */
 Store__Checkpoint *checkpoint_receive_take_checkpoint(struct checkpoint_receive *in);
 uint64_t checkpoint_receive_received(
-    const struct checkpoint_receive *in); /* bytes, of checkpoint_size() */
+    const struct checkpoint_receive *in); /* bytes received, out of checkpoint_size() */
 
 /* The next chunk to request; false if all have arrived. */
 bool checkpoint_receive_next(const struct checkpoint_receive *in, uint32_t *ret_file,

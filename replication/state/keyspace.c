@@ -288,7 +288,8 @@ void keyspace_origin_ids_of(struct strbuf *key, uint32_t group, uint64_t bucket,
 
 __extension__ typedef unsigned __int128 keyspace_hash128;
 
-/* FNV-1a: nobody gains by a clash, for a key tells only copies of one sender apart. */
+/* FNV-1a. A forced collision gains nothing, because the key only distinguishes the messages of
+ * one sender. */
 static keyspace_hash128 keyspace_hash(keyspace_hash128 hash, struct span bytes)
 {
     const keyspace_hash128 prime = ((keyspace_hash128)1 << 88) + 0x13b;
@@ -301,9 +302,9 @@ static keyspace_hash128 keyspace_hash(keyspace_hash128 hash, struct span bytes)
 void keyspace_origin_id(struct strbuf *key, uint32_t group, uint64_t bucket, struct span sender,
                         struct span recipient, struct span origin_id)
 {
-    /* The hash makes the key short and names no recipient, who may be removed. */
+    /* The hash keeps the key short, and leaves no trace of a recipient who is removed later. */
     keyspace_hash128 hash =
-        (keyspace_hash128)0x6c62272e07bb0142 << 64 | 0x62b821756295c58d; /* FNV's basis */
+        (keyspace_hash128)0x6c62272e07bb0142 << 64 | 0x62b821756295c58d; /* FNV offset basis */
     hash = keyspace_hash(hash, recipient);
     hash = keyspace_hash(hash, span_of("", 1));
     hash = keyspace_hash(hash, origin_id);

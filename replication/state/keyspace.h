@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keyspace: the column families of the state database and the form of their keys.
  *
- * Every key begins with the Raft group (be32). Numbers are big-endian, so that byte order
- * is their order; a text ends with a zero byte, which no address, name or id can hold, so
- * that no text runs into what follows it and the rows of one user stand together.
+ * Every key begins with the Raft group (be32). Numbers are big-endian, so that keys sort in
+ * numeric order. A text ends with a NUL, which no address, name or id can contain, so keys are
+ * unambiguous and the rows of one user are adjacent.
  *
  *   family        key after the group                    value
  *   cluster       'c'                                    ClusterRow
@@ -18,39 +18,39 @@
  *                                                        every archive
  *                 's' node:u64                           u64: last committed spool sequence
  *                 'k'                                    TicketKeyRow
- *                 'i' iterations:u64                     u64: users whose password has so many
+ *                 'i' iterations:u64                     u64: users with this iteration count
  *                 'm' kind:u64                           AnnouncementRow
  *                 'p' team\0                             TeamRow
- *                 'r'                                    u64: how many rooms there are
+ *                 'r'                                    u64: number of rooms
  *                 'd' room\0                             u64: index of the entry that deleted
- *                                                        the room; its messages follow yet
- *                 'x'                                    u64: stamp of the last look at old
- *                                                        tokens, and the key it came to
+ *                                                        the room, while its messages remain
+ *                 'x'                                    u64: time of the last scan for expired
+ *                                                        tokens, and the key where it ended
  *   settings      name\0                                 SettingRow
  *   users         user\0                                 UserRow
  *   counters      user\0                                 CountersRow
  *   roster        user\0 contact\0                       RosterRow
  *   blocks        user\0 address\0                       BlockRow
  *   prefs         user\0                                 ArchivePrefs
- *   mentions      named\0 what:u8 user\0                 empty: who has rows about `named`
+ *   mentions      named\0 what:u8 user\0                 empty: user has rows about `named`
  *                                                        (enum keyspace_mention)
  *                 \0 'A'..'Z' …                          configuration objects: see
  *                                                        read_object.h
  *   sessions      session:16                             SessionRow
  *   sessions_of   user\0 session:16                      empty
  *   ended         ended_us:u64 session:16                empty
- *   marks         session:16 seq:u64                     MarkRow: of the seqs from this one,
- *                                                        a multiple of 64, to before the next
+ *   marks         session:16 seq:u64                     MarkRow: the 64 stanza numbers from
+ *                                                        seq on, which is a multiple of 64
  *   messages      index:u64                              MessageRow
  *   archive       user\0 index:u64                       ArchiveRow
- *   archive_both  one\0 other\0 index:u64               u64: stamp; in the archives of both,
- *                                                        the lesser address stands first
- *   archive_with  user\0 contact\0 index:u64             u64: stamp; in the user's alone
+ *   archive_both  one\0 other\0 index:u64               u64: timestamp; in both archives;
+ *                                                        the lower address comes first
+ *   archive_with  user\0 contact\0 index:u64             u64: timestamp; only in user's archive
  *   inbox         user\0 index:u64                       InboxRow
  *   origin_ids    bucket:u64 sender\0 hash:16            DedupeRow
  *   feed          index:u64 part:u32                     FeedRow
  *   feed_of       user\0 index:u64                       empty: the user's messages that no
- *                                                        archive row leads to
+ *                                                        archive row refers to
  *   proposers     node:u64                               ProposerRow
  *   proposals     node:u64 epoch:u64 sequence:u64        Result
  *   tokens        user\0 agent:16                        TokenRow
@@ -59,19 +59,19 @@
  *                 user\0 'n' node\0 number:u64           ItemRow, in the order of publication
  *   rooms         'r' room\0                            RoomRow
  *                 'm' room\0 address\0                  RoomMemberRow
- *                 'k' room\0 nick\0                     the address that has it reserved
+ *                 'k' room\0 nick\0                     the address that reserved the nick
  *                 'o' room\0 session:16                 RoomOccupantRow
  *                 'n' room\0 nick\0                     RoomNickRow
  *                 's' session:16                        RoomSessionRow
  *                 'v' room\0                            RoomVcard
  *   probes        'r' name\0                            a register's value
  *                 'c' name\0                            u64: a counter's sum
- *                 'l' name\0                            u64: how many values a list has
- *                 'v' name\0 number:u64                 one of them, from number 1
- *                 'n' \0                                u64: how many rows all these are
+ *                 'l' name\0                            u64: a list's length
+ *                 'v' name\0 number:u64                 a list value, numbered from 1
+ *                 'n' \0                                u64: total number of probe rows
  *
- * The hash of an origin id's key is FNV-1a (128 bits) of recipient \0 origin id, its
- * bucket the stamp in units of KEYSPACE_BUCKET_US.
+ * The hash of an origin id's key is FNV-1a (128 bits) of recipient \0 origin id. Its
+ * bucket is the timestamp in units of KEYSPACE_BUCKET_US.
  * Pure; encoders clear `key` and fill it. */
 #pragma once
 
@@ -113,28 +113,29 @@ enum keyspace_cf {
 enum {
     KEYSPACE_GROUP = 0,         /* the only Raft group so far */
     KEYSPACE_SESSION_SIZE = 16, /* bytes of a session id */
-    KEYSPACE_TOKEN_SIZE = 32,   /* bytes of the hash of a join token */
-    KEYSPACE_AGENT_SIZE = 16,   /* bytes that name a client of a user */
-    KEYSPACE_MARKS_CHUNK = 64,  /* stanza numbers of a row of marks; stored, never changed */
-    KEYSPACE_BUCKET_US = 300 * 1000 * 1000, /* stamps of a bucket of origin_ids; the same */
+    KEYSPACE_TOKEN_SIZE = 32,   /* bytes of a join token's hash */
+    KEYSPACE_AGENT_SIZE = 16,   /* bytes of a client's id */
+    KEYSPACE_MARKS_CHUNK = 64,  /* stanza numbers per mark row; part of the disk format */
+    /* Time span of an origin_ids bucket; part of the disk format. */
+    KEYSPACE_BUCKET_US = 300 * 1000 * 1000,
 };
 
-/* The family's name on disk, stable for ever. */
+/* The family's name on disk. It must never change. */
 const char *keyspace_name(enum keyspace_cf cf);
 
 /* NULL-terminated names of obsolete column families, dropped when found and never reused. */
 const char *const *keyspace_retired(void);
 
-/* What a mention row stands for. */
+/* The type of a mention row, whose key has a `named` text and a `user`. */
 enum keyspace_mention {
-    KEYSPACE_MENTION_ARCHIVE = 'a', /* user has archive rows with the named */
-    KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks the named */
-    KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row of the named */
-    KEYSPACE_MENTION_ROOM = 'm',    /* user is a room, and the named a member or outcast */
-    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub service node that lists the named */
-    KEYSPACE_MENTION_WORD = 'w', /* named: KEYSPACE_WORD, which no address holds, and a word */
-    KEYSPACE_MENTION_POLICY = 'p', /* named: empty; user has had an archive policy, or a team */
-    KEYSPACE_MENTION_TEAM = 't',   /* named: a team; user is in it */
+    KEYSPACE_MENTION_ARCHIVE = 'a', /* user has archived messages with named */
+    KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks named */
+    KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row for named */
+    KEYSPACE_MENTION_ROOM = 'm',    /* user is a room; named is a member or outcast */
+    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub node that lists named */
+    KEYSPACE_MENTION_WORD = 'w',    /* named is KEYSPACE_WORD (never in a JID) and a word */
+    KEYSPACE_MENTION_POLICY = 'p',  /* named is empty; user has had a policy or team */
+    KEYSPACE_MENTION_TEAM = 't',    /* named is a team; user is a member */
 };
 
 #define KEYSPACE_WORD "\1"
@@ -142,7 +143,7 @@ enum keyspace_mention {
 void keyspace_cluster(struct strbuf *key, uint32_t group, char what);
 void keyspace_iterations(struct strbuf *key, uint32_t group, uint64_t iterations);
 void keyspace_announcement(struct strbuf *key, uint32_t group, uint64_t kind);
-/* The prefix of the rows of all words that begin like this; with a NUL: of this word. */
+/* The key prefix for all words that start with this text. Append a NUL for an exact match. */
 void keyspace_word(struct strbuf *key, uint32_t group, struct span word);
 void keyspace_node(struct strbuf *key, uint32_t group, uint64_t node_id);
 void keyspace_spool(struct strbuf *key, uint32_t group, uint64_t node_id);
@@ -158,7 +159,7 @@ void keyspace_text(struct strbuf *key, uint32_t group, struct span text);
 
 /* roster, blocks; also the prefix of the rows of archive_with. */
 void keyspace_pair(struct strbuf *key, uint32_t group, struct span user, struct span contact);
-/* The prefix of the rows of archive_both, whichever of the two is named first. */
+/* The prefix of the rows of archive_both. The order of the two addresses does not matter. */
 void keyspace_both(struct strbuf *key, uint32_t group, struct span one, struct span other);
 
 void keyspace_mention(struct strbuf *key, uint32_t group, struct span named,
@@ -173,14 +174,14 @@ void keyspace_mark(struct strbuf *key, uint32_t group, struct span id, uint64_t 
 /* agent: KEYSPACE_AGENT_SIZE bytes. */
 void keyspace_token(struct strbuf *key, uint32_t group, struct span user, struct span agent);
 
-/* Which rows of a user's items. */
+/* Row types in the items family. */
 enum keyspace_item {
     KEYSPACE_ITEM_NODE = 'c',
     KEYSPACE_ITEM_ID = 'i',
     KEYSPACE_ITEM_NUMBER = 'n',
 };
-/* The row of a node; the prefix of those of its items; node SPAN_NONE: of those of all nodes.
- */
+/* The key of a node's row, or the prefix of its items' rows. With node SPAN_NONE, the prefix
+ * for all nodes. */
 void keyspace_item_node(struct strbuf *key, uint32_t group, struct span user,
                         enum keyspace_item what, struct span node);
 void keyspace_item_id(struct strbuf *key, uint32_t group, struct span user, struct span node,
@@ -188,7 +189,7 @@ void keyspace_item_id(struct strbuf *key, uint32_t group, struct span user, stru
 void keyspace_item_number(struct strbuf *key, uint32_t group, struct span user,
                           struct span node, uint64_t number);
 
-/* Which rows of rooms. */
+/* Row types in the rooms family. */
 enum keyspace_room {
     KEYSPACE_ROOM = 'r',
     KEYSPACE_ROOM_MEMBER = 'm',
@@ -198,17 +199,18 @@ enum keyspace_room {
     KEYSPACE_ROOM_SESSION = 's',
     KEYSPACE_ROOM_VCARD = 'v',
 };
-/* The row of a room; the prefix of its other rows; room SPAN_NONE: of the rows of all rooms. */
+/* The key of a room's row, or the prefix of its other rows. With room SPAN_NONE, the prefix for
+ * all rooms. */
 void keyspace_room(struct strbuf *key, uint32_t group, enum keyspace_room what,
                    struct span room);
-/* Rows that an address or a nick names. */
+/* The key of a row that is identified by an address or a nick. */
 void keyspace_room_text(struct strbuf *key, uint32_t group, enum keyspace_room what,
                         struct span room, struct span text);
 void keyspace_room_occupant(struct strbuf *key, uint32_t group, struct span room,
                             struct span session_id);
 void keyspace_room_session(struct strbuf *key, uint32_t group, struct span session_id);
 
-/* Which rows of probes. */
+/* Row types in the probes family. */
 enum keyspace_probe {
     KEYSPACE_PROBE_REGISTER = 'r',
     KEYSPACE_PROBE_COUNTER = 'c',
@@ -216,7 +218,7 @@ enum keyspace_probe {
     KEYSPACE_PROBE_VALUE = 'v',
     KEYSPACE_PROBE_COUNT = 'n', /* name: empty */
 };
-/* A row; of KEYSPACE_PROBE_VALUE, the prefix of all values of a list. */
+/* The key of a probe's row. For KEYSPACE_PROBE_VALUE, the prefix of all values of a list. */
 void keyspace_probe(struct strbuf *key, uint32_t group, enum keyspace_probe what,
                     struct span name);
 void keyspace_probe_value(struct strbuf *key, uint32_t group, struct span name,
@@ -238,7 +240,7 @@ void keyspace_origin_id(struct strbuf *key, uint32_t group, uint64_t bucket, str
 /* The key prefix of a sender's rows in a bucket. */
 void keyspace_origin_ids_of(struct strbuf *key, uint32_t group, uint64_t bucket,
                             struct span sender);
-/* Moves the key to another bucket. */
+/* Replaces the bucket in a key. */
 void keyspace_set_bucket(struct strbuf *key, uint64_t bucket);
 void keyspace_feed(struct strbuf *key, uint32_t group, uint64_t index, uint32_t part);
 void keyspace_proposal(struct strbuf *key, uint32_t group, uint64_t node_id, uint64_t epoch,
@@ -255,8 +257,8 @@ uint64_t keyspace_head_u64(struct span key);
  * is shorter. */
 uint64_t keyspace_tail_u64(struct span key, size_t from);
 
-/* The nth text (from 0) behind the group; SPAN_NONE when there is none. Borrowed. Do not
- * ask for texts behind binary fields. */
+/* The nth text (from 0) after the group; SPAN_NONE if there is none. Borrowed. Not valid for
+ * texts that follow binary fields. */
 struct span keyspace_text_at(struct span key, unsigned nth);
 
 /* The last `size` bytes; SPAN_NONE when the key is shorter. Borrowed. */

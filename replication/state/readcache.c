@@ -17,7 +17,8 @@ struct readcache_slot {
 struct readcache {
     struct rwlock lock;
     uint64_t version;
-    uint64_t tags[READCACHE_SLOTS]; /* 0: empty. Apart, so that a commit reads little memory */
+    /* 0: empty slot. Stored apart from the slots, so that a commit reads little memory. */
+    uint64_t tags[READCACHE_SLOTS];
     struct readcache_slot slots[READCACHE_SLOTS];
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The readers' cache of small database rows, including absent keys. It spares RocksDB the
- * lookups that follow each other closely: settings, domains, and a user's rows during a login.
- * Each key has one slot, and a newer row replaces the one that is there.
+/* The readers' cache of small database rows, including absent keys. It saves repeated RocksDB
+ * lookups: settings, domains, and a user's rows during a login. Each key maps to one slot, and
+ * a newer row replaces the slot's contents.
  *
  * Threads: any. */
 #pragma once
@@ -26,13 +26,12 @@ struct readcache_lookup {
 struct readcache *readcache_new(void);
 void readcache_free(struct readcache *c); /* NULL is fine */
 
-/* Returns 1 and appends the value, 0 if the key is absent, or ERR_NOT_FOUND if the cache does
- * not know. */
+/* Returns 1 and appends the value, 0 if the key is absent, or ERR_NOT_FOUND on a cache miss. */
 int readcache_get(struct readcache *c, struct readcache_lookup *lookup,
                   struct strbuf *ret_value);
 
-/* Stores what the database answered after a miss; SPAN_NONE: the key is absent. Does nothing if
- * rows were invalidated since readcache_get(), because the answer may be stale. */
+/* Stores the database's result after a miss; SPAN_NONE: the key is absent. Does nothing if rows
+ * were invalidated since readcache_get(), because the result may be stale. */
 void readcache_put(struct readcache *c, const struct readcache_lookup *lookup,
                    struct span value);
 

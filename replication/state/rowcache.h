@@ -15,13 +15,14 @@ struct rowcache {
 void rowcache_init(struct rowcache *c, size_t size_max);
 void rowcache_done(struct rowcache *c);
 
-/* NULL: not known. A row without value: the key is not there. Until the next put. */
+/* NULL on a cache miss. A row without a value means that the key is absent. Valid until the
+ * next put. */
 const struct rowtable_row *rowcache_find(struct rowcache *c, enum keyspace_cf family,
                                          struct span key, uint64_t hash);
 
 /* Invalidates the keys that are in the table. */
 void rowcache_forget_rows(struct rowcache *c, const struct rowtable *t);
 
-/* Takes the caller's reference to value (NULL: not there) over. */
+/* Takes over the caller's reference to value (NULL: the key is absent). */
 void rowcache_put(struct rowcache *c, enum keyspace_cf family, struct span key, uint64_t hash,
                   struct rowtable_value *value);

@@ -8,11 +8,11 @@
 
 enum {
     SLOTS_MIN = 64,
-    SLOTS_KEPT = 4096,     /* by an empty table */
-    AHEAD = 6,             /* rows that a loop fetches ahead */
-    INSERTED_MAX = 8,      /* rows put into an order one by one; more are sorted and merged */
-    DROPPED_MIN = 256,     /* in an order before it is swept */
-    ROW_OVERHEAD_SIZE = 64 /* of slot, order and allocator, about */
+    SLOTS_KEPT = 4096,     /* slots that an empty table retains */
+    AHEAD = 6,             /* prefetch distance, in rows */
+    INSERTED_MAX = 8,      /* up to this many rows use insertion sort; more are merged */
+    DROPPED_MIN = 256,     /* dropped rows before an order is swept */
+    ROW_OVERHEAD_SIZE = 64 /* approximate bytes for slot, order and allocator */
 };
 
 /* ---- Values and rows ------------------------------------------------------------------ */
@@ -57,14 +57,14 @@ static int row_compare(const struct rowtable_row *a, const struct rowtable_row *
     return span_compare(rowtable_key(a), rowtable_key(b));
 }
 
-/* ---- By hash -------------------------------------------------------------------------- */
+/* ---- Hash index -------------------------------------------------------------------------- */
 
 uint64_t rowtable_hash(enum keyspace_cf family, struct span key)
 {
     return hashmap_hash(key) ^ (uint64_t)family * UINT64_C(0x9e3779b97f4a7c15);
 }
 
-/* Where the key is, or the free slot where it would be. */
+/* The key's slot, or the free slot where it would be inserted. */
 static size_t slots_find(const struct rowtable *t, enum keyspace_cf family, struct span key,
                          uint64_t hash)
 {
@@ -82,8 +82,8 @@ static size_t slots_find(const struct rowtable *t, enum keyspace_cf family, stru
 struct rowtable_row *rowtable_find(const struct rowtable *t, enum keyspace_cf family,
                                    struct span key, uint64_t hash)
 {
-    /* Of many families nothing was written lately: a place among the slots, most likely in no
-     * cache, need not be looked at. */
+    /* Many families have no recent writes. Skipping their probe avoids a likely CPU cache
+     * miss. */
     if (t->count == 0 || (!t->is_unordered && t->order[family].count == 0))
         return NULL;
     return t->slots[slots_find(t, family, key, hash)].row;
@@ -108,7 +108,8 @@ static void slots_grow(struct rowtable *t)
     free(former);
 }
 
-/* Rows behind a freed slot move up, so that each is found from its own slot on. */
+/* Backward-shift deletion: later rows move into the hole, so that linear probing still finds
+ * them. */
 static void slots_remove(struct rowtable *t, const struct rowtable_row *row)
 {
     const size_t mask = t->capacity - 1;
@@ -117,14 +118,14 @@ static void slots_remove(struct rowtable *t, const struct rowtable_row *row)
     for (size_t at = (hole + 1) & mask; t->slots[at].row; at = (at + 1) & mask) {
         const size_t home = t->slots[at].hash & mask;
         if (((at - home) & mask) < ((at - hole) & mask))
-            continue; /* it is reachable without the hole */
+            continue; /* its probe sequence does not cross the hole */
         t->slots[hole] = t->slots[at];
         hole = at;
     }
     t->slots[hole].row = NULL;
 }
 
-/* ---- By order ------------------------------------------------------------------------- */
+/* ---- Sorted order ------------------------------------------------------------------------ */
 
 static void order_add(struct rowtable_order *o, struct rowtable_row *row)
 {
@@ -195,7 +196,7 @@ static void order_merge(struct rowtable_order *o)
     qsort(late, late_count, sizeof(struct rowtable_row *), compare_places);
     size_t left = o->sorted_count;
     size_t to = o->count;
-    for (size_t i = late_count; i > 0;) { /* from the end, in place */
+    for (size_t i = late_count; i > 0;) { /* merge in place, from the end */
         if (left > 0 && row_compare(o->rows[left - 1], late[i - 1]) > 0)
             o->rows[--to] = o->rows[--left];
         else
@@ -252,7 +253,7 @@ void rowtable_drop(struct rowtable *t, struct rowtable_row *row)
         order_sweep(o);
 }
 
-/* A later word on a key that the table knows. */
+/* Replaces the value of an existing row. */
 static void row_change(struct rowtable *t, struct rowtable_row *row,
                        struct rowtable_value *value)
 {

@@ -32,7 +32,7 @@ struct rowtable_row {
     char key[];
 };
 
-/* Rows in the order of their keys up to sorted_count, then as they came. */
+/* Rows in key order up to sorted_count, then in insertion order. */
 struct rowtable_order {
     struct rowtable_row **rows;
     size_t count, sorted_count, dropped_count, capacity;
@@ -47,12 +47,12 @@ struct rowtable_slot {
 struct rowtable {
     struct rowtable_slot *slots; /* open addressing */
     size_t count, capacity;
-    size_t size;       /* bytes, about */
+    size_t size;       /* bytes, approximately */
     bool is_unordered; /* never scanned: dropped rows are freed at once */
     struct rowtable_order order[KEYSPACE_CF_COUNT];
 };
 
-/* A copy of bytes with one reference, the caller's. */
+/* Copies bytes into a value. The caller holds its only reference. */
 struct rowtable_value *rowtable_value_new(struct span bytes);
 struct rowtable_value *rowtable_value_ref(struct rowtable_value *v);
 void rowtable_value_unref(struct rowtable_value *v); /* NULL is fine */
@@ -76,7 +76,7 @@ void rowtable_clear(struct rowtable *t);
 /* Hash of a family and a key, keyed per process. */
 uint64_t rowtable_hash(enum keyspace_cf family, struct span key);
 
-/* The row of a key with its hash, deleted ones too; NULL when the table does not know. */
+/* Finds a key's row, which may be a tombstone; NULL if the table has none. */
 struct rowtable_row *rowtable_find(const struct rowtable *t, enum keyspace_cf family,
                                    struct span key, uint64_t hash);
 
@@ -92,15 +92,16 @@ static inline void rowtable_prefetch(const struct rowtable *t, uint64_t hash)
 void rowtable_put(struct rowtable *t, enum keyspace_cf family, struct span key, uint64_t hash,
                   struct rowtable_value *value, bool is_fresh);
 
-/* Moves all rows of a table that lies above into this one. */
+/* Moves all rows of a newer layer into this table. */
 void rowtable_take(struct rowtable *t, struct rowtable *above);
 
-/* Forgets a row. */
+/* Removes a row without leaving a tombstone. */
 void rowtable_drop(struct rowtable *t, struct rowtable_row *row);
 
-/* Puts a family in order, where it is not. */
+/* Sorts a family if it is not sorted. */
 bool rowtable_is_ordered(const struct rowtable *t, enum keyspace_cf family);
 void rowtable_put_in_order(struct rowtable *t, enum keyspace_cf family);
 
-/* Of an ordered family: how many rows, dropped ones too, have keys below this one. */
+/* The number of rows of a sorted family, including dropped ones, whose keys are below this
+ * one. */
 size_t rowtable_below(const struct rowtable *t, enum keyspace_cf family, struct span key);

@@ -16,11 +16,11 @@ struct statecheck_note {
 };
 
 struct statecheck {
-    struct statecheck_note notes[STATECHECK_KEPT]; /* a ring by index */
+    struct statecheck_note notes[STATECHECK_KEPT]; /* a ring, addressed by index */
     struct statecheck_note last;
 };
 
-/* The state after the entry at index has this hash. */
+/* Records the state's hash after the entry at index. */
 void statecheck_note(struct statecheck *c, uint64_t index, uint64_t hash);
 
 /* Returns 0 if equal or too old to compare; ERR_CORRUPT if this node's state differs. */

@@ -37,7 +37,7 @@ static uint64_t hash_bytes(uint64_t hash, struct span bytes)
     return bytes.size ? hash_number(hash, rest) : hash;
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 int statedb_open(const char *path, bool may_create, struct statedb **ret_db, struct strbuf *why)
 {
@@ -146,7 +146,7 @@ static int get_from_row(const struct rowtable_row *row, struct strbuf *ret_value
     return 1;
 }
 
-/* The owning thread alone changes what is in memory, so it needs no lock. */
+/* Needs no lock, because only the owning thread changes the in-memory rows. */
 static int get_through_batch(const struct statedb_view *view, enum keyspace_cf cf,
                              struct span key, struct strbuf *ret_value)
 {
@@ -226,7 +226,7 @@ static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span 
 {
     rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), rowtable_value_new(value), is_new);
     b->hash = hash_bytes(hash_bytes(hash_number(b->hash, (uint64_t)cf << 1), key), value);
-    if (FAULT("statedb.put")) /* a bit that memory has turned */
+    if (FAULT("statedb.put")) /* simulates a bit flip in memory */
         b->hash ^= 1;
     b->size += key.size + value.size;
 }
@@ -253,7 +253,8 @@ void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span ke
 void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct span lower,
                           struct span upper)
 {
-    CLEANUP(strbuf_done) struct strbuf keys = {0}; /* be32 size, key: the batch must rest */
+    /* Collect the keys first (be32 size, key): the batch must not change during a scan. */
+    CLEANUP(strbuf_done) struct strbuf keys = {0};
     struct statedb_scan *scan = NULL;
     struct span key;
     if (statedb_scan_open(&b->view, cf, lower, upper, false, &scan) < 0)
@@ -263,7 +264,7 @@ void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct s
         strbuf_add(&keys, key);
     }
     if (statedb_scan_close(scan) < 0)
-        return; /* the batch has kept the error */
+        return; /* the batch has stored the error */
     struct cursor c = cursor_of(strbuf_span(&keys).ptr, keys.size);
     while (cursor_left(&c) > 0) {
         const size_t size = cursor_u32be(&c);

@@ -29,7 +29,7 @@
 struct statedb_disk;
 struct statedb;
 struct statedb_batch;
-/* Where reads come from: the state as it is, or with the batch being filled on top. */
+/* A source of reads: the committed state, optionally overlaid with the open batch. */
 struct statedb_view;
 
 struct statedb_applied {
@@ -39,9 +39,9 @@ struct statedb_applied {
     uint64_t hash;
 };
 
-/* Opens the database at path, creating what is missing of it if may_create. On failure a
- * sentence is added to why: ERR_STORAGE (also: locked by another process), ERR_CORRUPT,
- * ERR_NOT_FOUND (not there and may not be created). */
+/* Opens the database at path, creating missing parts if may_create. On failure a sentence is
+ * added to why: ERR_STORAGE (also: locked by another process), ERR_CORRUPT, ERR_NOT_FOUND (it
+ * does not exist and may not be created). */
 int statedb_open(const char *path, bool may_create, struct statedb **ret_db,
                  struct strbuf *why);
 
@@ -54,26 +54,26 @@ const struct statedb_applied *statedb_get_applied(const struct statedb *db);
  * view, and views show all rows up to it. */
 uint64_t statedb_index(const struct statedb *db);
 
-/* What a crash now would leave: the last flush. */
+/* The applied row of the last flush, which a crash would return to. */
 const struct statedb_applied *statedb_get_flushed(const struct statedb *db);
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
-/* The state as it is at each call; lives as long as the database. */
+/* A view of the state that is current at each read; valid until the database is closed. */
 const struct statedb_view *statedb_view(const struct statedb *db);
 
-/* Sets ret_value to the value of a key. Returns 1 found, 0 not there (ret_value is empty),
- * or a negative error. */
+/* Sets ret_value to the value of a key. Returns 1 if found, 0 if not (ret_value is empty), or a
+ * negative error. */
 int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct span key,
                 struct strbuf *ret_value);
 
 /* ---- Writing -------------------------------------------------------------------------- */
 
-/* Begins the one batch that may be open. */
+/* Begins a batch. Only one may be open. */
 struct statedb_batch *statedb_batch_begin(struct statedb *db);
 
-/* Reads its own writes; lives as long as the batch. An error of a read through it is kept
- * and makes the commit fail. */
+/* A view that includes the batch's writes; valid until the batch ends. A read error through it
+ * is stored and makes the commit fail. */
 const struct statedb_view *statedb_batch_view(const struct statedb_batch *b);
 
 void statedb_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
@@ -82,30 +82,30 @@ void statedb_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
 void statedb_put_new(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                      struct span value);
 void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span key);
-/* Deletes the keys lower <= key < upper that are there now, one by one. */
+/* Deletes the existing keys with lower <= key < upper, one by one. */
 void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct span lower,
                           struct span upper);
 
-/* Notes that the entry at index, within this batch, changed the membership. */
+/* Records that the entry at index, within this batch, changed the membership. */
 void statedb_batch_configuration(struct statedb_batch *b, uint64_t index);
 
-/* The hash of the state with the batch as it is now. */
+/* The hash of the state including the batch's writes so far. */
 uint64_t statedb_batch_hash(const struct statedb_batch *b);
 
-/* Bytes the batch has grown to. */
+/* The size of the batch in bytes. */
 size_t statedb_batch_size(const struct statedb_batch *b);
 
 /* Commits the batch to the state and frees it. Fails if a read through the batch or a flush
  * failed; none of it is then visible, and the state accepts no more batches. */
 int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term);
 
-/* Forgets the batch. NULL is fine. */
+/* Discards the batch. NULL is fine. */
 void statedb_batch_abandon(struct statedb_batch *b);
 
 /* ---- On disk -------------------------------------------------------------------------- */
 
-/* A consistent copy of what is flushed at path (hard links; must not exist, same file
- * system). Any thread. */
+/* Creates a consistent copy of the flushed state at path, using hard links. path must not exist
+ * and must be on the same file system. Any thread. */
 int statedb_checkpoint(const struct statedb *db, const char *path);
 
 /* Bytes on disk, an estimate. Any thread. */

@@ -18,7 +18,7 @@
 
 struct statedb_view {
     struct statedb *db;
-    struct statedb_batch *batch; /* NULL, or what is read on top */
+    struct statedb_batch *batch; /* NULL, or the batch that overlays the state */
 };
 
 struct statedb_batch {
@@ -43,17 +43,18 @@ struct statedb {
     struct rwlock lock;
     struct atomic_cell index; /* of the last entry in rows */
     struct rowtable rows;
-    struct rowtable sealed;    /* being flushed: older than rows, newer than the database */
-    struct statedb_disk *base; /* the database */
+    struct rowtable sealed; /* being flushed: older than rows, newer than the database */
+    struct statedb_disk *base;
 
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */
-    struct statedb_flush *flush;    /* under way */
+    struct statedb_flush *flush;    /* in progress, or NULL */
     bool is_flush_forbidden, was_flush_refused;
     bool is_failed;
 };
 
-/* The database holds nothing from this key on. Under the lock, or on the owning thread. */
+/* Whether the key is above all keys of its family on disk. Call it under the lock, or on the
+ * owning thread. */
 static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspace_cf cf,
                                           struct span key)
 {

@@ -19,7 +19,7 @@ void statedb_dir_aside(struct strbuf *ret_path, const char *data_dir, uint64_t i
     strbuf_printf(ret_path, "%s/" ASIDE "%" PRIu64, data_dir, index);
 }
 
-/* What nobody will ask for again: the one state that counts is in its place by now. */
+/* Removes leftover staged states and checkpoints. The current state is in statedb/ by now. */
 static void sweep(const char *data_dir)
 {
     DIR *d = opendir(data_dir);
@@ -32,7 +32,7 @@ static void sweep(const char *data_dir)
             continue;
         CLEANUP(strbuf_done) struct strbuf path = {0};
         strbuf_printf(&path, "%s/%s", data_dir, e->d_name);
-        (void)dirtree_remove(path.data); /* or the next start does */
+        (void)dirtree_remove(path.data); /* best effort: the next start retries */
     }
     (void)closedir(d);
 }
@@ -45,7 +45,7 @@ static int put_in_place(const char *data_dir, uint64_t index, struct strbuf *why
     statedb_dir_aside(&from, data_dir, index);
     strbuf_printf(&to, "%s/statedb", data_dir);
     if (stat(from.data, &st) != 0 && errno == ENOENT)
-        return 0; /* it is there: only the log was not told */
+        return 0; /* already moved; only the log's record was not cleared */
     if (dirtree_remove(to.data) < 0 || rename(from.data, to.data) != 0 ||
         dirtree_sync(data_dir) < 0) {
         strbuf_printf(why, "%s cannot replace %s", from.data, to.data);

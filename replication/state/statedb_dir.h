@@ -26,7 +26,7 @@ struct raftdb;
 #define STATEDB_DIR_PULL       "pull"
 #define STATEDB_DIR_CHECKPOINT "checkpoint-"
 
-/* Path of a state taken over at index. */
+/* The path of the staged state for a snapshot at index. */
 void statedb_dir_aside(struct strbuf *ret_path, const char *data_dir, uint64_t index);
 
 /* Call before opening the state: completes the sequence above and removes leftovers of earlier

@@ -7,7 +7,7 @@
 #include "base/util/mem.h"
 #include "replication/state/readcache.h"
 
-/* Family 0 is RocksDB's own "default", which holds the applied row alone. */
+/* Family 0 is RocksDB's own "default", which holds only the applied row. */
 enum { FAMILY_COUNT = KEYSPACE_CF_COUNT + 1, APPLIED_SIZE = 32 };
 enum { WRITE_BUFFER_SIZE = 4 << 20, WRITE_BUFFERS_SIZE = 32 << 20 };
 
@@ -41,7 +41,7 @@ static int load_applied(struct statedb_disk *base, struct strbuf *why)
     return 0;
 }
 
-/* Rows behind the last key of a family can be in memory only. */
+/* Loads each family's highest key. Lookups of higher keys can then skip RocksDB. */
 static int load_last_keys(struct statedb_disk *base, struct strbuf *why)
 {
     for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
@@ -101,7 +101,8 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
 
 int statedb_disk_reduce(struct statedb_disk *base)
 {
-    static const char behind_all[] = "\xff\xff\xff\xff\xff"; /* every key begins with a group */
+    /* Sorts after all keys, because they start with a group id. */
+    static const char behind_all[] = "\xff\xff\xff\xff\xff";
     static const bool is_kept[KEYSPACE_CF_COUNT] = {[KEYSPACE_CLUSTER] = true,
                                                     [KEYSPACE_SETTINGS] = true,
                                                     [KEYSPACE_PROPOSERS] = true,
@@ -118,7 +119,7 @@ int statedb_disk_reduce(struct statedb_disk *base)
     }
     rocksdb_write(base->rocks.db, base->writing, batch, &error);
     rocksdb_writebatch_destroy(batch);
-    if (!error) /* or a power cut brought it all back, for good */
+    if (!error) /* sync, or a power cut would restore the rows permanently */
         rocksdb_flush_wal(base->rocks.db, 1, &error);
     return rocks_error(error, NULL);
 }

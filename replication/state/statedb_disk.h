@@ -24,18 +24,19 @@ struct statedb_disk {
     struct readcache *cache; /* for reads through views */
     char *path;
     struct statedb_applied applied;             /* when it was opened */
-    struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* it holds no key above them */
-    struct reader_count readers;                /* outside of the statedb's lock */
+    struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* highest key on disk */
+    struct reader_count readers;                /* those that read without the statedb's lock */
 };
 
 /* As statedb_open(). */
 int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **ret_base,
                       struct strbuf *why);
 
-/* Deletes what a witness does not keep (applier_concerns_cluster()); before it is in use. */
+/* Deletes the data that a witness does not keep (applier_concerns_cluster()). Call it before
+ * the database is in use. */
 int statedb_disk_reduce(struct statedb_disk *base);
 
-/* Nobody reads it any more. NULL is fine. */
+/* Call after the last reader has left. NULL is fine. */
 void statedb_disk_close(struct statedb_disk *base);
 
 static inline rocksdb_column_family_handle_t *

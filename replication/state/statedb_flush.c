@@ -13,14 +13,14 @@
 enum { KEY_GROUP_SIZE = 4 };
 
 struct flush_row {
-    uint64_t start; /* of the key behind its group: settles most comparisons */
+    uint64_t start; /* first key bytes after the group; decides most comparisons */
     const struct rowtable_row *row;
 };
 
 struct statedb_flush {
     struct statedb *db;
     struct statedb_applied applied;
-    struct flush_row *rows; /* of the sealed table, which does not change */
+    struct flush_row *rows; /* point into the immutable `sealed` table */
     size_t count;
     const struct rowtable_row *last[KEYSPACE_CF_COUNT]; /* highest key put; NULL: none */
     struct rowtable written;                            /* to be freed */
@@ -67,7 +67,8 @@ struct statedb_flush *statedb_flush_begin(struct statedb *db)
     return db->applied.index == db->flushed.index ? NULL : statedb_flush_hold(db);
 }
 
-/* Under the lock, because a scan may put the rows in order; what they hold does not change. */
+/* Takes the lock because a scan may sort the rows concurrently. Their contents do not
+ * change. */
 static void take_rows(struct statedb_flush *f)
 {
     const struct rowtable *t = &f->db->sealed;
@@ -104,8 +105,8 @@ static int compare_flush_rows(const void *a, const void *b)
     return span_compare(rowtable_key(x->row), rowtable_key(y->row));
 }
 
-/* By family, as they stand, and, within a group, by key: neighbours in the database are
- * written one after another. */
+/* Sorts the rows of each family by key, so that neighbouring keys are written consecutively.
+ * The rows are already grouped by family. */
 static void sort_rows(struct statedb_flush *f)
 {
     for (size_t i = 0; i < f->count; i++)
@@ -178,7 +179,7 @@ int statedb_flush_end(struct statedb_flush *f)
     assert(db->flush == f);
     db->flush = NULL;
     if (f->rc < 0) {
-        db->is_failed = true; /* and the rows stay where they are */
+        db->is_failed = true; /* the rows stay in memory */
         return f->rc;
     }
     rwlock_write(&db->lock);

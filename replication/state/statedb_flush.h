@@ -11,17 +11,17 @@
 struct statedb;
 struct statedb_flush;
 
-/* Owning thread: bytes in memory that a flush would write. */
+/* Owning thread: the bytes that a flush would write now. */
 size_t statedb_flush_size(const struct statedb *db);
 
-/* Owning thread: whether one is under way. */
+/* Owning thread: whether a flush is in progress. */
 bool statedb_flush_is_busy(const struct statedb *db);
 
-/* Owning thread: allows flushes, as at first, or forbids them while the state has entries that
+/* Owning thread: allows flushes (the default), or forbids them while the state has entries that
  * the log on disk lacks. Returns whether one was refused since the last call. */
 bool statedb_flush_set_allowed(struct statedb *db, bool is_allowed);
 
-/* Owning thread, no batch open: seals the committed rows for writing. NULL if there are none,
+/* Owning thread, no batch open: freezes the committed rows for writing. NULL if there are none,
  * another flush is running, or flushes are forbidden. */
 struct statedb_flush *statedb_flush_begin(struct statedb *db);
 
@@ -33,19 +33,19 @@ struct statedb_flush *statedb_flush_hold(struct statedb *db);
 void statedb_flush_forget(struct statedb *db);
 void statedb_flush_cool(const struct statedb *db);
 
-/* Any one thread. */
+/* Writes the rows. Any thread, but only one. */
 void statedb_flush_write(struct statedb_flush *flush);
 
 /* Owning thread: completes the flush, so the written rows are read from the database. Returns 0
  * or the write error. */
 int statedb_flush_end(struct statedb_flush *flush);
 
-/* Any thread, after the end: frees the flush, and the rows, which takes a while. */
+/* Any thread, after statedb_flush_end(): frees the flush and its rows, which is slow. */
 void statedb_flush_free(struct statedb_flush *flush);
 
-/* Owning thread: returns when everything committed so far would survive a power cut. None is
- * under way. While flushes are forbidden, it only syncs. */
+/* Owning thread, no flush in progress: returns when everything committed so far would survive a
+ * power cut. While flushes are forbidden, it only syncs. */
 int statedb_flush_all(struct statedb *db);
 
-/* The same for what was flushed before; other threads may be writing. */
+/* The same for the rows flushed earlier; other threads may be writing. */
 int statedb_flush_sync(struct statedb *db);

@@ -6,7 +6,7 @@
 
 enum { PIECE_ROWS_MAX = 64, SCAN_TABLES_MAX = 3 };
 
-/* A row of memory, copied into the piece. */
+/* An in-memory row, copied into the chunk. */
 struct scan_row {
     size_t key_at, key_size, value_at, value_size;
     bool is_deleted;
@@ -17,23 +17,23 @@ struct statedb_scan {
     enum keyspace_cf cf;
     bool is_reverse;
     bool has_upper;
-    struct strbuf lower, upper; /* of what is still to come */
+    struct strbuf lower, upper; /* bounds of the remaining range */
 
-    /* The piece: rows of memory over those of the database. */
+    /* The current chunk: in-memory rows, which overlay those of the database. */
     struct strbuf bytes;
     struct scan_row rows[PIECE_ROWS_MAX];
     size_t row_count, row_next;
-    bool has_more;             /* memory has rows behind the piece */
-    struct statedb_disk *base; /* read by it */
+    bool has_more;             /* memory has rows after this chunk */
+    struct statedb_disk *base; /* the database that the iterator reads */
     rocksdb_readoptions_t *reading;
-    rocksdb_iterator_t *it; /* NULL: the database has nothing there */
-    bool is_it_used;        /* its row was handed out */
+    rocksdb_iterator_t *it; /* NULL: the database has no rows in the range */
+    bool is_it_used;        /* the iterator's row was consumed */
     int rc;
 };
 
-/* ---- Rows of memory ------------------------------------------------------------------- */
+/* ---- In-memory rows ---------------------------------------------------------------------- */
 
-/* Where a table's rows of the range begin, and how many there are. */
+/* The positions of a table's rows within the scan's bounds. */
 struct scan_range {
     struct rowtable_row **rows;
     size_t from, to;
@@ -52,7 +52,7 @@ static struct scan_range scan_range_of(const struct statedb_scan *s, const struc
     return r;
 }
 
-/* The next row of a range, not dropped; NULL at its end. */
+/* The next row of a range that is not dropped; NULL at its end. */
 static const struct rowtable_row *scan_range_first(struct scan_range *r, bool is_reverse)
 {
     while (r->from < r->to) {
@@ -80,7 +80,7 @@ static void scan_add(struct statedb_scan *s, const struct rowtable_row *row)
         strbuf_add(&s->bytes, rowtable_value_span(row->value));
 }
 
-/* The tables of memory, from the newest to the oldest. */
+/* The in-memory tables, newest first. */
 static size_t scan_tables(const struct statedb_scan *s,
                           struct rowtable *ret_tables[SCAN_TABLES_MAX])
 {
@@ -93,8 +93,8 @@ static size_t scan_tables(const struct statedb_scan *s,
     return count;
 }
 
-/* Copies the next row of all, the newest of its key, and passes it in each range. False at
- * the end, or when the piece is full. */
+/* Copies the newest version of the next key, and advances each range past that key. Returns
+ * false at the end or when the chunk is full. */
 static bool scan_copy_row(struct statedb_scan *s, struct scan_range *ranges, size_t count)
 {
     const struct rowtable_row *next = NULL;
@@ -135,7 +135,7 @@ static void scan_copy(struct statedb_scan *s)
         continue;
 }
 
-/* ---- Pieces --------------------------------------------------------------------------- */
+/* ---- Chunks ------------------------------------------------------------------------------ */
 
 static void scan_leave_database(struct statedb_scan *s)
 {
@@ -156,7 +156,7 @@ static void scan_leave_database(struct statedb_scan *s)
     s->is_it_used = false;
 }
 
-/* The bounds are the iterator's as long as it lives. */
+/* The iterator borrows the bounds, which must not change until it is destroyed. */
 static void scan_enter_database(struct statedb_scan *s)
 {
     struct statedb *db = s->view->db;
@@ -179,7 +179,8 @@ static void scan_enter_database(struct statedb_scan *s)
         rocksdb_iter_seek_to_last(s->it);
 }
 
-/* Rows put into memory make their order when somebody asks: changing it needs the lock. */
+/* Takes the read lock with the family sorted. In-memory rows are sorted on demand, which needs
+ * the write lock. */
 static void scan_lock_ordered(struct statedb *db, enum keyspace_cf cf)
 {
     for (;;) {
@@ -208,7 +209,7 @@ static void scan_take_piece(struct statedb_scan *s)
     rwlock_leave(&db->lock);
 }
 
-/* Goes on behind the last row of the piece. */
+/* Continues after the last row of the chunk. */
 static void scan_take_next_piece(struct statedb_scan *s)
 {
     const struct scan_row *last = &s->rows[s->row_count - 1];
@@ -221,7 +222,7 @@ static void scan_take_next_piece(struct statedb_scan *s)
     } else {
         strbuf_clear(&s->lower);
         strbuf_add(&s->lower, key);
-        strbuf_add_byte(&s->lower, '\0'); /* the key right behind it */
+        strbuf_add_byte(&s->lower, '\0'); /* the first key after it */
     }
     scan_take_piece(s);
 }
@@ -249,7 +250,7 @@ int statedb_scan_open(const struct statedb_view *view, enum keyspace_cf cf, stru
     return 0;
 }
 
-/* The database's row, or SPAN_NONE. */
+/* The key of the database's current row, or SPAN_NONE. */
 static struct span scan_database_key(struct statedb_scan *s)
 {
     if (!s->it)
@@ -280,7 +281,8 @@ static void scan_give(struct span key, struct span value, struct span *ret_key,
         *ret_value = value;
 }
 
-/* How the piece's next row stands to the database's: below 0 it comes first, 0 it hides it. */
+/* Compares the chunk's next key with the database's: negative if it comes first, 0 if it
+ * shadows that row. */
 static int scan_compare(const struct statedb_scan *s, struct span mine, struct span theirs)
 {
     if (span_is_none(mine))
@@ -301,7 +303,7 @@ bool statedb_scan_next(struct statedb_scan *s, struct span *ret_key, struct span
         const struct span mine =
             has_row ? span_of(s->bytes.data + row->key_at, row->key_size) : SPAN_NONE;
         const int order = scan_compare(s, mine, theirs);
-        s->is_it_used = order >= 0; /* passed over when memory knows better */
+        s->is_it_used = order >= 0; /* a shadowed row is consumed too */
         if (order > 0) {
             struct span value;
             value.ptr = rocksdb_iter_value(s->it, &value.size);

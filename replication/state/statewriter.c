@@ -11,10 +11,10 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 
-/* Of the writing thread: it must not hold up what people wait for, where all share a core, nor
- * starve when that core is full. */
+/* Nice value of the writing thread. It must not delay client requests on a shared core, nor
+ * starve when that core is busy. */
 enum { WRITER_NICENESS = 4 };
-enum { WRITER_BUSY_LOOKS = 10 }; /* between two flushes under load, at most */
+enum { WRITER_BUSY_LOOKS = 10 }; /* maximum checks between two flushes under load */
 
 struct statewriter {
     struct loop *loop; /* the writing thread */
@@ -25,13 +25,13 @@ struct statewriter {
     struct wheel_timer look;
     struct idle_release quiet;
     unsigned look_count;
-    struct statewriter_job *job; /* under way */
+    struct statewriter_job *job; /* in progress, or NULL */
 };
 
-/* Goes to the writing thread, comes back, and goes again to be freed. */
+/* Sent to the writing thread, returned with the result, and sent again to be freed there. */
 struct statewriter_job {
     struct message message;
-    struct statewriter *writer; /* NULL: gone, and it has ended the flush */
+    struct statewriter *writer; /* NULL: the writer was closed and has ended the flush */
     struct loop *home;
     struct statedb_flush *flush; /* may be NULL */
     const char *copy_path;       /* NULL: no checkpoint */
@@ -110,7 +110,7 @@ static void flush_due(struct message *self, void *owner)
     loop_reply(job->home, &job->message);
 }
 
-/* what: the job, but for what is the same in all. */
+/* what: a template for the job; the common fields are filled in here. */
 static void statewriter_send(struct statewriter *w, const struct statewriter_job *what)
 {
     w->job = mem_zeroed(1, sizeof(*w->job));
@@ -146,8 +146,8 @@ static void quiet_looked(struct wheel_timer *timer, void *arg)
 {
     struct statewriter *w = arg;
     const uint64_t applied = statedb_get_applied(w->statedb)->index;
-    /* A node that restarts without a quorum serves from what was flushed, because only a leader
-     * can tell it which entries of its log are committed. */
+    /* Flush regularly: a node that restarts without a quorum serves the flushed state, because
+     * only a leader knows which entries of its log are committed. */
     const bool is_due = applied - w->quiet.seen <= IDLE_RELEASE_ENTRIES_MAX ||
                         ++w->look_count % WRITER_BUSY_LOOKS == 0;
     const enum idle_release_action action = idle_release_step(&w->quiet, applied);
@@ -196,7 +196,7 @@ void statewriter_close(struct statewriter *w)
     loop_stop(w->loop);
     loop_join(w->loop);
     loop_free(w->loop);
-    if (w->job) { /* it is on its way home */
+    if (w->job) { /* its reply is still queued */
         w->job->writer = NULL;
         if (w->job->flush)
             (void)statedb_flush_end(w->job->flush);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The thread that writes state flushes, one at a time, in the background: within two
- * seconds of the last entry, and every ten seconds under load. When the store is
- * idle (idle_release.h) it flushes the rest and releases the caches of both databases and free
- * heap memory.
+/* The thread that writes state flushes, one at a time, in the background: within two seconds of
+ * the last entry, and every ten seconds under load. When the store is idle (idle_release.h) it
+ * flushes the rest and releases the caches of both databases and free heap memory.
  *
- * Threads: all calls on the home loop's thread, before or while it runs. */
+ * Threads: all calls on the owning loop's thread, before or while it runs. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,19 +13,20 @@ struct raftdb;
 struct statedb;
 struct statewriter;
 
-/* On the home loop, handed its owner: a flush is done (0), or failed. */
+/* Called on the owning loop with its owner when a flush has finished (rc 0) or failed. */
 typedef void (*statewriter_written_fn)(int rc, void *owner);
 
-/* Starts the thread. statedb is borrowed and owned by the home thread. raftdb is borrowed only
- * to release its caches. */
+/* Starts the thread. statedb is borrowed and stays with the owning thread. raftdb is borrowed
+ * only to release its caches. */
 int statewriter_open(struct statedb *statedb, const struct raftdb *raftdb, struct loop *home,
                      statewriter_written_fn written, struct statewriter **ret_writer);
 
-/* Begins a flush of all that was committed; nothing happens while one is under way. */
+/* Starts a flush of all committed rows. Does nothing while a flush is in progress. */
 void statewriter_flush(struct statewriter *w);
 bool statewriter_is_busy(const struct statewriter *w);
 
-/* A checkpoint was made of the state as it was when it was asked for (0), or could not be. */
+/* Called when a checkpoint of the state at the time of the request is complete (rc 0) or has
+ * failed. */
 typedef void (*statewriter_copied_fn)(int rc, void *arg);
 
 /* Flushes, then makes a checkpoint at path (statedb_checkpoint()). path is borrowed until
@@ -35,5 +35,5 @@ typedef void (*statewriter_copied_fn)(int rc, void *arg);
 bool statewriter_copy(struct statewriter *w, const char *path, statewriter_copied_fn copied,
                       void *arg);
 
-/* Ends the thread; waits for it, and ends the flush that was under way. NULL is fine. */
+/* Stops and joins the thread, and completes a flush in progress. NULL is fine. */
 void statewriter_close(struct statewriter *w);
