@@ -13,11 +13,11 @@
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statewriter.h"
 
-enum { WRITER_BUSY_MS = 20 }; /* until the state writer is asked again */
+enum { WRITER_BUSY_MS = 20 }; /* retry interval while the state writer is busy */
 
-/* One checkpoint; the pool's while job is there, and read by it. */
+/* One checkpoint. The pool thread owns it while its job runs, and reads chunks from it. */
 struct checkpoint_source_files {
-    struct pool_job job; /* first: hashes them, in the end removes them */
+    struct pool_job job; /* must be first; hashes the files, later removes them */
     struct checkpoint_source *checkpoint_source;
     struct strbuf path;
     struct strbuf about; /* manifest without files */
@@ -39,11 +39,11 @@ struct checkpoint_source {
     struct checkpoint_source_config config;
     enum checkpoint_source_stage stage;
     struct checkpoint_source_files *files;
-    struct message *waiting; /* questions, for the manifest */
+    struct message *waiting; /* requests that wait for the manifest */
     size_t waiting_count;
     uint64_t used_ms;
-    unsigned copy_count;      /* a copy never meets the removal of a former one */
-    struct wheel_timer timer; /* COPYING: the writer was busy; READY: nobody asks any more */
+    unsigned copy_count;      /* makes each directory name unique */
+    struct wheel_timer timer; /* COPYING: retry; READY: idle timeout */
     bool is_closed;
 };
 
@@ -78,7 +78,7 @@ static void answer_manifest(const struct checkpoint_source *d,
     checkpoint_source_answer(q, is_enough ? 0 : ERR_FULL);
 }
 
-/* rc 0: with the manifest. */
+/* Answers all waiting requests: with the manifest if rc is 0, else with rc. */
 static void answer_waiting(struct checkpoint_source *d, int rc)
 {
     while (d->waiting) {
@@ -92,7 +92,7 @@ static void answer_waiting(struct checkpoint_source *d, int rc)
     d->waiting_count = 0;
 }
 
-/* ---- Its end ---------------------------------------------------------------------------- */
+/* ---- Removing a checkpoint --------------------------------------------------------------- */
 
 static void free_files(struct checkpoint_source_files *f)
 {
@@ -107,8 +107,8 @@ static void free_files(struct checkpoint_source_files *f)
 
 static void remove_files(struct pool_job *job)
 {
-    (void)dirtree_remove(
-        ((struct checkpoint_source_files *)job)->path.data); /* or the next start does */
+    /* Best effort: the next start removes leftovers. */
+    (void)dirtree_remove(((struct checkpoint_source_files *)job)->path.data);
 }
 
 static void files_removed(struct message *self, void *owner)
@@ -127,7 +127,7 @@ static void look_later(struct checkpoint_source *d, uint64_t wait_ms)
     wheel_set(loop_wheel(d->config.loop), &d->timer, loop_now_ms(d->config.loop) + wait_ms);
 }
 
-/* Returns false when the pool has no room: it is tried again. */
+/* Returns false if the pool's queue is full; a timer then retries. */
 static bool drop_files(struct checkpoint_source *d)
 {
     struct checkpoint_source_files *f = d->files;
@@ -147,11 +147,11 @@ static bool drop_files(struct checkpoint_source *d)
 static void fail(struct checkpoint_source *d, int rc)
 {
     answer_waiting(d, rc);
-    d->stage = CHECKPOINT_SOURCE_READY; /* without a checkpoint: to be dropped, now or later */
+    d->stage = CHECKPOINT_SOURCE_READY; /* no checkpoint; only the files remain to drop */
     (void)drop_files(d);
 }
 
-/* ---- Making one ------------------------------------------------------------------------- */
+/* ---- Creating a checkpoint --------------------------------------------------------------- */
 
 static void hash_files(struct pool_job *job)
 {
@@ -185,7 +185,7 @@ static void files_hashed(struct message *self, void *owner)
 
 static void files_kept(struct message *self)
 {
-    (void)self; /* the depot's */
+    (void)self; /* owned by the checkpoint source */
 }
 
 static void state_copied(int rc, void *arg)
@@ -237,7 +237,7 @@ static void checkpoint_source_looked(struct wheel_timer *timer, void *arg)
         look_later(d, CHECKPOINT_SOURCE_KEPT_MS - idle_ms);
 }
 
-/* ---- Questions -------------------------------------------------------------------------- */
+/* ---- Requests ---------------------------------------------------------------------------- */
 
 static void wait_for_manifest(struct checkpoint_source *d, struct checkpoint_source_question *q)
 {
@@ -313,7 +313,7 @@ void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source
         ask_manifest(d, q);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct checkpoint_source *checkpoint_source_new(const struct checkpoint_source_config *config)
 {
@@ -334,6 +334,6 @@ void checkpoint_source_free(struct checkpoint_source *d)
 {
     if (!d)
         return;
-    free_files(d->files); /* the directory is swept away by the next start */
+    free_files(d->files); /* the next start removes the directory */
     free(d);
 }

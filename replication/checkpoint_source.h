@@ -24,19 +24,20 @@ struct statewriter;
 
 enum {
     CHECKPOINT_SOURCE_KEPT_MS = 60000, /* without a request */
-    CHECKPOINT_SOURCE_IDLE_MS = 5000,  /* then it may be replaced; readers ask more often */
+    /* Idle time before it may be replaced. Active readers send requests more often. */
+    CHECKPOINT_SOURCE_IDLE_MS = 5000,
     CHECKPOINT_SOURCE_WAITING_MAX = 64,
 };
 
 /* A request, embedded by the caller. Like a proposal, it returns with its answer. */
 struct checkpoint_source_question {
-    struct pool_job job; /* first; the caller sets home, the depot owns the rest */
-    void (*answered)(struct checkpoint_source_question *q, void *owner); /* on home */
-    void (*dropped)(struct checkpoint_source_question *q); /* home is closed: free it */
+    struct pool_job job; /* must be first; the caller sets only job.home */
+    void (*answered)(struct checkpoint_source_question *q, void *owner); /* on job.home */
+    void (*dropped)(struct checkpoint_source_question *q); /* job.home closed; free q */
 
     uint64_t id;    /* 0: requests the manifest of a checkpoint */
-    uint64_t index; /* at this index or later */
-    uint32_t file;  /* else: the bytes at this place of that checkpoint */
+    uint64_t index; /* manifest: lowest acceptable log index */
+    uint32_t file;  /* chunk: the file to read, at offset */
     uint64_t offset;
 
     /* 0; ERR_NOT_FOUND: index not reached, or the checkpoint is gone; ERR_FULL: retry later;
@@ -45,11 +46,11 @@ struct checkpoint_source_question {
     struct strbuf bytes; /* manifest or chunk; the caller releases it */
     uint32_t crc;        /* of a chunk */
 
-    const struct checkpoint_source_files *files; /* the depot's */
+    const struct checkpoint_source_files *files; /* private */
 };
 
 struct checkpoint_source_config {
-    const char *data_dir; /* borrowed, like all here */
+    const char *data_dir; /* all pointers are borrowed */
     struct loop *loop;
     struct pool *pool;
     struct statewriter *writer;

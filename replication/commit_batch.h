@@ -19,8 +19,7 @@ struct statedb;
 
 enum {
     COMMIT_BATCH_ENTRIES_MAX = 1024, /* per batch */
-    COMMIT_BATCH_SIZE_MAX =
-        4 << 20, /* bytes of a batch, after which it takes no further entry */
+    COMMIT_BATCH_SIZE_MAX = 4 << 20, /* bytes; a batch ends once it reaches this size */
 };
 
 struct commit_batch {
@@ -31,10 +30,10 @@ struct commit_batch {
     bool is_witness; /* applies only cluster commands */
 
     uint64_t applied;
-    struct commit_news news; /* of the last batch */
+    struct commit_news news; /* users affected by the last batch */
     struct statecheck check;
     uint64_t diverged_index;     /* index at which the state diverged; 0: none */
-    uint64_t stamp_us;           /* highest of the log so far */
+    uint64_t stamp_us;           /* highest timestamp in the log */
     struct strbuf configuration; /* of the last CHANGE applied */
     uint64_t configuration_index;
     struct arena arena;    /* command and result of one entry */
@@ -43,10 +42,10 @@ struct commit_batch {
 
 void commit_batch_done(struct commit_batch *a);
 
-/* Notes the membership in force at index. */
+/* Records the membership in force at index. */
 void commit_batch_note(struct commit_batch *a, uint64_t index, struct span configuration);
 
-/* For consensus_config.read_entry; arg is the applyrun. */
+/* For consensus_config.read_entry; arg is the commit_batch. */
 int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg);
 
 /* Applies entries up to apply_to (above applied). Stops early at a limit, or at a CHANGE, which

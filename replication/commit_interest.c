@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/commit_interest.h"
 
-/* Two counters for each user: with 25,000 users, one other user in ten is named too. The low
- * bits of a hash choose the worker, and are left out. */
+/* Two counters per user: with 25,000 users, the false positive rate is 10 %. The low bits of a
+ * hash select the worker, so they are not used here. */
 enum { INTEREST_FIRST_SHIFT = 16, INTEREST_SECOND_SHIFT = 40, INTEREST_COUNTER_BITS = 16 };
 
 static uint64_t interest_cell(uint64_t bits)

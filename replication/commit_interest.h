@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The users who have a session on this node, as a counting Bloom filter that any thread may
- * change and read. It may name a user who has none, but misses nobody. A user is given as the
+ * change and read. It has false positives but no false negatives. A user is given as the
  * hashmap_hash() of the bare JID. Plain data; zeroed is empty. */
 #pragma once
 
@@ -9,17 +9,17 @@
 
 #include "base/event/atomic_cell.h"
 
-enum { COMMIT_INTEREST_CELLS = 1 << 15 }; /* of four 16-bit counters */
+enum { COMMIT_INTEREST_CELLS = 1 << 15 }; /* each holds four 16-bit counters */
 
 struct commit_interest {
     struct atomic_cell all_count;
     struct atomic_cell cells[COMMIT_INTEREST_CELLS];
 };
 
-/* Each call with true needs one with false. */
+/* Calls are counted: each one with true needs a later one with false. */
 void commit_interest_set(struct commit_interest *t, uint64_t user, bool is_interested);
 bool commit_interest_has(const struct commit_interest *t, uint64_t user);
 
-/* The same for a listener that waits for some entry, whomever it concerns. */
+/* The same for a listener that needs every entry, regardless of the user. */
 void commit_interest_set_all(struct commit_interest *t, bool is_interested);
 bool commit_interest_has_all(const struct commit_interest *t);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The wake-ups that are notified of the applied index.
+/* The listeners that are notified of the applied index.
  *
  * Most entries are one-to-one chat, which concerns two of a cluster's workers. A listener with
  * a filter is therefore woken for chat only if a user of its shard is registered in the
- * interest table. The owner tells the others within COMMIT_WATCH_DELAY_MS, so a filter delays
- * entries but never hides them.
+ * interest table. The owner notifies the skipped listeners within COMMIT_WATCH_DELAY_MS, so a
+ * filter delays entries but never hides them.
  *
  * Plain data of one thread, except for the interest table. */
 #pragma once
@@ -20,7 +20,7 @@ struct wakeup;
 
 enum { COMMIT_WATCH_DELAY_MS = 100, COMMIT_WATCH_USERS_MAX = 64 };
 
-/* What a batch of entries concerns. Zeroed: everybody. */
+/* The users that a batch of entries affects. Zeroed means all users. */
 struct commit_news {
     bool is_chat_only;
     size_t user_count;
@@ -51,7 +51,7 @@ void commit_watch_add(struct commit_watch *l, struct wakeup *w,
 /* Releases the reference; does nothing if w is not listed. */
 void commit_watch_remove(struct commit_watch *l, struct wakeup *w);
 
-/* Adds a command to the news; NULL: one that could not be parsed. */
+/* Adds a command's users to news. command is NULL if it could not be parsed. */
 void commit_watch_note(struct commit_news *news, const Store__Command *command);
 
 /* news NULL: wakes all. Returns false if a listener was skipped. */

@@ -19,7 +19,7 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 
-enum { RECOVERY_STEP = 1000 }; /* entries of one batch */
+enum { RECOVERY_STEP = 1000 }; /* entries per batch */
 
 struct recovery {
     uint64_t node_id;
@@ -31,7 +31,7 @@ struct recovery {
     const char *lost[MEMBERSHIP_MAX];
 };
 
-/* ---- The state as the next start will make it -------------------------------------------- */
+/* ---- Replaying the log ------------------------------------------------------------------- */
 
 static int recovery_apply(struct recovery *r, struct statedb_batch *batch, uint64_t index,
                           struct strbuf *buffer, uint64_t *ret_term)
@@ -52,7 +52,8 @@ static int recovery_apply(struct recovery *r, struct statedb_batch *batch, uint6
     return applier_apply(batch, index, &header, command, &arena, &result);
 }
 
-/* In memory alone: what the disk has of the state may be much older than the log. */
+/* Replays the log as the next start will, but only in memory. The state on disk may be much
+ * older than the log. */
 static int recovery_replay(struct recovery *r, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf buffer = {0};
@@ -73,7 +74,7 @@ static int recovery_replay(struct recovery *r, struct strbuf *why)
     return rc;
 }
 
-/* ---- What there is ---------------------------------------------------------------------- */
+/* ---- Building the report ----------------------------------------------------------------- */
 
 static bool recovery_add_node(const Store__NodeRow *row, void *arg)
 {
@@ -111,7 +112,7 @@ static int recovery_read_state(struct recovery *r, struct strbuf *why)
     return ERR_INVALID;
 }
 
-/* The membership that counts is the last one in the log, committed or not. */
+/* Raft paper, section 6: a node uses the latest membership in its log, committed or not. */
 static int recovery_read_log(struct recovery *r, struct strbuf *why)
 {
     const struct consensus_boot *boot = &r->image.boot;
@@ -143,8 +144,9 @@ static int recovery_open_databases(struct recovery *r, const struct replica_conf
     int rc = raftdb_open(&log, &r->raftdb, why);
     if (rc == 0)
         rc = statedb_dir_settle(config->data_dir, r->raftdb, why);
+    /* Creates the state database if it is missing, as a normal start does. */
     if (rc == 0)
-        rc = statedb_open(state_path.data, true, &r->statedb, why); /* as any start does */
+        rc = statedb_open(state_path.data, true, &r->statedb, why);
     return rc == 0 ? replicaboot_load(r->raftdb, r->statedb, &r->image, why) : rc;
 }
 
@@ -187,7 +189,7 @@ void recovery_tell(const struct recovery *r, struct recovery_report *ret_report)
     *ret_report = r->report;
 }
 
-/* ---- What is written -------------------------------------------------------------------- */
+/* ---- Writing the recovery entries -------------------------------------------------------- */
 
 static void recovery_format_command(const struct recovery *r, uint64_t now_us,
                                     struct strbuf *entry)
@@ -199,7 +201,7 @@ static void recovery_format_command(const struct recovery *r, uint64_t now_us,
     recover.node_id = r->node_id;
     command.body_case = STORE__COMMAND__BODY_CLUSTER_RECOVER;
     command.cluster_recover = &recover;
-    (void)command_format(entry, &header, &command); /* it is small */
+    (void)command_format(entry, &header, &command); /* cannot exceed the size limit */
 }
 
 int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
@@ -207,7 +209,7 @@ int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
     CLEANUP(strbuf_done) struct strbuf entry = {0};
     CLEANUP(strbuf_done) struct strbuf members = {0};
     struct membership self = {.count = 0};
-    const uint64_t term = r->image.boot.term + 1; /* no entry has a higher one than the vote */
+    const uint64_t term = r->image.boot.term + 1; /* higher than any entry's term */
     recovery_format_command(r, now_us, &entry);
     (void)membership_set(&self, r->node_id, MEMBERSHIP_VOTER);
     membership_format(&self, &members);

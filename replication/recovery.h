@@ -22,11 +22,11 @@ struct recovery; /* opaque */
 struct replica_config;
 
 struct recovery_report {
-    const char *domain; /* this and the names live as long as the recovery */
+    const char *domain; /* strings are valid until recovery_close() */
     const char *const *lost;
     size_t lost_count;
     uint64_t last_index, last_term; /* of the log */
-    uint64_t stamp_us;              /* nothing in it is later */
+    uint64_t stamp_us;              /* highest timestamp in the log */
 };
 
 /* Opens the store in config's data_dir, with its node id and name. On failure a sentence is

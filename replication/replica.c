@@ -29,7 +29,7 @@
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statewriter.h"
 
-enum { FILES_QUEUE_MAX = 256 }; /* jobs of the thread for files */
+enum { FILES_QUEUE_MAX = 256 }; /* jobs queued for the file thread */
 
 /* ---- Opening -------------------------------------------------------------------------- */
 
@@ -45,7 +45,7 @@ static void fill_defaults(struct replica_config *c)
         c->keep_entries = 100000;
     if (!c->compact_after)
         c->compact_after = c->keep_entries / 2;
-    if (!c->election_timeout_ms) /* a witness stands back */
+    if (!c->election_timeout_ms) /* longer on a witness, so that full nodes win elections */
         c->election_timeout_ms = c->is_witness ? 1000 : 500;
     if (!c->heartbeat_timeout_ms)
         c->heartbeat_timeout_ms = 100;
@@ -53,8 +53,8 @@ static void fill_defaults(struct replica_config *c)
         c->now_us = monoclock_wall_us;
 }
 
-/* A witness has no whole state, and a full node is counted on for one: neither becomes the
- * other. */
+/* Refuses a change of role. A witness lacks the full state, and the cluster relies on a full
+ * node to have it. */
 static int check_role(const struct replica *r, struct strbuf *why)
 {
     Store__NodeRow *row = NULL;
@@ -98,7 +98,7 @@ static int open_databases(struct replica *r, struct strbuf *why)
     rc = statedb_open(state_path.data, true, &r->statedb, why);
     if (rc < 0)
         return rc;
-    /* A state without its log belongs to something else, or the log was lost. */
+    /* A state without a log belongs to another store, or its log was lost. */
     if (raftdb_is_new(r->raftdb) && statedb_get_applied(r->statedb)->index > 0) {
         strbuf_printf(why, "%s has a state but no log: the log was lost", r->data_dir);
         return ERR_CORRUPT;
@@ -106,7 +106,7 @@ static int open_databases(struct replica *r, struct strbuf *why)
     return check_role(r, why);
 }
 
-/* ---- What the other threads report ------------------------------------------------------ */
+/* ---- Callbacks from the other threads ---------------------------------------------------- */
 
 static void log_written(int rc, uint64_t generation, uint64_t index, void *owner)
 {
@@ -128,7 +128,7 @@ static void state_restored(Store__Checkpoint *about, struct statedb_disk *base, 
     replicator_bootstrap_restored(((struct replica *)owner)->replicator, about, base);
 }
 
-/* ---- Opening, again --------------------------------------------------------------------- */
+/* ---- Starting the replicator ------------------------------------------------------------- */
 
 static int open_replicator(struct replica *r, struct strbuf *why)
 {
@@ -216,7 +216,7 @@ enum replica_ask {
 struct replica_request {
     struct message message;
     enum replica_ask ask;
-    struct wakeup *wakeup; /* with a reference */
+    struct wakeup *wakeup; /* holds a reference */
     struct commit_watch_filter filter;
 };
 
@@ -335,7 +335,7 @@ void replica_free(struct replica *r)
     free(r);
 }
 
-/* ---- The group -------------------------------------------------------------------------- */
+/* ---- Raft group membership --------------------------------------------------------------- */
 
 static void group_came_home(struct message *self, void *owner)
 {
@@ -353,7 +353,7 @@ static void group_asked(struct message *self, void *owner)
 
 static void group_forgotten(struct message *self)
 {
-    (void)self; /* the asker's */
+    (void)self; /* owned by the requester */
 }
 
 void replica_look(struct replica *r, struct replica_group *group)
@@ -397,7 +397,7 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
 
 struct replica_saying {
     struct message message;
-    struct proposal proposal; /* for its bytes alone: nobody waits for an answer */
+    struct proposal proposal; /* only holds the bytes; it is never answered */
 };
 
 static void saying_discarded(struct message *self)
@@ -424,7 +424,7 @@ void replica_say(struct replica *r, const Store__Command *command)
     loop_reply(r->loop, &saying->message);
 }
 
-/* ---- What comes in ---------------------------------------------------------------------- */
+/* ---- Incoming messages ------------------------------------------------------------------- */
 
 struct replica_mail {
     struct message message;

@@ -2,8 +2,8 @@
 /* This node's replica of the store: the public interface of the replication layer.
  *
  * It owns the replication thread (Raft core, term and vote, state machine, state database) and
- * the log writer. A proposal is answered exactly once on its home loop, after the entry is
- * committed by a majority and applied here, so a later read sees it.
+ * the log writer. A proposal is answered exactly once on its originating loop, after the entry
+ * is committed by a majority and applied here, so a later read sees it.
  *
  * A new data directory has no log. The first node bootstraps the cluster; the others receive
  * the log from the leader once they are members and reachable.
@@ -37,31 +37,31 @@ enum {
 };
 
 struct replica_config {
-    const char *data_dir;  /* exists; raftdb/ and statedb/ are made in it */
+    const char *data_dir;  /* must exist; holds raftdb/ and statedb/ */
     const char *node_name; /* 1 to REPLICA_NAME_MAX bytes */
     uint64_t node_id;      /* > 0, never used again after a wipe */
     bool may_create;       /* data_dir may be empty */
     bool is_witness;       /* log and vote only: see applier_concerns_cluster() */
     bool is_founder;       /* bootstrap if empty: replica_found() */
-    uint32_t seed;         /* of the election timers; not 0 */
+    uint32_t seed;         /* for the election timers; not 0 */
 
-    /* Below, 0 stands for the default. */
+    /* In the fields below, 0 selects the default that the comment gives. */
     uint32_t group;                /* Raft group id; 0 is the only one so far */
     uint32_t in_flight_max;        /* proposals accepted and unanswered: 16,384 */
     uint64_t in_flight_size_max;   /* their bytes: 64 MiB */
     uint64_t free_space_min;       /* bytes; max(5 % of the disk, 1 GB) */
     uint64_t keep_entries;         /* kept in the log after a compaction: 100,000 */
-    uint64_t compact_after;        /* applied entries beyond those kept: half as many */
-    uint64_t flush_size;           /* bytes of state in memory worth writing: 16 MiB */
+    uint64_t compact_after;        /* extra entries that start a compaction: keep_entries / 2 */
+    uint64_t flush_size;           /* unflushed bytes that start a flush: 16 MiB */
     uint32_t election_timeout_ms;  /* 500 */
     uint32_t heartbeat_timeout_ms; /* 100 */
-    uint64_t (*now_us)(void);      /* wall clock of the stamps; wallclock_us() */
+    uint64_t (*now_us)(void);      /* clock for entry timestamps: wallclock_us() */
 };
 
 /* Filled in by the owner; called on the replication thread, which they must not block. */
 struct replica_events {
-    /* The store is failed; called once. rc: ERR_STORAGE, ERR_CORRUPT, or ERR_FOREIGN (only a
-     * later version of this program could go on). */
+    /* The store has failed; called once. rc: ERR_STORAGE, ERR_CORRUPT, or ERR_FOREIGN (only a
+     * newer version of this program can continue). */
     void (*failed)(int rc, const char *why, void *arg);
     /* Role, term or readiness may have changed: see replica_status(). May be NULL. */
     void (*changed)(void *arg);
@@ -74,24 +74,24 @@ struct replica_events {
     /* A node that fetches our snapshot is too slow: the log after it could not be retained, so
      * it must start over. May be NULL. */
     void (*outrun)(void *arg);
-    /* After replica_close(): everything accepted is answered. May be NULL. */
+    /* Called after replica_close(), once all accepted proposals are answered. May be NULL. */
     void (*closed)(void *arg);
     void *arg;
 };
 
-/* Opens (or creates) the store and starts its threads. On failure a sentence is added to
- * why: ERR_CORRUPT (damaged; do not restart), ERR_FOREIGN (of another node),
- * ERR_NOT_FOUND (empty and may not be created), ERR_STORAGE (disk, or another process has
- * it open), -errno (data_dir cannot be used). ERR_FOREIGN also when a later version of this
- * program has written it. Blocks on the disk; call it from the main thread. */
+/* Opens (or creates) the store and starts its threads. On failure a sentence is added to why:
+ * ERR_CORRUPT (damaged; do not restart), ERR_FOREIGN (belongs to another node, or a newer
+ * version wrote it), ERR_NOT_FOUND (empty and may not be created), ERR_STORAGE (disk error, or
+ * another process has it open), -errno (data_dir cannot be used). Blocks on the disk; call it
+ * from the main thread. */
 int replica_open(const struct replica_config *config, const struct replica_events *events,
                  struct replica **ret_replica, struct strbuf *why);
 
-/* Refuses new proposals, answers what was accepted, then calls events.closed. */
+/* Refuses new proposals, answers the accepted ones, then calls events.closed. */
 void replica_close(struct replica *r);
 
 /* Joins the threads (closing first if needed) and frees everything; call it on the thread that
- * opened the replica. Views and listening wake-ups are no longer used. NULL is fine. */
+ * opened the replica. Views become invalid and listeners are released. NULL is fine. */
 void replica_free(struct replica *r);
 
 /* Bootstraps a new cluster with this node as its only member. Does nothing if a log exists. */
@@ -128,21 +128,20 @@ void replica_say(struct replica *r, const Store__Command *command);
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
-/* For ordinary local reads; lives as long as the replica. */
+/* The view for ordinary local reads; valid until the replica is freed. */
 const struct statedb_view *replica_view(struct replica *r);
 
 /* Linearizable reads: see readindex.h. Returns 0, and read->ready() follows; or ERR_FULL,
  * ERR_CLOSED. */
 int replica_read(struct replica *r, struct readindex_read *read);
 
-/* From now on w is sent the applied index, at once and after each run of entries. The
- * replica holds a reference until replica_unlisten() or its end, so that w may be closed at
- * any time. */
+/* Sends the applied index to w, now and after each batch of entries. The replica holds a
+ * reference until replica_unlisten() or replica_free(), so w may be closed at any time. */
 void replica_listen(struct replica *r, struct wakeup *w);
 /* The same, but chat wakes it only for the users of its shard (commit_watch.h). */
 void replica_listen_to(struct replica *r, struct wakeup *w, unsigned shard,
                        unsigned shard_count);
-struct commit_interest *replica_interest(struct replica *r); /* lives as long as the replica */
+struct commit_interest *replica_interest(struct replica *r); /* owned by the replica */
 void replica_unlisten(struct replica *r, struct wakeup *w);
 
 /* Index of the last entry whose effects replica_view() shows. */
@@ -151,21 +150,21 @@ uint64_t replica_applied(const struct replica *r);
 /* The replication thread's loop, for the watchdog's loop_beat(); borrowed. */
 struct loop *replica_loop(const struct replica *r);
 
-/* ---- The group ------------------------------------------------------------------------ */
+/* ---- Raft group membership --------------------------------------------------------------- */
 
 struct replica_member {
     uint64_t id;
     enum membership_role role;
-    /* Known to the leader alone. Standby: CONSENSUS_CATCH_UP has finished. Voter: it has all
-     * that is committed. */
+    /* Set only on the leader. For a standby: CONSENSUS_CATCH_UP has finished. For a voter: it
+     * has all committed entries. */
     bool is_caught_up;
 };
 
-/* A query for this node's view of its Raft group, answered on home. */
+/* A query for this node's view of its Raft group, answered on the originating loop. */
 struct replica_group {
-    struct message message; /* the replica's until told() */
+    struct message message; /* owned by the replica until the callback */
     struct loop *home;
-    void (*told)(struct replica_group *group, void *owner); /* on home */
+    void (*told)(struct replica_group *group, void *owner); /* originating loop */
     uint64_t term, leader;
     bool is_leader;
     bool is_changing; /* the leader accepts no membership change now */
@@ -181,14 +180,14 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
 
 struct replica_status {
     bool is_leader;
-    bool is_ready; /* this node is up, and there is a leader: proposals get into the log */
+    bool is_ready; /* this node is up and a leader exists, so proposals can commit */
     bool is_failed;
     bool is_needed; /* no quorum can exist without this node: it is one of at most two voters */
     uint64_t node_id, epoch, leader_id, term;
     uint64_t first_index, last_index; /* of the log */
     uint64_t commit_index, applied_index;
     uint64_t in_flight_count, in_flight_size;
-    uint64_t check_index, check_hash;              /* statecheck.h; 0: none yet */
+    uint64_t check_index, check_hash;              /* latest statecheck.h hash; 0: none yet */
     uint64_t disk_free, disk_size, free_space_min; /* bytes */
     uint64_t store_size;                           /* bytes, state database */
 };

@@ -20,17 +20,17 @@ struct replica {
     struct statedb *statedb;
     struct replica_events events;
     struct replicator_shared shared;
-    struct pool *files; /* one thread, for the copies of whole states */
+    struct pool *files; /* one thread, for snapshot files */
     struct checkpoint_install *taker;
-    struct atomic_cell mail_size; /* bytes of members' messages that wait */
+    struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
 
-    /* Of the loop's thread. */
+    /* Owned by the replication thread. */
     struct replicator *replicator;
     struct logwriter *writer;
     struct statewriter *flusher;
     struct checkpoint_source *checkpoint_source;
     struct commit_watch listeners;
-    struct wheel_timer tell_all; /* for the listeners that were skipped */
+    struct wheel_timer tell_all; /* notifies the listeners that were skipped */
     struct storemetrics metrics;
     struct message turn, tick_due;
     struct wheel_timer tick;

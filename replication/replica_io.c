@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a replicator meets threads, clocks and disks: struct replicator_io of a process. */
+/* The replicator's I/O interface in a real process: threads, clocks and disks. */
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -33,7 +33,7 @@ static void turn_due(struct message *self, void *owner)
 
 static void message_kept(struct message *self)
 {
-    (void)self; /* part of the replica */
+    (void)self; /* embedded in the replica */
 }
 
 static void replica_io_turn(void *arg)
@@ -42,7 +42,8 @@ static void replica_io_turn(void *arg)
     loop_later(r->loop, &r->turn);
 }
 
-/* What has arrived meanwhile goes first: a heartbeat that is due says that nobody answered. */
+/* Processes queued messages before the tick. Otherwise a Raft timeout could treat a node as
+ * silent although its message has arrived. */
 static void tick_due(struct message *self, void *owner)
 {
     (void)self;
@@ -177,9 +178,9 @@ static void replica_io_closed(void *arg)
     wheel_cancel(loop_wheel(r->loop), &r->tick);
     wheel_cancel(loop_wheel(r->loop), &r->tell_all);
     checkpoint_source_close(r->checkpoint_source);
-    statewriter_close(STEAL(r->flusher)); /* and what it has under way */
+    statewriter_close(STEAL(r->flusher)); /* also completes a running flush */
     if (!atomic_cell_get(&r->shared.is_failed))
-        (void)statedb_flush_all(r->statedb); /* saves the next start a replay, no more */
+        (void)statedb_flush_all(r->statedb); /* only saves a replay at the next start */
     if (r->events.closed)
         r->events.closed(r->events.arg);
     loop_stop(r->loop);

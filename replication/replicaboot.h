@@ -15,18 +15,18 @@ struct statedb;
 
 struct replicaboot {
     struct consensus_boot boot;
-    uint64_t stamp_us;            /* highest stamp in the log */
+    uint64_t stamp_us;            /* highest timestamp in the log */
     struct span configuration;    /* of the last membership applied; may be empty */
     uint64_t configuration_index; /* 0: none was applied */
 
-    struct consensus_entry *entries; /* what boot points to */
+    struct consensus_entry *entries; /* storage for boot.entries */
     size_t entry_count, entry_capacity;
     uint64_t term_at_applied;
     struct arena arena;
 };
 
-/* Fills a zeroed image. ERR_CORRUPT, ERR_STORAGE with a sentence added to why. The image is
- * to be released in failure, too. */
+/* Fills a zeroed image. Returns ERR_CORRUPT or ERR_STORAGE with a sentence added to why. The
+ * caller must release the image after a failure too. */
 int replicaboot_load(struct raftdb *raftdb, const struct statedb *statedb,
                      struct replicaboot *image, struct strbuf *why);
 void replicaboot_done(struct replicaboot *image);

@@ -14,8 +14,9 @@
 #include "replication/state/statedb_flush.h"
 
 enum {
-    HELD_SIZE_MAX = 64 << 20, /* of the log in memory, when there are followers */
-    RUNS_MAX = 8, /* applied in one turn: a long replay must not keep heartbeats waiting */
+    HELD_SIZE_MAX = 64 << 20, /* log bytes cached in memory for followers */
+    /* Batches per loop iteration, so that a long replay does not delay heartbeats. */
+    RUNS_MAX = 8,
     CLOSING_MS = 5000,
 };
 
@@ -31,8 +32,8 @@ void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc
         answer_one(r, proposalqueue_pop(q), rc);
 }
 
-/* Nothing will answer the node's own proposals any more: what waits never got into the log,
- * what is in flight may have. */
+/* Fails this node's open proposals. Waiting ones never entered the log (ERR_CLOSED); those in
+ * flight may have (ERR_UNKNOWN). */
 static void give_up_own(struct replicator *r)
 {
     r->own.unsent = NULL;
@@ -82,7 +83,7 @@ static void share(struct replicator *r)
     atomic_cell_set(&s->in_flight_size, r->own.in_flight.size + r->own.waiting.size);
 }
 
-/* ---- Carrying out an update ------------------------------------------------------------- */
+/* ---- Executing an update ----------------------------------------------------------------- */
 
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u)
 {
@@ -150,7 +151,8 @@ static const char *apply_fault(int rc)
                              : "cannot read or write the state database";
 }
 
-/* Another start would find the same wrong rows, and no one would know: it is written down. */
+/* Divergence is recorded in the log database. Otherwise a restart would serve the same wrong
+ * rows undetected. */
 static void apply_failed(struct replicator *r, int rc)
 {
     if (r->run.diverged_index == 0) {
@@ -184,7 +186,7 @@ static void apply_ready(struct replicator *r)
     }
 }
 
-/* ---- Turning ---------------------------------------------------------------------------- */
+/* ---- Loop iteration ---------------------------------------------------------------------- */
 
 static void wake_in_time(struct replicator *r)
 {
@@ -292,7 +294,7 @@ void replicator_received(struct replicator *r, uint64_t from, struct span messag
     replicator_peer_received(r, from, message);
 }
 
-/* ---- The state for another node --------------------------------------------------------- */
+/* ---- Snapshots for other nodes ----------------------------------------------------------- */
 
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about)
 {
@@ -312,9 +314,9 @@ void replicator_pin(struct replicator *r, uint64_t index)
     r->pinned_index = index;
 }
 
-/* ---- What is asked of it ---------------------------------------------------------------- */
+/* ---- Requests ---------------------------------------------------------------------------- */
 
-/* A witness could not say what became of anything else. */
+/* A witness applies only cluster commands, so it cannot report the result of any other. */
 static bool can_answer(struct replicator *r, const struct proposal *p)
 {
     struct command_header header;
@@ -371,7 +373,8 @@ void replicator_change(struct replicator *r, enum consensus_event_type type, uin
         .type = type, .now_ms = r->io.now_ms(r->io.arg), .member = member, .role = role};
     if (r->is_failed)
         return;
-    r->group.due_ms = 0; /* a transfer would refuse them */
+    /* Append the batched entries now; a leadership transfer would refuse them. */
+    r->group.due_ms = 0;
     replicator_group_turn(r);
     (void)replicator_step(r, &event);
     replicator_ask_turn(r);
@@ -430,7 +433,7 @@ void replicator_close(struct replicator *r)
     settle(r);
 }
 
-/* ---- Beginning, and the end of it -------------------------------------------------------- */
+/* ---- Bootstrap and shutdown -------------------------------------------------------------- */
 
 int replicator_found(struct replicator *r)
 {
@@ -470,7 +473,7 @@ void replicator_bootstrap_restored(struct replicator *r, Store__Checkpoint *abou
     checkpoint_free(about);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 static void free_replicator(struct replicator **r)
 {
@@ -491,7 +494,8 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     r->statedb = statedb;
     r->shared = shared;
     r->own.node = config->node_id;
-    r->reads.round = boot_id >> 1; /* an answer to an earlier life is for none of ours */
+    /* Random start, so that answers to an earlier incarnation do not match. */
+    r->reads.round = boot_id >> 1;
     r->run.raftdb = raftdb;
     r->run.statedb = statedb;
     r->run.own = &r->own;
@@ -500,7 +504,7 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     if (rc < 0)
         return rc;
     r->leader_seen_ms = io->now_ms(io->arg);
-    (void)io->check_space(io->arg); /* for who asks before the first proposal */
+    (void)io->check_space(io->arg); /* the status needs it before the first proposal */
     r->is_open = true;
     *ret_replicator = STEAL(r);
     return 0;

@@ -3,7 +3,7 @@
  * or randomness of its own: replica.c drives it in a process, tests/sim in a simulation.
  *
  *     own proposals ─┬─ leader: core -> log writer -> durable -> core -> commit -> apply
- *                    └─ else: a run of entries to the leader        (one state batch) │
+ *                    └─ else: a batch of entries to the leader      (one state batch) │
  *                                 answers, the applied index to the listeners <───────┘
  *
  * It writes term and vote synchronously. Log and state are written asynchronously, and the I/O
@@ -29,7 +29,7 @@ struct readindex_read;
 struct replicator;
 struct statedb;
 
-enum { REPLICATOR_PINNED_MAX = 10 }; /* a pin retains up to this multiple of the usual log */
+enum { REPLICATOR_PINNED_MAX = 10 }; /* a pin retains at most this many times keep_entries */
 
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
@@ -41,27 +41,27 @@ struct replicator_shared {
 
 struct replicator_io {
     uint64_t (*now_ms)(void *arg); /* monotonic */
-    uint64_t (*now_us)(void *arg); /* wall clock, for the stamps */
+    uint64_t (*now_us)(void *arg); /* wall clock, for entry timestamps */
     /* Requests replicator_turn() after all pending input is processed. */
     void (*turn)(void *arg);
-    /* replicator_tick() is wanted at this time; a new one replaces the former. */
+    /* Schedules replicator_tick() for this time, replacing the previous deadline. */
     void (*wake)(uint64_t at_ms, void *arg);
-    /* Write and sync it, in order; then replicator_written(). */
+    /* Writes and syncs the requests in order, then calls replicator_written(). */
     void (*append)(struct logwriter_request *request, void *arg);
-    /* Flush the state, unless that is under way; then replicator_flushed(). */
+    /* Flushes the state unless a flush is running, then calls replicator_flushed(). */
     void (*flush)(void *arg);
     /* The entries we need were compacted: fetch a snapshot at this index or later, from this
      * member or another, then call replicator_fetched(). Repeated until resolved. */
     void (*fetch)(uint64_t index, uint64_t from, void *arg);
-    /* A database that is not in use as our state: close it after its last reader and delete its
-     * files. */
+    /* Disposes of a database that is not our state: closes it after its last reader and deletes
+     * its files. */
     void (*retire)(struct statedb_disk *base, void *arg);
     /* The log could not be retained for a node that fetches our snapshot, so its copy is
      * useless. */
     void (*outrun)(void *arg);
-    /* May be lost. The message is borrowed. */
+    /* Sends a message, which may be lost. The message is borrowed. */
     void (*send)(uint64_t to, struct span message, void *arg);
-    /* Room for more: 0, ERR_NO_SPACE or ERR_STORAGE. */
+    /* Checks free disk space: 0, ERR_NO_SPACE or ERR_STORAGE. */
     int (*check_space)(void *arg);
     /* Returns the proposal to the caller; p->rc is the outcome. */
     void (*answer)(struct proposal *p, void *arg);
@@ -69,7 +69,7 @@ struct replicator_io {
     void (*applied)(uint64_t index, void *arg);
     void (*changed)(void *arg); /* role, term, leader, readiness */
     void (*failed)(int rc, const char *why, void *arg);
-    void (*closed)(void *arg); /* nothing is open any more: replicator_free() it */
+    void (*closed)(void *arg); /* closing is complete; call replicator_free() */
     void *arg;
 };
 
@@ -90,15 +90,15 @@ int replicator_found(struct replicator *r);
 /* See replica_exclude(). */
 void replicator_exclude(struct replicator *r);
 
-/* Fills in what this node knows of the group. */
+/* Fills in this node's view of the Raft group. */
 void replicator_look(const struct replicator *r, struct replica_group *group);
 /* Borrowed until the next call. */
 const struct membership *replicator_membership(const struct replicator *r);
 /* See consensus_is_caught_up(). */
 bool replicator_is_caught_up(const struct replicator *r, uint64_t member);
-/* During world.applied(): what the new entries concern. */
+/* The users that the new entries affect. Valid during the applied() callback. */
 const struct commit_news *replicator_news(const struct replicator *r);
-/* Up to where the log is on this node's disk. */
+/* The highest log index that is synced to this node's disk. */
 uint64_t replicator_durable(const struct replicator *r);
 
 /* ---- I/O events ------------------------------------------------------------------------ */
@@ -107,7 +107,7 @@ void replicator_turn(struct replicator *r);
 void replicator_tick(struct replicator *r);
 void replicator_written(struct replicator *r, int rc, uint64_t generation, uint64_t index);
 void replicator_flushed(struct replicator *r, int rc);
-/* Delivers a snapshot requested by world.fetch() at any earlier time, verified and opened.
+/* Delivers a snapshot requested by io.fetch() at any earlier time, verified and opened.
  * Takes ownership. */
 void replicator_fetched(struct replicator *r, Store__Checkpoint *about,
                         struct statedb_disk *base);
@@ -122,11 +122,11 @@ void replicator_received(struct replicator *r, uint64_t from, struct span messag
 
 /* ---- Snapshots for other nodes --------------------------------------------------------- */
 
-/* Describes the state as it is, for the manifest of a checkpoint (checkpoint.h): no files. Its
- * strings are borrowed until the next call. */
+/* Describes the current state for a checkpoint manifest (checkpoint.h), without the file list.
+ * Its strings are borrowed until the next call. */
 void replicator_describe_state(const struct replicator *r, Store__Checkpoint *ret_about);
-/* Applies only entries that are on disk for a quarter of a second, so that a flush that was
- * refused succeeds when the caller tries again. */
+/* For 250 ms, applies only entries that are on disk, so that a refused flush succeeds when the
+ * caller retries. */
 void replicator_log_expect_flush(struct replicator *r);
 /* Retains the log after this index, within REPLICATOR_PINNED_MAX, until the next call.
  * UINT64_MAX releases it. */
@@ -141,6 +141,6 @@ void replicator_say(struct replicator *r, struct span entry);
 /* Leader only, one change at a time; the caller retries a refused change. */
 void replicator_change(struct replicator *r, enum consensus_event_type type, uint64_t member,
                        enum membership_role role);
-/* Refuses new requests. Calls world.closed when all proposals in flight are answered, or have
+/* Refuses new requests. Calls io.closed when all proposals in flight are answered, or have
  * timed out after some seconds (ERR_UNKNOWN). */
 void replicator_close(struct replicator *r);

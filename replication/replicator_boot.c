@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How the core begins: with what is on the disk; with the first entry of a new cluster; behind
- * the state that a new cluster takes over from a backup. */
+/* Starts the Raft core: from the log on disk, from the first entry of a new cluster, or after a
+ * state restored from a backup. */
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/log/raftdb.h"
@@ -8,7 +8,7 @@
 #include "replication/replicator_core.h"
 #include "replication/state/statedb.h"
 
-enum { IN_FLIGHT_ENTRIES_MAX = 8192 }; /* sent to a follower, not acknowledged */
+enum { IN_FLIGHT_ENTRIES_MAX = 8192 }; /* unacknowledged entries per follower */
 
 static int boot_start(struct replicator *r, struct strbuf *why)
 {
@@ -45,7 +45,7 @@ static int boot_start(struct replicator *r, struct strbuf *why)
     return 0;
 }
 
-/* With another log than the blank one. */
+/* Restarts the core after its empty log has been replaced. */
 static int boot_again(struct replicator *r, struct strbuf *why)
 {
     struct consensus *blank = r->consensus;

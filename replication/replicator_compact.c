@@ -5,7 +5,7 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 
-enum { FLUSHES_HELD_MAX = 4 }; /* of the state in memory, in sizes of a flush */
+enum { FLUSHES_HELD_MAX = 4 }; /* limit of unflushed state, in multiples of flush_size */
 
 bool replicator_compact_is_behind(const struct replicator *r)
 {
@@ -13,7 +13,7 @@ bool replicator_compact_is_behind(const struct replicator *r)
            statedb_flush_size(r->statedb) > FLUSHES_HELD_MAX * r->config->flush_size;
 }
 
-/* In time, so that memory and the replay at the next start stay small. */
+/* Requests a flush early enough to keep memory use and the replay at the next start small. */
 void replicator_compact_turn(struct replicator *r)
 {
     const uint64_t late_count = r->run.applied - statedb_get_flushed(r->statedb)->index;
@@ -23,7 +23,7 @@ void replicator_compact_turn(struct replicator *r)
         r->unwritten.is_flush_wanted = true;
 }
 
-/* How many entries up to index stay in the log. */
+/* The number of entries up to index that compaction retains. */
 static uint64_t upkeep_kept(const struct replicator *r, uint64_t index)
 {
     const uint64_t kept = r->config->keep_entries;
@@ -33,8 +33,8 @@ static uint64_t upkeep_kept(const struct replicator *r, uint64_t index)
     return wanted < kept * REPLICATOR_PINNED_MAX ? wanted : kept * REPLICATOR_PINNED_MAX;
 }
 
-/* Entries may go only when the state that holds their effects is on the disk itself. A
- * membership that is not there yet waits for the next flush. */
+/* Deletes entries only after the state with their effects is synced to disk. If the latest
+ * membership is not flushed yet, compaction waits for the next flush. */
 void replicator_compact_compact(struct replicator *r)
 {
     const struct replica_config *c = r->config;

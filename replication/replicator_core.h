@@ -15,7 +15,7 @@ struct replicator_install {
     enum install_stage stage;
     struct statedb_disk *base;
     Store__Checkpoint *about;
-    uint64_t generation; /* of the log that begins behind it */
+    uint64_t generation; /* of the log that starts after the snapshot */
 };
 
 /* replicator_log.c */
@@ -31,10 +31,10 @@ enum { REPLICATOR_GROUP_SENDERS = 4 };
 
 struct replicator_group {
     struct strbuf bytes;  /* accepted proposals that are not in the log yet */
-    struct span *entries; /* their sizes */
+    struct span *entries; /* their sizes; pointers are set on append */
     size_t count, capacity;
     uint64_t term, due_ms, appended_ms;
-    uint64_t senders[REPLICATOR_GROUP_SENDERS]; /* hashes of the latest */
+    uint64_t senders[REPLICATOR_GROUP_SENDERS]; /* hashes of the most recent senders */
     uint64_t window_ms, message_count, busy_until_ms;
 };
 
@@ -58,36 +58,37 @@ struct replicator {
     struct readindex reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
-    uint64_t up_asked_ms; /* last proposal of that */
+    uint64_t up_asked_ms; /* when NodeUp was last proposed */
 
     uint64_t sent_leader, sent_term; /* the leader that was sent everything in flight */
     bool is_sent_taken;              /* it had committed an entry of its term by then */
-    uint64_t moved_ms;               /* when a proposal was last sent anew or answered */
+    uint64_t moved_ms;               /* when a proposal was last resent or answered */
     uint64_t patience_ms;            /* resend timeout */
     uint64_t submit_by_ms;           /* all waiting proposals may wait until then */
-    uint64_t leader_seen_ms;         /* when there was a leader */
+    uint64_t leader_seen_ms;         /* last time that a leader was known */
     uint64_t asked_leader, asked_ms; /* node and time of the last ReadIndex request */
 
     uint64_t wake_ms, close_by_ms;
     bool is_turn_asked;
-    bool is_open; /* the owner has a replica: failures are events, not return codes */
+    bool is_open; /* startup is over: failures are events, not return codes */
     bool is_failed, is_closing, is_closed;
-    struct strbuf wire; /* a message on its way out */
-    struct arena arena; /* one on its way in */
+    struct strbuf wire; /* the outgoing message */
+    struct arena arena; /* the incoming message */
 };
 
 /* ---- replicator.c ----------------------------------------------------------------------- */
 
 /* Stops the store at the first write error; nothing more is acknowledged. */
 void replicator_fail(struct replicator *r, int rc, const char *why);
-/* One event of the core, and its update carried out. Returns what consensus_step() does. */
+/* Passes one event to the core and executes its update. Returns the result of
+ * consensus_step(). */
 int replicator_step(struct replicator *r, const struct consensus_event *event);
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u);
-/* Something has changed that replicator_turn() should look at. */
+/* Schedules replicator_turn() after a change. */
 void replicator_ask_turn(struct replicator *r);
 void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc);
 
-/* ---- replicator_boot.c: how the core begins ---------------------------------------------- */
+/* ---- replicator_boot.c: starting the core ------------------------------------------------ */
 
 /* Starts from the disk, or bootstraps a cluster. On failure a sentence is added to why. */
 int replicator_boot(struct replicator *r, struct strbuf *why);
@@ -97,21 +98,21 @@ int replicator_boot_found(struct replicator *r, struct strbuf *why);
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
                            struct statedb_disk *base, struct strbuf *why);
 
-/* ---- replicator_log.c: entries on their way to the disk --------------------------------- */
+/* ---- replicator_log.c: writing entries to disk ------------------------------------------- */
 
 /* Writes the update's entries, now or later. */
 void replicator_log_append(struct replicator *r, const struct consensus_update *u);
 /* Writes the deferred entries now. */
 void replicator_log_write(struct replicator *r);
-/* How far entries may be applied now. */
+/* The highest index that may be applied now. */
 uint64_t replicator_log_apply_to(const struct replicator *r);
 /* Whether applied entries are not on disk yet. */
 bool replicator_log_is_behind(const struct replicator *r);
-/* Call after applying: writes what is due, and allows or forbids flushes of the state. */
+/* Call after applying: writes the entries that are due, and allows or forbids state flushes. */
 void replicator_log_turn(struct replicator *r);
 uint64_t replicator_log_wake_ms(const struct replicator *r);
 
-/* ---- replicator_submit.c: proposals on their way to the log ----------------------------- */
+/* ---- replicator_submit.c: submitting proposals ------------------------------------------- */
 
 /* Sends proposals to the local core or the leader; refuses those that waited too long. */
 void replicator_submit_turn(struct replicator *r);
@@ -120,7 +121,7 @@ uint64_t replicator_submit_wake_ms(const struct replicator *r);
 /* Accepts another node's proposals for the log, if this node is the leader. */
 void replicator_submit_take(struct replicator *r, uint64_t from, const struct span *entries,
                             size_t count);
-/* Records that some of our proposals were answered, so those in flight are not lost. */
+/* Records that some of our proposals were answered, which restarts the resend timeout. */
 void replicator_submit_moved(struct replicator *r);
 /* After applying entries: checks whether this node is now up. */
 void replicator_submit_look_up(struct replicator *r);
@@ -141,7 +142,8 @@ void replicator_group_done(struct replicator *r);
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message);
 void replicator_peer_read(struct replicator *r, struct readindex_read *read);
 void replicator_peer_send(struct replicator *r, const struct consensus_update *u);
-/* Asks for read indexes, and for terms where this node leads; answers reads. */
+/* Requests read indexes, confirms the term if this node is the leader, and answers ready
+ * reads. */
 void replicator_peer_turn(struct replicator *r);
 /* Next retry deadline; UINT64_MAX: none. */
 uint64_t replicator_peer_wake_ms(const struct replicator *r);
@@ -162,5 +164,5 @@ bool replicator_install_is_under_way(const struct replicator *r);
 
 void replicator_compact_turn(struct replicator *r);
 void replicator_compact_compact(struct replicator *r);
-/* The disk cannot keep up: applying waits. */
+/* Whether flushes have fallen behind, so that applying must pause. */
 bool replicator_compact_is_behind(const struct replicator *r);

@@ -3,19 +3,20 @@
  * append.
  *
  * A commit costs syncs, packets and wake-ups on every node, however few entries it has. While
- * many users chat, their entries therefore wait a few milliseconds for each other: commits keep
- * a distance that grows with the cluster, and a send mark goes with the next message. Nothing
- * waits in a quiet cluster or for a single conversation, and any other command ends the wait.
- */
+ * many users chat, their entries are therefore batched for a few milliseconds: the minimum
+ * interval between commits grows with the cluster, and a send mark waits for the next message.
+ * Nothing waits in a quiet cluster or for a single conversation, and any other command ends the
+ * wait. */
 #include "base/util/mem.h"
 #include "replication/raft/command.h"
 #include "replication/replicator_core.h"
 
 enum {
     GROUP_WAIT_MS = 10,
-    GROUP_FOLLOWER_MS = 2, /* between two commits, for each follower */
+    GROUP_FOLLOWER_MS = 2, /* interval between commits, per follower */
     GROUP_WINDOW_MS = 100,
-    GROUP_BUSY_MESSAGES = 10, /* in a window: the next is likely to come within the wait */
+    /* Messages per window at which the next one is likely to arrive during the wait. */
+    GROUP_BUSY_MESSAGES = 10,
 };
 
 static void group_clear(struct replicator_group *g)
@@ -25,7 +26,7 @@ static void group_clear(struct replicator_group *g)
     g->count = 0;
 }
 
-/* When the entry must be appended at the latest. */
+/* The deadline for appending the entry; 0: now. */
 static uint64_t group_due_ms(const struct replicator *r, struct span entry)
 {
     const struct replicator_group *g = &r->group;
@@ -83,12 +84,12 @@ void replicator_group_turn(struct replicator *r)
     struct replicator_group *g = &r->group;
     const uint64_t now_ms = r->io.now_ms(r->io.arg);
     if (g->term != consensus_term(r->consensus))
-        group_clear(g); /* their proposers send them to the new leader */
+        group_clear(g); /* the proposers resend them to the new leader */
     if (g->count == 0 || now_ms < g->due_ms)
         return;
     const uint64_t now_us = r->io.now_us(r->io.arg);
     if (now_us > r->run.stamp_us)
-        r->run.stamp_us = now_us; /* stamps never go back, whatever the clock does */
+        r->run.stamp_us = now_us; /* timestamps never decrease, even if the clock does */
     char *block = consensus_block_new(g->bytes.size), *at = block;
     memcpy(block, g->bytes.data, g->bytes.size);
     for (size_t i = 0; i < g->count; i++) {
@@ -104,7 +105,7 @@ void replicator_group_turn(struct replicator *r)
     group_clear(g);
     g->appended_ms = now_ms;
     if (replicator_step(r, &event) < 0)
-        proposal_dedupe_reset(&r->filter); /* leadership is being handed over */
+        proposal_dedupe_reset(&r->filter); /* a leadership transfer is in progress */
 }
 
 uint64_t replicator_group_wake_ms(const struct replicator *r)

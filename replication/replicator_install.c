@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of another node in the place of ours, when the leader has no longer the log that
- * would bring ours up to date.
+/* Installs another node's snapshot when the leader has compacted the entries that this node
+ * needs (Raft paper, section 7).
  *
- *     core wants it -> world.fetch() -> replicator_fetched() -> core agrees
- *         -> log emptied, synced -> (no flush under way) -> states exchanged -> core goes on
+ *     core requests it -> fetch() -> replicator_fetched() -> core accepts
+ *         -> log emptied, synced -> (no flush running) -> states exchanged -> core continues
  *
- * Until the core agrees this node votes and takes entries as ever. What a crash leaves: before
- * the log's write, the old state and the old log; after it, an empty log that begins behind the
- * new state, which the next start puts in its place (statedb_dir.h). */
+ * Until the core accepts the snapshot, this node votes and appends entries as usual. A crash
+ * before the log write leaves the old state and the old log. A crash after it leaves an empty
+ * log that starts after the new state, which the next start moves into place
+ * (statedb_dir.h). */
 #include "base/util/err.h"
 #include "replication/log/logwriter.h"
 #include "replication/replicator_core.h"
@@ -41,7 +42,8 @@ static void install_end(struct replicator *r, struct statedb_disk *retired)
     r->io.retire(retired, r->io.arg);
 }
 
-/* The core takes it as from the leader of today; without one it waits. */
+/* Offers the snapshot to the core as if the current leader had sent it. Without a leader, the
+ * snapshot stays staged. */
 static void install_offer(struct replicator *r)
 {
     const struct consensus_event event = {.type = CONSENSUS_PULLED,
@@ -50,7 +52,7 @@ static void install_offer(struct replicator *r)
     const bool is_old = r->install.about->index <= r->apply_to;
     const int rc = is_old ? ERR_INVALID : replicator_step(r, &event);
     if (r->install.stage == INSTALL_READY && rc != ERR_NOT_LEADER)
-        install_end(r, r->install.base); /* the log has got there by itself */
+        install_end(r, r->install.base); /* obsolete: the log has caught up */
 }
 
 struct logrecord_snapshot replicator_install_record(const Store__Checkpoint *about)
@@ -66,7 +68,7 @@ struct logrecord_snapshot replicator_install_record(const Store__Checkpoint *abo
 void replicator_install_log(struct replicator *r, const struct consensus_update *u)
 {
     const struct logrecord_snapshot snapshot = replicator_install_record(r->install.about);
-    /* By way of the log writer: behind all that it was given before. */
+    /* Goes through the log writer, so that it is ordered after all earlier writes. */
     struct logwriter_request *request =
         logwriter_request_new(u->generation, 0, snapshot.first_index);
     logwriter_request_install(request, &snapshot);
@@ -81,8 +83,8 @@ void replicator_install_logged(struct replicator *r, uint64_t generation)
         r->install.stage = INSTALL_LOGGED;
 }
 
-/* Whether the new state has the result of the node's oldest proposal in flight: 1, 0, or an
- * error. */
+/* Looks up the result of this node's oldest proposal in flight in the new state. Returns 1, 0
+ * or an error. */
 static int install_find_result(const struct replicator *r, struct strbuf *key,
                                struct strbuf *value)
 {
@@ -91,8 +93,8 @@ static int install_find_result(const struct replicator *r, struct strbuf *key,
     return statedb_get(statedb_view(r->statedb), KEYSPACE_PROPOSALS, strbuf_span(key), value);
 }
 
-/* Own proposals that the passed over part of the log held: nobody will apply them here, and the
- * leader would let no copy of them pass. Their results are rows of the state. */
+/* Answers this node's proposals that the snapshot covers, from the results stored in the state.
+ * Their entries will never be applied here, and the leader would drop a resent copy. */
 static void install_answer_own(struct replicator *r)
 {
     struct strbuf key = {0}, value = {0};
@@ -122,7 +124,7 @@ static void install_exchange(struct replicator *r)
     struct statedb_disk *const former = statedb_exchange(r->statedb, r->install.base);
     r->install.base = NULL;
     r->run.applied = r->apply_to = about->index;
-    r->run.check = (struct statecheck){0}; /* no verdict on the former state */
+    r->run.check = (struct statecheck){0}; /* the recorded hashes belong to the old state */
     r->first_index = about->index + 1;
     if (about->stamp_us > r->run.stamp_us)
         r->run.stamp_us = about->stamp_us;

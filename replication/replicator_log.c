@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Hands new entries to the log writer. Entries that are committed already may wait, so that one
- * sync covers many (consensus_defer.h). They are applied meanwhile, but the state is never
- * flushed ahead of the log: when a flush is wanted, applying pauses until the log is there. */
+/* Passes new entries to the log writer. Entries that are already committed may wait, so that
+ * one sync covers many (consensus_defer.h). They are applied meanwhile, but the state is never
+ * flushed ahead of the log: when a flush is due, applying pauses until the log is synced. */
 #include <assert.h>
 
 #include "base/util/cleanup.h"
@@ -10,10 +10,10 @@
 #include "replication/state/statedb_flush.h"
 
 enum {
-    LOG_DEFERRED_MS = 50, /* well below a heartbeat, because acknowledgements wait as long */
+    LOG_DEFERRED_MS = 50, /* well below a heartbeat: it delays acknowledgements */
     LOG_DEFERRED_ENTRIES_MAX = 1024,
     LOG_DEFERRED_SIZE_MAX = 1 << 20,
-    LOG_EAGER_MS = 250, /* without deferring, see replicator_log_expect_flush() */
+    LOG_EAGER_MS = 250, /* time without deferral, see replicator_log_expect_flush() */
 };
 
 void replicator_log_write(struct replicator *r)
@@ -35,7 +35,7 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
     for (uint64_t i = 0; i < u->append_count; i++) {
         struct consensus_entry e;
         const bool is_there = consensus_entry(r->consensus, u->append_from + i, &e);
-        assert(is_there); /* it came with this step */
+        assert(is_there); /* this step added it */
         logwriter_request_add(
             w->request,
             &(struct logrecord){.term = e.term, .type = (uint8_t)e.type, .payload = e.payload});

@@ -3,7 +3,7 @@
 #include "replication/raft/peermessage.h"
 #include "replication/replicator_core.h"
 
-enum { PEER_PATIENCE_MS = 500 }; /* until a question for the sake of reads is asked again */
+enum { PEER_PATIENCE_MS = 500 }; /* retry timeout of ReadIndex and term requests */
 
 static void peer_send(struct replicator *r, uint64_t to, const struct peermessage *m)
 {
@@ -12,7 +12,7 @@ static void peer_send(struct replicator *r, uint64_t to, const struct peermessag
     r->io.send(to, strbuf_span(&r->wire), r->io.arg);
 }
 
-/* The same entries for another follower are the same bytes. */
+/* Whether two AppendEntries messages have the same encoding, so that it can be reused. */
 static bool peer_is_same(const struct consensus_message *a, const struct consensus_message *b)
 {
     return a->type == CONSENSUS_APPEND && b->type == CONSENSUS_APPEND && a->term == b->term &&
@@ -64,7 +64,8 @@ void replicator_peer_read(struct replicator *r, struct readindex_read *read)
         replicator_ask_turn(r);
 }
 
-/* Every voter is sure of the term: those who asked may know the index. */
+/* A majority has confirmed the term: sends the read index to the requesters (Raft dissertation,
+ * 6.4). */
 static void peer_tell_index(struct replicator *r)
 {
     for (size_t i = 0; i < r->reads.asking_count; i++) {
@@ -101,7 +102,7 @@ static void peer_ask_terms(struct replicator *r)
         if (members.members[i].id != r->config->node_id &&
             members.members[i].role == MEMBERSHIP_VOTER)
             peer_send(r, members.members[i].id, &ask);
-    peer_agreed(r, r->config->node_id, ask.round, ask.term); /* a cluster of one is decided */
+    peer_agreed(r, r->config->node_id, ask.round, ask.term); /* a sole voter is a majority */
 }
 
 static void peer_ask_index(struct replicator *r, uint64_t leader)
@@ -115,7 +116,8 @@ static void peer_ask_index(struct replicator *r, uint64_t leader)
         peer_send(r, leader, &ask);
 }
 
-/* A question or its answer may be lost, and another leader knows of none. */
+/* Retries after a timeout, because a message may be lost, and after a leader change, because
+ * the new leader has none of the requests. */
 static void peer_ask_again(struct replicator *r, uint64_t leader, bool is_settled)
 {
     if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_PATIENCE_MS)
@@ -148,7 +150,7 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
     return is_waiting ? r->asked_ms + PEER_PATIENCE_MS : UINT64_MAX;
 }
 
-/* ---- In --------------------------------------------------------------------------------- */
+/* ---- Incoming messages ------------------------------------------------------------------- */
 
 static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m)
 {
@@ -156,7 +158,7 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
     m->to = r->config->node_id;
     const struct consensus_event event = {
         .type = CONSENSUS_RECEIVED, .now_ms = r->io.now_ms(r->io.arg), .message = m};
-    (void)replicator_step(r, &event); /* what no correct peer sends is dropped */
+    (void)replicator_step(r, &event); /* an invalid message is dropped */
 }
 
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message)
@@ -177,7 +179,7 @@ void replicator_peer_received(struct replicator *r, uint64_t from, struct span m
         (void)readindex_asked(&r->reads, from, m.round);
         break;
     case PEERMESSAGE_READ_ANSWER:
-        if (from == consensus_leader(r->consensus)) /* a former one is asked no more */
+        if (from == consensus_leader(r->consensus)) /* ignore a former leader */
             readindex_answered(&r->reads, m.round, m.index);
         break;
     case PEERMESSAGE_TERM_ASK: {

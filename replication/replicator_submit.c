@@ -8,25 +8,26 @@
 #include "replication/state/statedb.h"
 
 enum {
-    SUBMIT_RUN_MAX = 1024,       /* entries of one run */
-    SUBMIT_LEADERLESS_MS = 2000, /* an election at its median must not show as an error */
-    SUBMIT_UP_MS = 500,          /* between two proposals of NodeUp */
-    SUBMIT_PATIENCE_MS = 500,    /* until what nobody answers is sent again; doubles up to: */
+    SUBMIT_RUN_MAX = 1024,       /* entries per batch */
+    SUBMIT_LEADERLESS_MS = 2000, /* long enough to hide a typical election */
+    SUBMIT_UP_MS = 500,          /* interval between NodeUp proposals */
+    SUBMIT_PATIENCE_MS = 500,    /* initial resend timeout; it doubles each time */
     SUBMIT_PATIENCE_MAX_MS = 8000,
 };
 
-/* ---- Into the log ----------------------------------------------------------------------- */
+/* ---- Accepting proposals on the leader --------------------------------------------------- */
 
-/* A leader that has applied the first entry of its term knows all stamps of the log. A witness
- * leads only until a full node has what it has. */
+/* A leader accepts proposals once it has applied the first entry of its term, because it then
+ * knows the highest timestamp in the log. A witness accepts none: it is leader only until a
+ * full node has caught up. */
 static bool submit_can_take(const struct replicator *r)
 {
     const uint64_t own = consensus_own_index(r->consensus);
     return own > 0 && r->run.applied >= own && !r->config->is_witness;
 }
 
-/* Whether the entry goes into the log now. A node speaks for itself: NodeUp is nobody's, all
- * else has its name. */
+/* Whether to append the entry now. A node may submit only its own proposals, and entries
+ * without a proposer such as NodeUp. */
 static bool submit_accepts(struct replicator *r, uint64_t from, struct span entry)
 {
     struct command_header header;
@@ -36,7 +37,8 @@ static bool submit_accepts(struct replicator *r, uint64_t from, struct span entr
            proposal_dedupe_take(&r->filter, consensus_term(r->consensus), &header);
 }
 
-/* A leader whose disk is full would refuse for all: it hands over to one that has room. */
+/* A leader with a full disk would refuse every node's writes, so it transfers leadership.
+ * Returns whether the disk is full. */
 static bool submit_hand_over(struct replicator *r)
 {
     const struct consensus_event event = {.type = CONSENSUS_TRANSFER,
@@ -52,13 +54,13 @@ void replicator_submit_take(struct replicator *r, uint64_t from, const struct sp
 {
     if (!submit_can_take(r) || count == 0 ||
         (from != r->config->node_id && submit_hand_over(r)))
-        return; /* they come again */
+        return; /* the proposer resends them */
     for (size_t i = 0; i < count; i++)
         if (submit_accepts(r, from, entries[i]))
             replicator_group_add(r, entries[i]);
 }
 
-/* ---- The node's own --------------------------------------------------------------------- */
+/* ---- This node's proposals --------------------------------------------------------------- */
 
 static void submit_send(struct replicator *r, uint64_t leader, const struct span *entries,
                         size_t count)
@@ -76,13 +78,14 @@ static void submit_send(struct replicator *r, uint64_t leader, const struct span
     r->io.send(leader, strbuf_span(&r->wire), r->io.arg);
 }
 
-/* The next epoch is known when the state has all that is committed. */
+/* This node's next epoch is known once all committed entries are applied. */
 static bool submit_can_go_up(const struct replicator *r)
 {
     return r->run.applied >= consensus_commit(r->consensus);
 }
 
-/* Whether this program knows what the others write; an older one must not come back to them. */
+/* Whether this program supports the cluster's command level. If not, the store fails: an older
+ * version must not rejoin. */
 static bool submit_is_of_today(struct replicator *r)
 {
     uint32_t level = 0;
@@ -94,8 +97,8 @@ static bool submit_is_of_today(struct replicator *r)
     return !r->is_failed;
 }
 
-/* A process's life begins with NodeUp of the next epoch: what earlier lives proposed and never
- * got into the log is refused from then on. */
+/* Each incarnation first proposes NodeUp with the next epoch. From then on, proposals of
+ * earlier incarnations that are not in the log yet are refused. */
 static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
 {
     Store__NodeRow *row = NULL;
@@ -137,9 +140,9 @@ void replicator_submit_moved(struct replicator *r)
     r->patience_ms = SUBMIT_PATIENCE_MS;
 }
 
-/* Another leader has none of what is in flight, or has it by chance. Until it has committed an
- * entry of its term it takes nothing, so it is sent all again when that is known. And a message
- * may have been lost. */
+/* Resends all proposals in flight in three cases: the leader has changed and may lack them; the
+ * leader has committed the first entry of its term, before which it drops proposals; or the
+ * timeout has expired, because a message may be lost. */
 static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
 {
     const uint64_t term = consensus_term(r->consensus);
