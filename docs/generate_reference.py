@@ -29,7 +29,8 @@ MAN_BEGIN, MAN_END = f"; BEGIN {NOTICE}\n", "; END\n"
 LIMIT_S = 60
 C_STRING = r'"(?:\\.|[^"\\])*"'
 # Parsed outside the table, because it is the only list.
-ADDRESSES_HELP = "IP addresses of this node. Listeners use the first by default. Required."
+ADDRESSES_HELP = ("IP addresses or host names of this node. Listeners use the first by default. "
+                  "Required.")
 
 
 class NodeKey(NamedTuple):

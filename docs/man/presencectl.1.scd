@@ -70,8 +70,7 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *group add* _NAME_ _NODE_ [_NODE_] [--mode _MODE_] [--ha _on_|_off_] [--fallback _TIME_|never]
 	Create a redundancy group. The mode assigns home nodes: _balanced_ splits the group's users,
 	_active-standby_ puts all on the first node, and _none_ assigns none. Users return to a node
-	that has been healthy for the fallback time (5m). Two nodes need a third node or a witness
-	to fail over.
+	that has been healthy for the fallback time (5m).
 
 *group set* _NAME_ [_NODE_ [_NODE_]] [the same options]
 	Change the given properties of a group.
@@ -117,8 +116,8 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	Refuse or allow a user's logins. The data is kept.
 
 *user role* _USER_ _viewer_|_auditor_|_helpdesk_|_operator_|_admin_|_none_
-	Give a user an admin role for XEP-0133 commands. Changing the password of such a user, or
-	disabling or removing the user, then needs at least the same role.
+	Give a user an admin role for the console, the admin API and XEP-0133 commands. Changing the
+	password of such a user, or disabling or removing the user, then needs at least the same role.
 
 *user roster* _USER_, *user count*
 	Show a user's roster, or count the registered, disabled, online and available users.
@@ -195,7 +194,7 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	\_collab-edge.\_tls record as a client outside. Needs no node.
 
 *check* [_FAMILY_...]
-	Run diagnostic checks, and print each finding with its fix.
+	Run diagnostic checks on this node, and print each finding with its fix.
 
 # CONFIGURATION OBJECTS
 
@@ -238,8 +237,9 @@ and *update*.
 	Move a user, with roster and archive, to a peer cluster.
 
 *ils status*, *ils sync*, *ils remove* _CLUSTER_
-	On a telephony cluster: show the ILS network (exit status 4 if a cluster is unreachable),
-	compare all data now, or forget an unreachable cluster. *ils update* joins and leaves.
+	On a telephony cluster: show the Intercluster Lookup Service (ILS) network (exit status 4 if
+	a cluster is unreachable), compare all data now, or forget an unreachable cluster.
+	*ils update* joins and leaves.
 
 *telephony sync* _NAME_
 	Fetch the token keys of a telephony cluster now; exit status 4 unless it is synchronized.
@@ -305,7 +305,7 @@ _Running in Backup Mode_
 _Down_
 	It has failed.
 _Idle_
-	After *node failover* or *node drain*.
+	An administrator ran *node failover* or *node drain*.
 _Failed Over_
 	It is healthy again, and its users have not returned yet.
 _Failed Over with Critical Services Not Running_

@@ -62,13 +62,17 @@ HUP
 0
 	Stopped normally.
 1
-	Cannot start, for example because a port is taken or a permission is missing.
+	Cannot start, for example because a port is taken, a permission is missing or another process
+	uses the data directory. Also a shutdown that took more than 30 s.
 2
 	The node file, a certificate or a key is invalid.
 3
-	The store is damaged or belongs to another node. Restarting does not help.
+	The store is damaged, has diverged, belongs to another node or is newer than the program; or
+	the node was removed from its cluster.
 4
 	A write to the store failed. Restart after the disk is repaired.
+
+The systemd unit does not restart a node after status 2 or 3.
 
 # FILES
 
