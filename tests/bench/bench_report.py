@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The report of a run, in Markdown, and its place in docs/performance.md."""
+"""The report of a run, in Markdown."""
 import re
 
 from figures import is_met
@@ -135,17 +135,3 @@ def markdown(figures, targets, machine, is_quick):
         parts.append(table(figures, key))
     parts.append(flood_text(figures.flood))
     return "\n\n".join(part for part in parts if part) + "\n"
-
-
-def write_docs(path, text, name="xmpp", title="One node against its peers"):
-    """Replaces what stands between the markers of that bench; adds them where they are missing.
-    The title is the document's."""
-    begin, end = f"<!-- bench {name}: begin -->", f"<!-- bench {name}: end -->"
-    old = path.read_text()
-    body = text.partition("\n\n")[2] if text.startswith("# ") else text
-    block = f"{begin}\n{body}{end}"
-    if begin in old and end in old:
-        head, _, rest = old.partition(begin)
-        path.write_text(head + block + rest.partition(end)[2])
-    else:
-        path.write_text(f"{old.rstrip()}\n\n## {title}\n{block}\n")

@@ -4,7 +4,7 @@
 
     cluster.py [PART...] [--clients N] [--rounds N] [--quick] [--accounts FOLDER]
                [--baseline [FOLDER]] [--sides SIDE,..] [--tls-group NAME]
-               [--build F] [--folder F] [--write-docs] [--list]
+               [--build F] [--folder F] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
 each), scale (many clients, and a node that is killed). TAP on standard output, tables in
@@ -22,7 +22,6 @@ import traceback
 from pathlib import Path
 
 import baseline
-import bench_report
 import machine
 import versus
 from cluster_report import TARGETS, TITLE, markdown
@@ -180,7 +179,7 @@ def parse():
     parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"))
     parser.add_argument("--folder", default="/var/tmp", help="where the data of nodes goes")
-    for switch in ("quick", "write-docs", "list"):
+    for switch in ("quick", "list"):
         parser.add_argument(f"--{switch}", action="store_true")
     arguments = parser.parse_args()
     arguments.clients = arguments.clients or (600 if arguments.quick else 30000)
@@ -221,8 +220,6 @@ def main():
          "rows": [{"path": path, "row": row, "results": servers.get("presenced"),
                    "peers": {k: v for k, v in servers.items() if k != "presenced"}}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
-    if arguments.write_docs:
-        bench_report.write_docs(ROOT / "docs" / "performance.md", text, "cluster", TITLE)
     return 1 if tap(bench.figures, TARGETS + baseline.targets(bench.sides)) else 0
 
 

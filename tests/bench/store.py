@@ -3,7 +3,7 @@
 """The replicated store beside etcd, three nodes each on loopback: tests/bench/README.md.
 
     store.py [PART...] [--rounds N] [--times N] [--quick] [--build F] [--folder F]
-             [--first] [--write-docs] [--list]
+             [--first] [--list]
 
 PART: put (rates and latencies), leader (killed and stopped, so many times), rebuild (a gigabyte
 for a new node). --first: before all else that runs on this machine (as root). TAP on standard
@@ -108,7 +108,7 @@ def parse():
     parser.add_argument("--times", type=int, default=0, help="leaders: 10, or 2 with --quick")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"))
     parser.add_argument("--folder", default="/var/tmp", help="where the data of nodes goes")
-    for switch in ("quick", "first", "write-docs", "list"):
+    for switch in ("quick", "first", "list"):
         parser.add_argument(f"--{switch}", action="store_true")
     arguments = parser.parse_args()
     arguments.seconds = 1 if arguments.quick else 5
@@ -125,8 +125,6 @@ def write(bench, about, arguments):
         {"machine": about, "rows": [{"path": path, "row": row, "stores": results}
                                     for (path, row), results in bench.figures.rows.items()]},
         indent=1))
-    if arguments.write_docs:
-        bench_report.write_docs(ROOT / "docs" / "performance.md", text, "store", TITLE)
 
 
 def main():

@@ -3,7 +3,7 @@
 """presenced against ejabberd and Prosody, in one run: tests/bench/README.md.
 
     xmpp.py [STAGE...] [--rows ROW,..] [--servers NAME,..] [--rounds N] [--minutes M]
-            [--quick] [--tls-group NAME] [--folder F] [--keep] [--write-docs] [--list]
+            [--quick] [--tls-group NAME] [--folder F] [--keep] [--list]
 
 STAGE: signin plain idle idle_no_sm chat durable presence churn queue archive flood ...; `chat`
 is what relay, daily and durable have in common. NAME: a server, or the kind of some. TAP on
@@ -198,7 +198,7 @@ def parse():
     parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"))
     parser.add_argument("--folder", default="/var/tmp", help="where the data of servers goes")
-    for switch in ("quick", "keep", "write-docs", "list"):
+    for switch in ("quick", "keep", "list"):
         parser.add_argument(f"--{switch}", action="store_true")
     return parser.parse_args()
 
@@ -223,8 +223,6 @@ def write(bench, about, arguments):
         {"machine": about, "scale": bench.scale._asdict(), "flood": bench.figures.flood,
          "rows": [{"path": path, "row": row, "servers": servers}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
-    if arguments.write_docs:
-        bench_report.write_docs(ROOT / "docs" / "performance.md", text)
 
 
 def ended(number, frame):
