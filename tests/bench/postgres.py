@@ -5,7 +5,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from machine import Failed, answers, free_address, wait_until
+from machine import Failed, free_address, wait_until
 
 PORT = 5432
 USER = "postgres"
@@ -55,7 +55,12 @@ class Postgres:
         options = [word for key, value in settings.items() for word in ("-c", f"{key}={value}")]
         daemon = self.owner.daemon([programs() / "postgres", "-D", folder, *options],
                                    user=USER if os.geteuid() == 0 else None, folder="/")
-        wait_until("postgres answers", lambda: answers(self.address, PORT), daemon)
+        wait_until("postgres answers", self.is_ready, daemon)
+
+    def is_ready(self):
+        """The port opens before the database accepts connections."""
+        return subprocess.run([programs() / "pg_isready", "-q", "-h", self.address, "-p", str(PORT),
+                               "-U", USER], check=False).returncode == 0
 
     def sql(self, text, database="postgres"):
         return call("psql", "-q", "-h", self.address, "-p", PORT, "-U", USER, "-d", database,
