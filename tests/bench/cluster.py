@@ -7,8 +7,8 @@
                [--build F] [--folder F] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
-each), scale (many clients, and a node that is killed). TAP on standard output, tables in
-build/bench/cluster.md, all figures in build/bench/cluster.json.
+each), six (the same loads on six nodes), scale (many clients, and a node that is killed). TAP on
+standard output, tables in build/bench/cluster.md, all figures in build/bench/cluster.json.
 """
 import argparse
 import json
@@ -35,7 +35,7 @@ from under_test import ROOT, Place
 from xmpp import OUT, ended, line, say, tap, version
 
 CHAT_USERS = 200
-PARTS = ("latency", "marks", "ejabberd", "scale")
+PARTS = ("latency", "marks", "ejabberd", "six", "scale")
 
 
 class Room:
@@ -112,13 +112,18 @@ class Bench:
             peer = EjabberdCluster(place, storage, versus.NODES)
             self.compare(peer.name, peer, Load(place, machine.CORES), users)
 
-    def compare(self, name, cluster, load, users):
+    def six(self):
+        users = versus.QUICK_USERS if self.arguments.quick else versus.USERS
+        nodes = self.nodes(NODES, users, has_rosters=True)
+        self.compare("presenced", nodes, nodes.load, users, versus.SIX_ROW)
+
+    def compare(self, name, cluster, load, users, row=versus.ROW):
         try:
-            for path, (scenario, options) in versus.workloads(users, min(self.seconds, 2)).items():
+            for path, (scenario, options) in versus.workloads(users, self.seconds).items():
                 for _ in range(self.rounds):
                     machine.wait_quiet(3, 0.15)
                     result = load.run(cluster, scenario, options)
-                    self.figures.add(path, versus.ROW, name, result)
+                    self.figures.add(path, row, name, result)
                     say(f"{name} {path}: {line(result)}")
         finally:
             cluster.close()
@@ -151,6 +156,7 @@ class Bench:
     def run(self, chosen):
         for wanted, stage in (({"latency", "marks"}, lambda: self.three(chosen)),
                               ({"ejabberd"}, self.beside_ejabberd),
+                              ({"six"}, self.six),
                               *(({"scale"}, lambda side=side: self.side(side))
                                 for side in self.arguments.sides)):
             if not wanted & chosen:

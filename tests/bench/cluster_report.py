@@ -91,8 +91,9 @@ def markdown(figures, machine, is_quick, sides):
         parts += ["### Against the last release", baseline.markdown(sides)]
     if ("one", "3") in figures.rows or ("chat", "on") in figures.rows:
         parts += ["### Three nodes", table(figures, [k for k in ROWS if k[1] != "crowd"])]
-    if any(row == versus.ROW for _, row in figures.rows):
-        parts += ["### Three nodes beside ejabberd", versus.markdown(figures)]
+    for row, title in ((versus.ROW, "Three nodes beside ejabberd"), (versus.SIX_ROW, "Six nodes")):
+        if any(measured == row for _, measured in figures.rows):
+            parts += [f"### {title}", versus.markdown(figures, row)]
     if figures.crowd:
         parts += ["### Many clients", crowd_text(figures.crowd),
                   "With all of them there:", table(figures, [k for k in ROWS if k[1] == "crowd"])]

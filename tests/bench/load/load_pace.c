@@ -15,6 +15,7 @@ void load_pace_init(struct load_pace *p, const struct load_options *options,
                             .rate = options->rate,
                             .window = options->window ? options->window : 1,
                             .sender_count = sender_count,
+                            .group_size = 1,
                             .pending = mem_zeroed(sender_count, sizeof(uint64_t))};
 }
 
@@ -44,6 +45,16 @@ static uint64_t pace_due(const struct load_pace *p)
     return p->start_us + (p->rate ? p->sent * 1000000 / p->rate : 0);
 }
 
+/* Takes the groups in turn, and another member of each. Members in a row would send the same
+ * recipients a burst, which a server can batch. Each sender comes once in a round. */
+static uint32_t pace_next_sender(const struct load_pace *p)
+{
+    const uint32_t group_count = p->sender_count / p->group_size;
+    const uint32_t position = (uint32_t)(p->sent % p->sender_count);
+    const uint32_t group = position % group_count;
+    return group * p->group_size + (position / group_count + group) % p->group_size;
+}
+
 /* Turns until that moment; in the open loop it sends what has become due. */
 static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_us)
 {
@@ -53,7 +64,7 @@ static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_
         if (p->rate > 0) {
             const uint64_t now_us = load_hub_clock_us();
             for (; pace_due(p) <= now_us && pace_due(p) < until_us; p->sent++)
-                pace_send(w, p, (uint32_t)(p->sent % p->sender_count), pace_due(p));
+                pace_send(w, p, pace_next_sender(p), pace_due(p));
             wake_us = pace_due(p) < until_us ? pace_due(p) : until_us;
         }
         const int rc = load_world_turn(w, wake_us);

@@ -12,6 +12,7 @@ struct load_pace {
     load_pace_fn send; /* by the scenario */
     uint32_t rate;     /* 0: closed loop */
     uint32_t window, sender_count;
+    uint32_t group_size;     /* consecutive senders with the same recipients; 1 by default */
     uint64_t *pending;       /* deliveries of each sender that are under way */
     uint64_t sent, start_us; /* of the open loop's schedule */
     bool is_sending;

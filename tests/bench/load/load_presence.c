@@ -77,6 +77,7 @@ int load_presence_run(struct load_world *w, const struct load_options *o)
     if (rc < 0)
         return rc;
     load_pace_init(&s->pace, o, count, presence_send);
+    s->pace.group_size = o->group;
     rc = load_pace_measure(w, &s->pace);
     load_pace_done(&s->pace);
     if (rc < 0)
