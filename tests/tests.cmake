@@ -34,8 +34,8 @@ set_target_properties(presenced_libc PROPERTIES EXCLUDE_FROM_ALL ON)
 add_library(failing_sync MODULE EXCLUDE_FROM_ALL tests/support/failing_sync.c)
 target_compile_options(failing_sync PRIVATE ${our_warnings})
 
-# What a link between nodes costs (docs/performance.md), live messages, and a disk's synced writes;
-# built when asked for.
+# What a link between nodes costs (tests/bench/README.md), live messages, and a disk's synced
+# writes; built when asked for.
 foreach(bench link_bench live_bench sync_bench)
     add_executable(${bench} EXCLUDE_FROM_ALL tests/bench/${bench}.c)
     target_compile_options(${bench} PRIVATE ${our_warnings})

@@ -12,7 +12,7 @@
  *   pbkdf2_derive         0.80      0.83      2.50        4.13
  *   pbkdf2_derive_many    0.19      0.28      0.71        1.18
  *
- * docs/performance.md has what that means for an import.
+ * tests/bench/README.md has what that means for an import.
  *
  * Threads: any, but never a loop's: it takes milliseconds by intention. */
 #pragma once

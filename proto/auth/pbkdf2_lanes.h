@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* PBKDF2's iterations for many passwords at once, each in a lane of 512-bit vectors: 16
  * lanes for SHA-1 and SHA-256, 8 for SHA-512. For processors with AVX-512; with vectors of
- * 256 bits there is hardly anything to gain (docs/performance.md). pbkdf2.h has the numbers
+ * 256 bits there is hardly anything to gain (tests/bench/README.md). pbkdf2.h has the numbers
  * and is what to call.
  *
  * Pure; any thread. */
