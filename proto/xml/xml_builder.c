@@ -7,7 +7,7 @@
 
 #define BUILDER_REPLACEMENT "\xEF\xBF\xBD"
 
-/* The replacement for an ASCII character, or NULL if it stands for itself. */
+/* The replacement for an ASCII character, or NULL if it needs no escaping. */
 static const char *builder_escape(char c, bool is_attribute)
 {
     switch (c) {

@@ -13,7 +13,7 @@
 
 enum { XML_BUILDER_DEPTH_MAX = 24 };
 
-/* Ready when zeroed. */
+/* A zeroed struct is valid. */
 struct xml_builder {
     struct strbuf out;
     const char *open[XML_BUILDER_DEPTH_MAX];
@@ -26,11 +26,11 @@ void xml_builder_done(struct xml_builder *b);
 
 void xml_builder_declaration(struct xml_builder *b);
 void xml_builder_open(struct xml_builder *b, const char *name);
-/* Directly after xml_builder_open(). SPAN_NONE writes nothing. */
+/* Call directly after xml_builder_open(). SPAN_NONE writes nothing. */
 void xml_builder_attr(struct xml_builder *b, const char *name, struct span value);
 void xml_builder_attr_number(struct xml_builder *b, const char *name, uint64_t value);
 void xml_builder_text(struct xml_builder *b, struct span text);
-/* Content that is XML already. */
+/* Appends serialized XML without escaping it. */
 void xml_builder_raw(struct xml_builder *b, struct span xml);
 void xml_builder_close(struct xml_builder *b);
 

@@ -15,8 +15,8 @@ enum {
     XML_DOCUMENT_NAME_MAX = 512,     /* bytes of a name together with its namespace */
 };
 
-/* Returns 0 and the root element, or ERR_PROTOCOL or ERR_TOO_BIG and a sentence. Everything is
- * allocated in the arena; names, attribute values and text are NUL-terminated. */
+/* Returns 0 and the root element, or ERR_PROTOCOL or ERR_TOO_BIG and an error message.
+ * Everything is allocated in the arena; names, attribute values and text are NUL-terminated. */
 int xml_document_parse(struct span bytes, struct arena *arena, struct xml_node **ret_root,
                        const char **ret_error);
 
@@ -24,7 +24,7 @@ int xml_document_parse(struct span bytes, struct arena *arena, struct xml_node *
  * its hash salt. Single-threaded. */
 struct xml_document_parser;
 struct xml_document_parser *xml_document_parser_new(void);
-void xml_document_parser_free(struct xml_document_parser *parser); /* NULL is fine */
+void xml_document_parser_free(struct xml_document_parser *parser); /* accepts NULL */
 
 /* xml_document_parse() with such a parser, or NULL for a new one, and a lower depth limit. */
 int xml_document_parse_with(struct xml_document_parser *parser, struct span bytes,

@@ -2,7 +2,7 @@
 /* The expat functions that newer versions replace: the hash salt in 2.8, positions in 2.9. */
 #pragma once
 
-#define XML_DTD 1 /* else expat.h hides the limits on entity expansion */
+#define XML_DTD 1 /* otherwise expat.h hides the entity expansion limits */
 #define XML_GE  1
 #include <expat.h>
 #include <stdint.h>

@@ -202,7 +202,7 @@ void xml_node_remove(struct xml_node *n, struct xml_node *child)
 {
     struct xml_node *before = NULL;
     for (struct xml_node *c = n->first_child; c != child; c = c->next) {
-        assert(c); /* it is a child */
+        assert(c); /* child must be a child of n */
         before = c;
     }
     if (before)
@@ -269,7 +269,7 @@ static bool attrs_within(const struct xml_node *a, const struct xml_node *b)
     return true;
 }
 
-/* Steps over a run of text nodes; returns what follows and the run's joined text. */
+/* Joins adjacent text nodes into ret_text and returns the node that follows them. */
 static const struct xml_node *text_run(const struct xml_node *n, struct strbuf *ret_text)
 {
     strbuf_clear(ret_text);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An XML element as a small tree in an arena (Namespaces in XML 1.0: a name is local name
- * and namespace, prefixes are gone).
+/* An XML element as a small tree in an arena. A name is a local name and a namespace; prefixes
+ * are not kept (Namespaces in XML 1.0).
  *
- * Nodes, names and values live as long as the arena they were made in; spans given to the
- * builders are borrowed, not copied, and must live as long. Nobody frees a node.
- * Single-threaded, like its arena. */
+ * Nodes, names and values live as long as their arena and are never freed individually. Spans
+ * passed to the builders are borrowed, not copied, and must live as long. Single-threaded, like
+ * its arena. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,30 +13,31 @@
 #include "base/util/arena.h"
 #include "base/util/span.h"
 
-#define XML_NODE_NS_XML "http://www.w3.org/XML/1998/namespace" /* of xml:lang */
+#define XML_NODE_NS_XML "http://www.w3.org/XML/1998/namespace" /* for xml:lang */
 
 enum xml_node_kind {
     XML_NODE_ELEMENT,
     XML_NODE_TEXT, /* characters, unescaped */
-    XML_NODE_RAW,  /* children of its parent, already written by xml_writer_children()
-                      with the parent's namespace as the default one */
+    /* Content serialized by xml_writer_children(), with the parent's namespace as the
+     * default. */
+    XML_NODE_RAW,
 };
 
 struct xml_attr {
     struct xml_attr *next;
     struct span name;
-    struct span ns; /* empty for nearly all */
+    struct span ns; /* usually empty */
     struct span value;
 };
 
 struct xml_node {
     enum xml_node_kind kind;
-    struct span name; /* of an element */
-    struct span ns;   /* of an element; empty: none */
-    struct span text; /* of the other kinds */
+    struct span name; /* elements only */
+    struct span ns;   /* elements only; empty: none */
+    struct span text; /* text and raw nodes only */
     struct xml_attr *attrs;
     struct xml_node *first_child, *last_child;
-    struct xml_node *next; /* sibling */
+    struct xml_node *next; /* next sibling */
 };
 
 /* A new element without parent. ns may be NULL: no namespace. Both are borrowed. */
@@ -63,16 +64,16 @@ bool xml_node_is(const struct xml_node *n, const char *name, const char *ns);
 
 /* First child element of that name (NULL: any) and namespace (NULL: any); else NULL. */
 struct xml_node *xml_node_child(const struct xml_node *n, const char *name, const char *ns);
-/* The next sibling element that matches likewise. */
+/* The next sibling element that matches in the same way. */
 struct xml_node *xml_node_next(const struct xml_node *n, const char *name, const char *ns);
 /* Count of child elements. */
 size_t xml_node_child_count(const struct xml_node *n);
 
-/* All character data directly inside, joined (borrowed when it is one piece, else in the
- * arena). Empty, never SPAN_NONE, when there is none. */
+/* All character data directly inside the element, joined: borrowed if it is one piece,
+ * otherwise in the arena. Empty, never SPAN_NONE, if there is none. */
 struct span xml_node_text(const struct xml_node *n, struct arena *arena);
-/* The text that n begins with, borrowed; empty without. The reader joins pieces, so it is all
- * of the text of an element that has no children. */
+/* The first text inside n, borrowed; empty if n does not begin with text. The reader joins
+ * adjacent text, so this is all the text of an element without child elements. */
 struct span xml_node_first_text(const struct xml_node *n);
 
 /* Appends a child that has no parent yet. */
@@ -81,22 +82,22 @@ void xml_node_add(struct xml_node *n, struct xml_node *child);
 struct xml_node *xml_node_add_new(struct arena *arena, struct xml_node *n, const char *name,
                                   const char *ns);
 void xml_node_add_text(struct arena *arena, struct xml_node *n, struct span text);
-/* Child element `name`, in the namespace of n, with text inside. */
+/* Appends a child element `name` that contains text, in the namespace of n. */
 struct xml_node *xml_node_add_leaf(struct arena *arena, struct xml_node *n, const char *name,
                                    struct span text);
 void xml_node_add_raw(struct arena *arena, struct xml_node *n, struct span bytes);
 
-/* Takes a child out. It must be one. */
+/* Removes child, which must be a child of n. */
 void xml_node_remove(struct xml_node *n, struct xml_node *child);
-/* Takes out every child element that matches; returns how many. */
+/* Removes all matching child elements and returns their number. */
 size_t xml_node_remove_all(struct xml_node *n, const char *name, const char *ns);
 
-/* A copy of the element, its attributes and children in the arena, spans and all. */
+/* A deep copy in the arena, including attributes, children and all spans. */
 struct xml_node *xml_node_copy(struct arena *arena, const struct xml_node *n);
-/* Element and attributes copied, spans and children shared with n: for a stanza that goes
- * out with another `to`. Do not add to or remove from both. */
+/* A shallow copy, for sending a stanza with another `to`: the element and its attributes are
+ * copied, spans and children are shared with n. Do not add or remove children in either. */
 struct xml_node *xml_node_shallow(struct arena *arena, const struct xml_node *n);
 
-/* Same names, namespaces, values in any order of attributes, and joined text. Raw nodes
- * are equal when their bytes are. */
+/* Compares names, namespaces, attributes in any order, and joined text. Raw nodes are compared
+ * byte by byte. */
 bool xml_node_equal(const struct xml_node *a, const struct xml_node *b);

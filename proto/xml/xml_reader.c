@@ -21,10 +21,10 @@ const struct xml_reader_limits xml_reader_limits_unauthenticated = READER_LIMITS
 
 enum {
     READER_KEPT = 4096,       /* a larger buffer is freed as soon as it is empty */
-    READER_PIECE = 64 * 1024, /* bytes that the parser gets at once, between two checks */
+    READER_PIECE = 64 * 1024, /* bytes parsed between two checks of the limits */
 };
 
-/* An element whose end tag has not come. */
+/* An element whose end tag is not yet parsed. */
 struct open_element {
     struct open_element *up;
     struct xml_node *node;
@@ -36,24 +36,24 @@ struct xml_reader {
     unsigned long hash_salt;
     struct arena own_arena;
     struct arena *arena;       /* own_arena, or the caller's for a fragment */
-    struct open_element *open; /* inside the element being read */
+    struct open_element *open; /* innermost open element */
     struct strbuf text;        /* character data since the last tag */
     struct strbuf header;      /* bytes up to the end of the root's start tag */
-    struct strbuf input;       /* what stands behind the last event */
-    size_t taken;              /* bytes of input that the parser has got */
-    size_t boundary;           /* bytes of input that are done with */
-    size_t element_start;      /* in input */
+    struct strbuf input;       /* bytes after the last event */
+    size_t taken;              /* bytes of input passed to the parser */
+    size_t boundary;           /* bytes of input that can be discarded */
+    size_t element_start;      /* offset in input */
     XML_Index base;            /* the parser's index of input[0] */
     unsigned depth;            /* open elements, the root included */
     unsigned declared;         /* xmlns attributes of the tag being read */
-    unsigned node_count;       /* of the element being read */
+    unsigned node_count;       /* nodes in the element being read */
     struct xml_reader_event event;
     bool has_event;
     bool is_event_out;  /* its node may be in use until the next call */
     bool is_root_empty; /* <stream:stream/>: CLOSED follows OPENED at once */
     bool is_opened;
     bool is_suspended;
-    bool is_replaying; /* the header, to a new parser */
+    bool is_replaying; /* feeding the header to a new parser */
     bool is_done;      /* CLOSED or FAILED was found */
 };
 
@@ -97,12 +97,12 @@ void xml_reader_set_limits(struct xml_reader *r, const struct xml_reader_limits 
     r->limits = *limits;
 }
 
-/* ---- What the parser reports. No XML_*() here but XML_StopParser() and the position. ---- */
+/* ---- Expat callbacks: they may only stop the parser or read its position ----------------- */
 
 static void event_fail(struct xml_reader *r, enum xml_reader_error error, const char *why)
 {
     if (r->is_done)
-        return; /* the first reason counts */
+        return; /* keep the first error */
     r->event = (struct xml_reader_event){
         .kind = XML_READER_FAILED, .error = error, .why = why, .arena = r->arena};
     r->has_event = r->is_done = true;
@@ -135,7 +135,7 @@ static void text_flush(struct xml_reader *r)
         strbuf_done(&r->text);
 }
 
-/* Splits expat's "namespace \1 name"; a namespace like the parent's is shared. */
+/* Splits expat's "namespace \1 name". A namespace equal to the parent's is shared. */
 static void name_split(struct xml_reader *r, const char *joined, struct span *ret_name,
                        struct span *ret_ns)
 {
@@ -171,7 +171,7 @@ static struct xml_node *node_build(struct xml_reader *r, const char *joined,
     return n;
 }
 
-/* Holds a start tag against the limits. */
+/* Checks a start tag against the limits. Returns the error text, or NULL. */
 static const char *tag_excess(struct xml_reader *r, const char **attributes)
 {
     size_t count = r->declared;
@@ -259,8 +259,8 @@ static void XMLCALL reader_characters(void *arg, const char *text, int size)
         }
 }
 
-/* Between elements it could only hide whitespace; and there the parser could not be parked
- * inside of it. */
+/* Refuses CDATA between top-level elements: it could hold only whitespace there, and the parser
+ * cannot be parked inside it. */
 static void XMLCALL reader_cdata(void *arg)
 {
     struct xml_reader *r = arg;
@@ -314,12 +314,12 @@ static void XMLCALL reader_comment(void *arg, const char *data)
 
 static void parser_make(struct xml_reader *r)
 {
-    /* 0x01 cannot occur in XML, so it separates namespace and name without doubt. */
+    /* 0x01 cannot occur in XML, so it is a safe separator of namespace and name. */
     XML_Parser p = XML_ParserCreateNS("UTF-8", '\1');
     if (!p)
         abort(); /* out of memory */
     r->parser = p;
-    /* Deferral would hold a finished element back until more bytes come. */
+    /* Deferral would hold back a complete element until more bytes arrive. */
     (void)XML_SetReparseDeferralEnabled(p, XML_FALSE);
     if (r->hash_salt)
         xml_expat_set_salt(p, r->hash_salt);
@@ -339,7 +339,7 @@ static void parser_make(struct xml_reader *r)
         r->is_replaying = true;
         const enum XML_Status status =
             XML_Parse(p, r->header.data, (int)r->header.size, XML_FALSE);
-        assert(status == XML_STATUS_OK); /* it was the first time */
+        assert(status == XML_STATUS_OK); /* the header was parsed successfully before */
         (void)status;
         r->is_replaying = false;
     }
@@ -347,7 +347,7 @@ static void parser_make(struct xml_reader *r)
     r->base = (XML_Index)r->header.size - (XML_Index)r->boundary;
 }
 
-/* Forgets a half-read element; its bytes are still in input. */
+/* Discards a partly parsed element; its bytes remain in input. */
 static void element_forget(struct xml_reader *r)
 {
     r->open = NULL;
@@ -371,8 +371,8 @@ static void input_compact(struct xml_reader *r)
         strbuf_done(&r->input);
 }
 
-/* Before the parser sees them: it would take UTF-16 for an encoding (with or without a
- * mark), and a mark in UTF-8 is no whitespace (RFC 6120, 11.6). */
+/* Checks the first bytes before expat does, which would accept UTF-16 with or without a byte
+ * order mark. A UTF-8 byte order mark is refused too (RFC 6120, 11.6). */
 static void first_bytes_check(struct xml_reader *r)
 {
     if (r->is_opened || r->input.size == 0)
@@ -384,8 +384,8 @@ static void first_bytes_check(struct xml_reader *r)
         event_fail(r, XML_READER_NOT_WELL_FORMED, "not XML");
 }
 
-/* Before a stream begins: what follows the last element of the former one (a line feed
- * behind <auth/>, say) still belongs to that, and no XML declaration may stand behind it. */
+/* Drops whitespace before a new stream, such as a line feed after <auth/>. It belongs to the
+ * previous stream, and would make an XML declaration after it invalid. */
 static void leading_space_drop(struct xml_reader *r)
 {
     if (r->is_opened || r->taken > 0 || r->input.size == 0)
@@ -409,7 +409,7 @@ static enum xml_reader_error expat_error(enum XML_Error code)
                                             : XML_READER_NOT_WELL_FORMED;
 }
 
-/* All of input was parsed without an event: is it still within the limits? */
+/* Checks the limits after all input was parsed without producing an event. */
 static void unfinished_check(struct xml_reader *r)
 {
     const size_t position = (size_t)(XML_EXPAT_CURRENT(ByteIndex, r->parser) - r->base);
@@ -450,7 +450,7 @@ static void event_settle(struct xml_reader *r)
     }
 }
 
-/* One call of the parser. */
+/* Makes one call to the parser. */
 static void reader_turn(struct xml_reader *r)
 {
     enum XML_Status status;
@@ -505,7 +505,7 @@ int xml_reader_next(struct xml_reader *r, struct xml_reader_event *ret_event)
         r->is_event_out = false;
         if (r->arena == &r->own_arena)
             arena_reset(r->arena);
-        /* Between two elements: a good moment to give the name tables back. */
+        /* Between elements, recreate the parser periodically to free its name tables. */
         if (r->parser && r->is_opened && !r->is_done &&
             (size_t)XML_EXPAT_CURRENT(ByteIndex, r->parser) - r->header.size >
                 r->limits.renew_size)
@@ -590,7 +590,7 @@ int xml_reader_fragment(struct span bytes, struct span default_ns,
         return ERR_PROTOCOL;
     if (event.kind == XML_READER_FAILED && event.error == XML_READER_TOO_BIG)
         return ERR_TOO_BIG;
-    /* An end tag of ours inside the bytes would leave something behind. */
+    /* Unread bytes mean that the content closed the wrapper element early. */
     if (event.kind != XML_READER_ELEMENT || xml_reader_unread(r) > 0)
         return ERR_PROTOCOL;
     event.node->name = SPAN("");

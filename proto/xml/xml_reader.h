@@ -22,15 +22,16 @@
 struct xml_reader; /* opaque */
 
 struct xml_reader_limits {
-    size_t element_size;      /* bytes of one child of the root, tags included */
-    size_t tag_size;          /* bytes of one tag, finished or not: costs are quadratic in it */
-    size_t renew_size;        /* parser is renewed after so many bytes */
+    size_t element_size; /* bytes of one child of the root, tags included */
+    size_t tag_size; /* bytes of one tag, complete or not; parsing cost is quadratic in this */
+    size_t renew_size;        /* bytes after which the parser is recreated */
     unsigned depth;           /* nested elements, the root included */
-    unsigned attribute_count; /* of one element */
-    unsigned node_count;      /* of one child of the root */
+    unsigned attribute_count; /* per element */
+    unsigned node_count;      /* per child of the root */
 };
 
-/* 10,000 bytes, 16 KiB a tag, 64 deep, 128 attributes, 16,384 nodes, renewed each 64 KiB. */
+/* 10,000 bytes per element, 16 KiB per tag, depth 64, 128 attributes, 16,384 nodes; the parser
+ * is recreated every 64 KiB. */
 extern const struct xml_reader_limits xml_reader_limits_standard;
 /* The same for unauthenticated clients, with 128 nodes: 9 bytes of input can take 300 bytes of
  * memory. SASL2 needs 20 nodes. */
@@ -39,8 +40,8 @@ extern const struct xml_reader_limits xml_reader_limits_unauthenticated;
 enum xml_reader_kind {
     XML_READER_OPENED,  /* node: the root, without children */
     XML_READER_ELEMENT, /* node: a whole child of the root */
-    XML_READER_CLOSED,  /* end tag of the root; bytes behind it are dropped */
-    XML_READER_FAILED,  /* error says why; nothing follows until a restart */
+    XML_READER_CLOSED,  /* end tag of the root; later bytes are dropped */
+    XML_READER_FAILED,  /* see `error`; no events follow until a restart */
 };
 
 enum xml_reader_error {
@@ -49,17 +50,17 @@ enum xml_reader_error {
     XML_READER_RESTRICTED, /* comment, PI, DOCTYPE, entity */
     XML_READER_BAD_ENCODING,
     XML_READER_BAD_FORMAT, /* text between elements, XML 1.1 */
-    XML_READER_TOO_BIG,    /* one of the limits; why says which */
+    XML_READER_TOO_BIG,    /* a limit is exceeded; `why` names it */
 };
 
 struct xml_reader_event {
     enum xml_reader_kind kind;
     enum xml_reader_error error;
-    const char *why;        /* of FAILED: constant text */
+    const char *why;        /* for FAILED: static text */
     struct xml_node *node;  /* in the reader's arena, until the next xml_reader_next() */
-    struct arena *arena;    /* that arena: the caller may build in it */
-    struct span default_ns; /* of OPENED: xmlns='…' of the root, or empty */
-    size_t size;            /* of ELEMENT: its bytes on the wire */
+    struct arena *arena;    /* that arena; the caller may allocate in it */
+    struct span default_ns; /* for OPENED: xmlns='…' of the root, or empty */
+    size_t size;            /* for ELEMENT: its size on the wire */
 };
 
 /* hash_salt: from the system's random source, against hash flooding; 0: expat chooses one.
@@ -68,7 +69,7 @@ struct xml_reader *xml_reader_new(const struct xml_reader_limits *limits,
                                   unsigned long hash_salt);
 void xml_reader_free(struct xml_reader *r);
 
-/* Changes the limits for what has not been parsed yet (after sign-in). */
+/* Changes the limits for input that is not yet parsed (after login). */
 void xml_reader_set_limits(struct xml_reader *r, const struct xml_reader_limits *limits);
 
 /* Takes a copy of the bytes. After CLOSED or FAILED they are dropped. */
@@ -80,18 +81,18 @@ int xml_reader_next(struct xml_reader *r, struct xml_reader_event *ret_event);
 /* Bytes fed after the last event, including those of an unfinished element. */
 size_t xml_reader_unread(const struct xml_reader *r);
 
-/* Expects a new stream. The unread bytes are dropped, or kept as its beginning. Not to be
- * called while an event's node is in use. */
+/* Expects a new stream. The unread bytes are dropped, or kept as its beginning. Do not call
+ * while an event's node is in use. */
 void xml_reader_restart(struct xml_reader *r, bool keeps_unread);
 
-/* Frees what an idle stream does not need; a later feed brings it back. Harmless at any
- * time when no event's node is in use. */
+/* Frees the memory that an idle stream does not need; the next feed recreates it. Safe whenever
+ * no event's node is in use. */
 void xml_reader_park(struct xml_reader *r);
 bool xml_reader_is_parked(const struct xml_reader *r);
 
-/* Parses a piece of content (elements and text, as xml_writer_children() writes it) inside
- * a nameless parent of namespace default_ns. Returns 0 and the parent in the arena;
- * ERR_PROTOCOL when it is not such content; ERR_TOO_BIG beyond a limit. */
+/* Parses content (elements and text, as xml_writer_children() writes it) into a nameless parent
+ * with namespace default_ns. Returns 0 and the parent in the arena; ERR_PROTOCOL for malformed
+ * content; ERR_TOO_BIG if a limit is exceeded. */
 int xml_reader_fragment(struct span bytes, struct span default_ns,
                         const struct xml_reader_limits *limits, struct arena *arena,
                         struct xml_node **ret_parent);

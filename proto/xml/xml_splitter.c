@@ -11,12 +11,12 @@ struct xml_splitter {
     XML_Parser expat;
     struct xml_splitter_events events;
     struct arena arena;
-    size_t containers;                             /* that are open */
-    struct xml_node *open[XML_SPLITTER_DEPTH_MAX]; /* of the tree being built */
+    size_t containers;                             /* open containers */
+    struct xml_node *open[XML_SPLITTER_DEPTH_MAX]; /* open elements of the tree being built */
     size_t depth, size;                            /* of that tree */
     bool is_cut, has_root;
     struct strbuf text; /* since the last tag */
-    int64_t fed;        /* bytes */
+    int64_t fed;        /* total bytes fed */
     const char *error;
 };
 

@@ -22,8 +22,9 @@ enum {
 struct xml_splitter_events {
     /* The node has no children. Returns whether it is a container. */
     bool (*opened)(struct xml_node *n, size_t depth, void *arg);
-    void (*closed)(size_t depth, void *arg); /* of a container */
-    /* is_cut: the element exceeds size_max or the depth limit, and has lost children. */
+    void (*closed)(size_t depth, void *arg); /* end tag of a container */
+    /* is_cut: the element exceeded size_max or the depth limit, so some children were
+     * dropped. */
     void (*element)(struct xml_node *n, size_t depth, bool is_cut, void *arg);
     size_t size_max; /* approximate bytes of one whole element */
     void *arg;
@@ -32,12 +33,11 @@ struct xml_splitter_events {
 struct xml_splitter *xml_splitter_new(const struct xml_splitter_events *events);
 void xml_splitter_free(struct xml_splitter *s);
 
-/* Takes up to 1 MiB; no bytes end the document. Returns NULL, or the static text of the error.
- */
+/* Parses up to 1 MiB; empty input ends the document. Returns NULL, or a static error text. */
 const char *xml_splitter_feed(struct xml_splitter *s, struct span bytes);
 
-/* From a callback: no more events follow, and the feed returns this static text. */
+/* Call from a callback to stop parsing. The feed then returns this static text. */
 void xml_splitter_fail(struct xml_splitter *s, const char *error);
 
-/* Of the current event or the error, from 1. */
+/* The line of the current event or the error, counted from 1. */
 size_t xml_splitter_line(const struct xml_splitter *s);

@@ -51,7 +51,7 @@ static void add_escaped(struct strbuf *out, struct span text,
         if (byte >= 0x80) {
             uint32_t c = 0;
             const size_t size = utf8char_size(span_from(text, i), &c);
-            if (size == 0 || c == 0xfffe || c == 0xffff) { /* XML 1.0, 2.2: no character */
+            if (size == 0 || c == 0xfffe || c == 0xffff) { /* forbidden by XML 1.0, 2.2 */
                 strbuf_add(out, span_of(text.ptr + done, i - done));
                 strbuf_add(out, REPLACEMENT);
                 done = i + (size ? size : 1);
@@ -97,7 +97,7 @@ static void add_attribute(struct strbuf *out, const struct xml_attr *a, unsigned
     if (span_is(a->ns, XML_NODE_NS_XML)) {
         strbuf_add_text(out, "xml:");
     } else if (a->ns.size > 0) {
-        /* A prefix of its own for each: two of one namespace are rare. */
+        /* Each attribute gets its own prefix, since two rarely share a namespace. */
         strbuf_printf(out, "xmlns:a%u", *prefixes);
         add_quoted(out, a->ns);
         strbuf_printf(out, " a%u:", *prefixes);
