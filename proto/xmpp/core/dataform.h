@@ -14,12 +14,12 @@ struct span dataform_form_type(const struct xml_node *form, struct arena *arena)
 struct xml_node *dataform_field(const struct xml_node *form, const char *var);
 /* First value of a field; SPAN_NONE without one. field may be NULL. */
 struct span dataform_value(const struct xml_node *field, struct arena *arena);
-/* Values of a field; the caller walks them with xml_node_child() and xml_node_next() of
- * "value". */
+/* The number of values in a field. Iterate over them with xml_node_child() and xml_node_next()
+ * for "value". */
 size_t dataform_value_count(const struct xml_node *field);
 /* Parses a boolean value (3.3). Returns false for invalid text and leaves ret_ untouched. */
 bool dataform_bool(struct span value, bool *ret_is_true);
-/* Position of the value in words; count when it is none of them. */
+/* The index of the value in words, or count if it is not found. */
 unsigned dataform_choice(struct span value, const char *const *words, unsigned count);
 
 /* A form of type "form", "submit" or "result", with FORM_TYPE. */
@@ -29,7 +29,7 @@ struct xml_node *dataform_add_field(struct arena *arena, struct xml_node *form, 
                                     const char *type, struct span value);
 struct xml_node *dataform_add_bool(struct arena *arena, struct xml_node *form, const char *var,
                                    bool is_true);
-/* A field with one of these words, and the others to choose from. */
+/* Appends a list field that offers these words, with words[chosen] as its value. */
 struct xml_node *dataform_add_choice(struct arena *arena, struct xml_node *form,
                                      const char *var, const char *const *words, unsigned count,
                                      unsigned chosen);

@@ -4,7 +4,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 
 static const struct disco_identity server_identities[] = {{"server", "im", "presenced"}};
-/* MAM stands on the account (XEP-0313, 5.4.1), but profanity asks the server. */
+/* MAM belongs on the account (XEP-0313, 5.4.1), but the client Profanity queries the server. */
 static const char *const server_features[] = {
     XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_VERSION,       XMPP_NS_PING,
     XMPP_NS_TIME,       XMPP_NS_CARBONS,     XMPP_NS_CARBONS_RULES, XMPP_NS_BLOCKING,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Service discovery (XEP-0030) and entity capabilities (XEP-0115) of what this server is:
- * the domain itself and every account in it. */
+/* Service discovery (XEP-0030) and entity capabilities (XEP-0115) of the server's domain and
+ * its accounts. */
 #pragma once
 
 #include "proto/xml/xml_node.h"
@@ -18,7 +18,7 @@ struct disco_entity {
 };
 
 extern const struct disco_entity disco_server;  /* the domain */
-extern const struct disco_entity disco_account; /* a bare address, to its owner */
+extern const struct disco_entity disco_account; /* a bare JID, as its owner sees it */
 /* A bare JID, to other authorized users: shows only that it is an account. */
 extern const struct disco_entity disco_non_subscriber;
 /* A node to which a user publishes. */
@@ -26,10 +26,10 @@ extern const struct disco_entity disco_leaf;
 
 enum disco_request { DISCO_NONE, DISCO_INFO, DISCO_ITEMS };
 
-/* What the payload of an IQ get asks for; *ret_node: its node, SPAN_NONE without. */
+/* Parses the payload of an IQ get. *ret_node: the queried node, or SPAN_NONE. */
 enum disco_request disco_parse(const struct xml_node *payload, struct span *ret_node);
 
-/* `<query/>` of disco#info; node SPAN_NONE: without. */
+/* Builds a disco#info `<query/>`. node may be SPAN_NONE. */
 struct xml_node *disco_info(struct arena *arena, const struct disco_entity *entity,
                             struct span node);
 
@@ -42,7 +42,7 @@ void disco_add_item(struct arena *arena, struct xml_node *query, struct span jid
 void disco_add_node(struct arena *arena, struct xml_node *query, struct span jid,
                     struct span node);
 
-/* The node of our capabilities: where a query for node#ver is meant for us. */
+/* The server's caps node. The server answers queries for node#ver. */
 #define DISCO_CAPS_NODE "urn:presenced"
 /* True when node is DISCO_CAPS_NODE '#' ver. */
 bool disco_is_caps_node(struct span node, struct span ver);

@@ -20,13 +20,13 @@ struct rsm {
  * invalid number. */
 int rsm_parse(const struct xml_node *parent, struct arena *arena, struct rsm *ret_rsm);
 
-/* What was found, for the answer's `<set/>`. first and last: SPAN_NONE for an empty page. */
+/* The `<set/>` of a response. first and last are SPAN_NONE for an empty page. */
 struct rsm_page {
     struct span first, last;
     bool has_index;
-    uint64_t index; /* of first in the whole set */
+    uint64_t index; /* position of `first` in the whole set */
     bool has_count;
-    uint64_t count; /* of the whole set */
+    uint64_t count; /* size of the whole set */
 };
 
 void rsm_add_page(struct arena *arena, struct xml_node *parent, const struct rsm_page *page);

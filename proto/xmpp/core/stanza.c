@@ -10,7 +10,7 @@ static const char *const kind_names[] = {
 };
 enum { STANZA_KINDS = sizeof(kind_names) / sizeof(kind_names[0]) };
 
-/* What the type attribute may say, and for which kinds. */
+/* The values of the type attribute, and the stanza kinds that allow each. */
 static const struct {
     const char *name;
     enum stanza_type type;
@@ -48,7 +48,7 @@ const char *stanza_type_name(enum stanza_type type)
     return NULL; /* available */
 }
 
-/* Returns false for a type that the RFC does not know. */
+/* Returns false for a type that the RFC does not define. */
 static bool type_parse(enum stanza_kind kind, struct span text, enum stanza_type *ret_type)
 {
     for (size_t i = 0; i < STANZA_TYPE_NAMES; i++) {
@@ -65,7 +65,7 @@ static bool type_parse(enum stanza_kind kind, struct span text, enum stanza_type
         *ret_type = STANZA_AVAILABLE;
         return span_is_none(text);
     case STANZA_IQ:
-        *ret_type = STANZA_GET; /* so that it is answered */
+        *ret_type = STANZA_GET; /* so that it gets an error reply */
         return false;
     }
     return false;
@@ -84,7 +84,7 @@ static bool iq_is_valid(const struct stanza *s)
     case STANZA_RESULT:
         return children <= 1;
     default:
-        return true; /* an error without <error/> harms nobody */
+        return true; /* an error without <error/> is harmless */
     }
 }
 
@@ -134,7 +134,7 @@ struct xml_node *stanza_new(struct arena *arena, enum stanza_kind kind, enum sta
     xml_node_set(arena, n, "from", from);
     xml_node_set(arena, n, "to", to);
     xml_node_set(arena, n, "id", id);
-    if (type != STANZA_NORMAL) /* the default of messages */
+    if (type != STANZA_NORMAL) /* the default for messages */
         xml_node_set(arena, n, "type", span_text(stanza_type_name(type)));
     return n;
 }

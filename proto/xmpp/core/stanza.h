@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A stanza: message, presence or IQ of jabber:client, with its kind and type known
- * (RFC 6120, 8; RFC 6121, 4.7.1 and 5.2.2). Spans are borrowed from the node. */
+/* A parsed stanza: a message, presence or IQ in jabber:client, with its kind and type (RFC
+ * 6120, 8; RFC 6121, 4.7.1 and 5.2.2). Spans are borrowed from the node. */
 #pragma once
 
 #include "proto/xml/xml_node.h"
@@ -23,7 +23,7 @@ enum stanza_type {
     STANZA_GET,
     STANZA_SET,
     STANZA_RESULT,
-    STANZA_ERROR, /* of all three kinds */
+    STANZA_ERROR, /* for all three kinds */
 };
 
 struct stanza {
@@ -34,29 +34,29 @@ struct stanza {
     struct xml_node *node;
 };
 
-/* Outcomes of stanza_parse() beside 0. */
+/* Results of stanza_parse() other than 0. */
 enum {
-    STANZA_FOREIGN = 1, /* not one of the three: unsupported-stanza-type */
-    STANZA_INVALID = 2, /* one that breaks the RFC; answer ret_condition, if
-                           stanza_may_answer() */
+    STANZA_FOREIGN = 1, /* not a stanza: unsupported-stanza-type */
+    STANZA_INVALID = 2, /* violates the RFC; reply with ret_condition if stanza_may_answer() */
 };
 
-/* Says what a first-level element is. Returns 0 and the stanza; STANZA_FOREIGN; or
- * STANZA_INVALID, *ret_stanza as far as it is known, and the condition to answer. */
+/* Parses a top-level element. Returns 0 and the stanza; STANZA_FOREIGN; or STANZA_INVALID with
+ * a partly filled *ret_stanza and the error condition. */
 int stanza_parse(struct xml_node *node, struct stanza *ret_stanza,
                  enum stanza_error_condition *ret_condition);
 
-/* False for what an error must never answer (RFC 6120, 8.3.1: errors; IQ results). */
+/* False for stanzas that must not get an error reply: errors (RFC 6120, 8.3.1) and IQ
+ * results. */
 bool stanza_may_answer(const struct stanza *s);
 
-/* The payload of an IQ: its first child element; of an error, the one beside <error/>. */
+/* The payload of an IQ: its first child element; in an error, the first other than <error/>. */
 struct xml_node *stanza_payload(const struct stanza *s);
 
 /* `<iq type='result'>` that answers a get or set: id kept, from and to swapped. */
 struct xml_node *stanza_result(struct arena *arena, const struct stanza *iq);
 
 const char *stanza_kind_name(enum stanza_kind kind); /* the element's name */
-/* The type attribute, NULL for STANZA_AVAILABLE, whose attribute is absent, and "normal". */
+/* The type attribute's value; NULL for STANZA_AVAILABLE, which has no attribute. */
 const char *stanza_type_name(enum stanza_type type);
 
 /* A new stanza; from, to and id may be SPAN_NONE and are borrowed. */

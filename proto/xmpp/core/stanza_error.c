@@ -7,8 +7,8 @@
 #include "proto/xmpp/core/stanza.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-/* RFC 6120, 8.3.3: each condition with the type that it recommends; and its number of old,
- * which some clients still go by (XEP-0086). */
+/* Each condition with its recommended type (RFC 6120, 8.3.3) and its legacy code, which some
+ * clients still use (XEP-0086). */
 static const struct {
     const char *name;
     enum stanza_error_type type;

@@ -41,7 +41,7 @@ enum stanza_error_type {
 };
 
 const char *stanza_error_name(enum stanza_error_condition condition);
-/* Its usual type. */
+/* The recommended error type for a condition. */
 enum stanza_error_type stanza_error_type_of(enum stanza_error_condition condition);
 const char *stanza_error_type_name(enum stanza_error_type type);
 
@@ -54,8 +54,8 @@ struct xml_node *stanza_error_node(struct arena *arena, enum stanza_error_condit
 int stanza_error_refuse(enum stanza_error_condition condition,
                         enum stanza_error_condition *ret_condition);
 
-/* The stanza that answers s with an error: same kind and id, from and to swapped. The
- * payload is not repeated. s must be one that stanza_may_answer(). */
+/* Builds the error reply to s: same kind and id, from and to swapped, without the payload.
+ * Requires stanza_may_answer(s). */
 struct xml_node *stanza_error_reply(struct arena *arena, const struct stanza *s,
                                     enum stanza_error_condition condition, const char *text);
 

@@ -9,8 +9,8 @@
 #define US_PER_SECOND UINT64_C(1000000)
 #define DAY_SECONDS   86400
 
-/* Days from 1970-01-01 to a date of the Gregorian calendar; years begin in March here, so
- * that the leap day is the last of them. */
+/* Days from 1970-01-01 to a Gregorian date. The calculation starts years in March, so that the
+ * leap day comes last. */
 static int64_t days_of(int64_t year, int64_t month, int64_t day)
 {
     year -= month <= 2;
@@ -62,7 +62,7 @@ static int64_t take_digits(struct cursor *c, size_t count)
     for (size_t i = 0; i < count; i++) {
         const uint8_t byte = cursor_u8(c);
         if (byte < '0' || byte > '9') {
-            c->is_short = true; /* stands for: not as it should be */
+            c->is_short = true; /* also used to mark invalid input */
             return 0;
         }
         number = number * 10 + (byte - '0');
@@ -94,7 +94,7 @@ static int64_t take_fraction(struct cursor *c)
     return us;
 }
 
-/* Seconds to take away to come to UTC. */
+/* Parses the time zone and returns its offset from UTC in seconds. */
 static int64_t take_zone(struct cursor *c)
 {
     if (next_is(c, 'Z')) {

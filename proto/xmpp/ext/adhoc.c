@@ -4,7 +4,7 @@
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-/* What each action asks for, in the first request and after the form. */
+/* The step for each action, in the first request and after the form. */
 static const struct adhoc_action {
     const char *name;
     enum adhoc_step first, later;
@@ -45,7 +45,7 @@ void adhoc_parse(const struct xml_node *command, struct adhoc *ret_adhoc)
         if (span_is(type, "cancel"))
             a.step = ADHOC_CANCEL;
         else if (a.step == ADHOC_ASK && a.form)
-            a.step = ADHOC_RUN; /* who knows the form need not ask for it */
+            a.step = ADHOC_RUN; /* a client may submit the form without requesting it */
         else if (a.step == ADHOC_REFUSE)
             a.fault = "bad-action";
     }

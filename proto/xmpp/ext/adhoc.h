@@ -11,7 +11,7 @@
 enum { ADHOC_SESSION_MAX = 64 }; /* bytes of a sessionid */
 
 enum adhoc_step {
-    ADHOC_ASK,    /* show the form; a command without one is carried out */
+    ADHOC_ASK,    /* return the form, or execute a command that has none */
     ADHOC_RUN,    /* execute it with the submitted form */
     ADHOC_CANCEL, /* confirm the cancellation */
     ADHOC_REFUSE, /* the request is invalid */
@@ -19,10 +19,10 @@ enum adhoc_step {
 
 struct adhoc {
     enum adhoc_step step;
-    const char *fault; /* of REFUSE: the condition of 4.4, or NULL */
+    const char *fault; /* for REFUSE: the condition of XEP-0050, 4.4, or NULL */
     struct span node;
     struct span session_id;      /* SPAN_NONE: the first request */
-    const struct xml_node *form; /* that was filled in; NULL: none */
+    const struct xml_node *form; /* the submitted form, or NULL */
 };
 
 /* Reads the `<command/>` of an IQ set. */

@@ -11,7 +11,7 @@
 
 #define AVATAR_UPDATE "vcard-temp:x:update"
 
-/* ---- Published -------------------------------------------------------------------------- */
+/* ---- PEP --------------------------------------------------------------------------------- */
 
 bool avatar_named(const struct xml_node *metadata, struct avatar *ret_avatar)
 {
@@ -47,9 +47,9 @@ struct xml_node *avatar_data(struct arena *arena, const struct avatar *avatar)
     return data;
 }
 
-/* ---- In a vCard ------------------------------------------------------------------------- */
+/* ---- vCard ------------------------------------------------------------------------------- */
 
-/* Clients write lines. */
+/* Removes whitespace, since clients wrap base64 into lines. */
 static struct span avatar_unfolded(struct span text, struct arena *arena)
 {
     char *out = arena_zeroed(arena, text.size + 1);
@@ -109,7 +109,7 @@ void avatar_add_photo(struct arena *arena, struct xml_node *vcard, const struct 
     xml_node_add_leaf(arena, photo, "BINVAL", avatar->data);
 }
 
-/* ---- In presence ------------------------------------------------------------------------ */
+/* ---- Presence ---------------------------------------------------------------------------- */
 
 bool avatar_mark(struct arena *arena, struct xml_node *presence, struct span hash)
 {

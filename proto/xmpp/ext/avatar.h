@@ -14,8 +14,8 @@ enum { AVATAR_HASH_SIZE = 40 }; /* hexadecimal digits of a SHA-1 */
 struct avatar {
     struct span id;   /* the hash of the image */
     struct span type; /* "image/png" */
-    struct span data; /* base64, without spaces; of a photo */
-    size_t size;      /* bytes of the image; of a photo */
+    struct span data; /* base64 without whitespace; vCard photos only */
+    size_t size;      /* image size in bytes; vCard photos only */
 };
 
 /* Finds the image in a `<metadata/>` that is stored on the server, not at a URL. False:

@@ -10,8 +10,8 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 
 enum {
-    CAPS_PARTS_MAX = 1024,     /* identities, features, fields or values that are looked at */
-    CAPS_INTERESTS_MAX = 8192, /* bytes of the names of nodes */
+    CAPS_PARTS_MAX = 1024,     /* maximum identities, features, fields or values */
+    CAPS_INTERESTS_MAX = 8192, /* total bytes of the +notify node names */
 };
 
 #define CAPS_ID_PREFIX "caps/"
@@ -30,7 +30,7 @@ bool caps_find(const struct xml_node *presence, struct caps *ret_caps)
            span_index(ret_caps->hash, '/') == ret_caps->hash.size;
 }
 
-/* ---- The question ----------------------------------------------------------------------- */
+/* ---- Request ----------------------------------------------------------------------------- */
 
 struct xml_node *caps_question(struct arena *arena, const struct caps *caps, struct span from,
                                struct span to)
@@ -64,13 +64,13 @@ bool caps_answer(const struct stanza *iq, struct caps *ret_caps,
     return true;
 }
 
-/* ---- The truth -------------------------------------------------------------------------- */
+/* ---- Hash verification ------------------------------------------------------------------- */
 
-/* Parts of the text that is hashed, to be sorted. */
+/* Parts of the verification string, to be sorted. */
 struct caps_parts {
     struct span *rows;
     size_t count;
-    bool is_bad; /* two alike, too many, or one that could stand for several */
+    bool is_bad; /* a duplicate, too many parts, or an ambiguous part */
 };
 
 static struct caps_parts caps_parts_new(struct arena *arena, size_t count)
@@ -79,7 +79,7 @@ static struct caps_parts caps_parts_new(struct arena *arena, size_t count)
                                .is_bad = count > CAPS_PARTS_MAX};
 }
 
-/* What holds the separator could be read in two ways. */
+/* A part that contains the separator '<' would make the string ambiguous. */
 static void caps_add(struct caps_parts *parts, struct span row)
 {
     parts->is_bad = parts->is_bad || span_index(row, '<') != row.size;
@@ -189,7 +189,7 @@ static bool caps_write_form(const struct xml_node *form, struct arena *arena,
     return is_good;
 }
 
-/* Forms without a FORM_TYPE do not count. */
+/* Forms without a FORM_TYPE are ignored. */
 static bool caps_write_forms(const struct xml_node *query, struct arena *arena,
                              struct strbuf *out)
 {

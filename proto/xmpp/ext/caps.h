@@ -9,17 +9,17 @@
 #include "proto/xml/xml_node.h"
 #include "proto/xmpp/core/stanza.h"
 
-enum { CAPS_TEXT_MAX = 256 }; /* bytes of each */
+enum { CAPS_TEXT_MAX = 256 }; /* maximum bytes of each field below */
 
 struct caps {
     struct span hash; /* hash name; SPAN_NONE: legacy format */
     struct span node, ver;
 };
 
-/* Reads the `<c/>` of a presence; false when there is none, or it says nothing. */
+/* Reads the `<c/>` of a presence. Returns false if it is missing or unusable. */
 bool caps_find(const struct xml_node *presence, struct caps *ret_caps);
 
-/* The request that asks a client for it. */
+/* Builds the disco#info request for these capabilities. */
 struct xml_node *caps_question(struct arena *arena, const struct caps *caps, struct span from,
                                struct span to);
 /* Whether an IQ result or error answers such a request. Returns the requested caps without

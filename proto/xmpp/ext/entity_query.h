@@ -15,7 +15,7 @@ enum entity_query {
     ENTITY_QUERY_SESSION, /* set */
 };
 
-/* What the payload of an IQ asks. */
+/* Identifies the query in an IQ's payload. */
 enum entity_query entity_query_parse(const struct xml_node *payload, bool is_set);
 
 /* Payload of the answer; os may be NULL. Ping and session are answered by an empty result. */

@@ -40,7 +40,7 @@ static int pubsub_admin_parse_entries(const struct xml_node *list, struct arena 
         if (address_parse_in(xml_node_attr(n, "jid"), arena, &jid) < 0)
             return pubsub_admin_refuse(ret_refusal, STANZA_ERROR_BAD_REQUEST, "invalid-jid");
         if (span_is_none(value))
-            continue; /* 8.8.2.1 and 8.9.2.1: no change */
+            continue; /* XEP-0060, 8.8.2.1 and 8.9.2.1: no change */
         if (r->is_affiliations ? affiliation == PUBSUB_ADMIN_AFFILIATIONS
                                : !span_is(value, "subscribed") && !span_is(value, "none"))
             return pubsub_admin_refuse(ret_refusal, STANZA_ERROR_NOT_ACCEPTABLE, NULL);

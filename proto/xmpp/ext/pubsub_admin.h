@@ -32,7 +32,7 @@ struct pubsub_admin {
     bool is_of_owner;                   /* a node's list, not the requester's own entries */
     bool is_affiliations;               /* otherwise subscriptions */
     struct span node;                   /* optional unless is_of_owner */
-    struct pubsub_admin_entry *entries; /* the changes of a set */
+    struct pubsub_admin_entry *entries; /* the changes in an IQ set */
     size_t entry_count;
 };
 
@@ -42,7 +42,7 @@ int pubsub_admin_parse(const struct xml_node *payload, bool is_set, struct arena
                        struct pubsub_admin *ret_request,
                        struct pubsub_stanza_refusal *ret_refusal);
 
-/* Create the `<pubsub/>` of the reply; add an entry, whose texts are copied. */
+/* Create the `<pubsub/>` of the reply; add an entry, whose strings are copied. */
 struct xml_node *pubsub_admin_list(struct arena *arena, const struct pubsub_admin *request);
 void pubsub_admin_add(struct arena *arena, struct xml_node *pubsub,
                       const struct pubsub_admin_entry *entry);

@@ -44,7 +44,7 @@ enum {
     PUBSUB_LAST_COUNT = sizeof(pubsub_last_names) / sizeof(pubsub_last_names[0]),
 };
 
-/* A form on its way into options. */
+/* State for parsing a form into options. */
 struct pubsub_form {
     const struct xml_node *form;
     struct arena *arena;
@@ -52,7 +52,7 @@ struct pubsub_form {
     bool is_bad;
 };
 
-/* The value of a field; false when the form does not say it. */
+/* Gets a field's value and marks it as present. Returns false if the form lacks it. */
 static bool pubsub_field(const struct pubsub_form *f, const char *var,
                          enum pubsub_stanza_field field, struct span *ret_value)
 {
@@ -106,7 +106,7 @@ static void pubsub_groups(struct pubsub_form *f)
         f->options->groups[f->options->group_count++] = xml_node_text(value, f->arena);
 }
 
-/* What is unknown says nothing to us. Returns false for a value that cannot be. */
+/* Ignores unknown fields. Returns false for an invalid value. */
 static bool pubsub_options_read(const struct xml_node *form, struct arena *arena,
                                 struct pubsub_stanza_options *o)
 {
@@ -137,7 +137,7 @@ static bool pubsub_options_read(const struct xml_node *form, struct arena *arena
     return !f.is_bad;
 }
 
-/* The form inside an element, if that is there. */
+/* Parses the form inside parent, if both exist. */
 static int pubsub_options_parse(const struct xml_node *parent, struct arena *arena,
                                 struct pubsub_stanza_options *ret_options,
                                 struct pubsub_stanza_refusal *ret_refusal)
@@ -188,7 +188,7 @@ struct xml_node *pubsub_stanza_configuration(struct arena *arena, struct span no
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-/* One request on its way. */
+/* State for parsing a request. */
 struct pubsub_reading {
     const struct xml_node *payload; /* <pubsub/> */
     const struct xml_node *inner;   /* its first child */
@@ -301,7 +301,7 @@ static const struct pubsub_form_of_request {
     const char *name, *ns;
     bool is_set;
     enum pubsub_stanza_kind kind;
-    int (*parse)(struct pubsub_reading *r); /* NULL: the node says all */
+    int (*parse)(struct pubsub_reading *r); /* NULL: only the node name is needed */
 } pubsub_requests[] = {
     {"publish", XMPP_NS_PUBSUB, true, PUBSUB_STANZA_PUBLISH, pubsub_publish_parse},
     {"retract", XMPP_NS_PUBSUB, true, PUBSUB_STANZA_RETRACT, pubsub_retract_parse},
@@ -316,7 +316,7 @@ static const struct pubsub_form_of_request {
     {"purge", XMPP_NS_PUBSUB_OWNER, true, PUBSUB_STANZA_PURGE, NULL},
 };
 
-/* What XEP-0060 knows and a personal node does without, with the feature that says so. */
+/* XEP-0060 requests that PEP nodes do not support, with the feature to name in the error. */
 static const struct {
     const char *name, *ns, *feature;
 } pubsub_unsupported[] = {
@@ -379,11 +379,11 @@ struct xml_node *pubsub_stanza_error(struct arena *arena,
     return error;
 }
 
-/* ---- Answers and events ----------------------------------------------------------------- */
+/* ---- Responses and events ---------------------------------------------------------------- */
 
 void pubsub_stanza_format_payload(struct strbuf *out, const struct xml_node *payload)
 {
-    /* No namespace has this name, so the element declares its own whatever it is. */
+    /* The default namespace is an impossible one, so the element always declares its own. */
     xml_writer_node(out, payload, SPAN("\1"));
 }
 

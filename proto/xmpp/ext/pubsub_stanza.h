@@ -14,10 +14,10 @@ enum pubsub_stanza_kind {
     PUBSUB_STANZA_RETRACT,
     PUBSUB_STANZA_ITEMS,
     PUBSUB_STANZA_CREATE,
-    PUBSUB_STANZA_DEFAULTS,  /* the options of a new node are asked for */
-    PUBSUB_STANZA_OPTIONS,   /* those of a node are asked for */
-    PUBSUB_STANZA_CONFIGURE, /* they are set */
-    PUBSUB_STANZA_CANCEL,    /* they are left alone after all */
+    PUBSUB_STANZA_DEFAULTS,  /* get the default options */
+    PUBSUB_STANZA_OPTIONS,   /* get a node's options */
+    PUBSUB_STANZA_CONFIGURE, /* set a node's options */
+    PUBSUB_STANZA_CANCEL,    /* cancel the configuration */
     PUBSUB_STANZA_DELETE,
     PUBSUB_STANZA_PURGE,
     PUBSUB_STANZA_SUBSCRIBE,
@@ -38,7 +38,7 @@ enum pubsub_stanza_last { /* when the last item is sent */
 };
 
 enum {
-    PUBSUB_STANZA_ITEMS_MAX = 256, /* in a request */
+    PUBSUB_STANZA_ITEMS_MAX = 256, /* per request */
     PUBSUB_STANZA_GROUPS_MAX = 64,
     PUBSUB_STANZA_NAME_MAX = 1023, /* bytes of a node's name or an item's id */
 };
@@ -69,8 +69,8 @@ struct pubsub_stanza_options {
 };
 
 struct pubsub_stanza_item {
-    struct span id;                 /* SPAN_NONE: none was named */
-    const struct xml_node *payload; /* of PUBLISH */
+    struct span id;                 /* SPAN_NONE: absent */
+    const struct xml_node *payload; /* for PUBLISH */
 };
 
 struct pubsub_stanza {
@@ -78,19 +78,19 @@ struct pubsub_stanza {
     struct span node;
     struct pubsub_stanza_item *items;
     size_t item_count;
-    bool is_told; /* of RETRACT: notify='true' */
-    bool has_max; /* of ITEMS: only the latest `max` */
+    bool is_told; /* for RETRACT: notify='true' */
+    bool has_max; /* for ITEMS: only the latest `max` */
     uint32_t max;
-    struct span subscriber; /* of SUBSCRIBE and UNSUBSCRIBE: an address, as it was written */
+    struct span subscriber; /* for SUBSCRIBE and UNSUBSCRIBE: a JID, not normalized */
     struct rsm rsm;
     struct pubsub_stanza_options options;
 };
 
-/* Why a request is refused: the condition, and what XEP-0060 puts beside it (or NULL). */
+/* Why a request is refused: the stanza error, and the pubsub-specific condition or NULL. */
 struct pubsub_stanza_refusal {
     enum stanza_error_condition condition;
-    const char *detail;  /* name of an element: "nodeid-required" */
-    const char *feature; /* of "unsupported" */
+    const char *detail;  /* element name, such as "nodeid-required" */
+    const char *feature; /* for the detail "unsupported" */
 };
 
 /* Reads the payload of an IQ get or set. Returns 0; or ERR_PROTOCOL and the refusal. */
@@ -98,7 +98,7 @@ int pubsub_stanza_parse(const struct xml_node *payload, bool is_set, struct aren
                         struct pubsub_stanza *ret_request,
                         struct pubsub_stanza_refusal *ret_refusal);
 
-/* The `<error/>` that says so. */
+/* Builds the `<error/>` for a refusal. */
 struct xml_node *pubsub_stanza_error(struct arena *arena,
                                      const struct pubsub_stanza_refusal *refusal);
 
@@ -110,7 +110,7 @@ struct xml_node *pubsub_stanza_items(struct arena *arena, struct span node);
 void pubsub_stanza_add_item(struct arena *arena, struct xml_node *pubsub, struct span id,
                             struct span payload);
 
-/* `<pubsub><publish node=''><item id=''/></publish></pubsub>`: it was published. */
+/* `<pubsub><publish node=''><item id=''/></publish></pubsub>`: the item was published. */
 struct xml_node *pubsub_stanza_published(struct arena *arena, struct span node, struct span id);
 
 /* `<pubsub><create node=''/></pubsub>`: the node was created. */
@@ -120,10 +120,10 @@ struct xml_node *pubsub_stanza_created(struct arena *arena, struct span node);
 struct xml_node *pubsub_stanza_subscription(struct arena *arena, struct span node,
                                             struct span subscriber, bool is_subscribed);
 
-/* `<pubsub/>` with the form of a node's options; node SPAN_NONE: those of a new one. */
+/* `<pubsub/>` with a node's configuration form; node SPAN_NONE: the default configuration. */
 struct xml_node *pubsub_stanza_configuration(struct arena *arena, struct span node,
                                              const struct pubsub_stanza_options *options);
 
-/* An `<event/>`: id and payload of PUBLISH and RETRACT; of the others the node alone. */
+/* Builds an `<event/>`. id and payload are used only for PUBLISH and RETRACT. */
 struct xml_node *pubsub_stanza_event(struct arena *arena, enum pubsub_stanza_kind kind,
                                      struct span node, struct span id, struct span payload);

@@ -31,7 +31,7 @@ struct xml_node *register_stanza_form(struct arena *arena, struct span username)
     return query;
 }
 
-/* ---- Strangers -------------------------------------------------------------------------- */
+/* ---- Unauthenticated clients ------------------------------------------------------------- */
 
 static struct span register_field(const struct xml_node *query, const char *name)
 {

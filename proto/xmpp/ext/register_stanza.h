@@ -15,7 +15,7 @@ enum register_stanza_request {
 
 struct register_stanza {
     enum register_stanza_request request;
-    struct span username; /* as written: a local part */
+    struct span username; /* a local part, not normalized */
     struct span password; /* in the arena or node: the caller wipes what it copies */
 };
 
@@ -23,16 +23,16 @@ struct register_stanza {
 void register_stanza_parse(const struct xml_node *query, struct arena *arena,
                            struct register_stanza *ret_register);
 
-/* `<query/>` that answers an IQ get of the signed-in user with this local part. */
+/* The `<query/>` that answers an IQ get from the logged-in user with this local part. */
 struct xml_node *register_stanza_form(struct arena *arena, struct span username);
 
 /* ---- Before authentication ------------------------------------------------------------- */
 
 enum register_stanza_kind {
-    REGISTER_STANZA_OTHER,    /* no request of this protocol */
+    REGISTER_STANZA_OTHER,    /* not a registration request */
     REGISTER_STANZA_QUESTION, /* requests the registration fields */
     REGISTER_STANZA_INCOMPLETE,
-    REGISTER_STANZA_ACCOUNT, /* with both texts, borrowed from the element */
+    REGISTER_STANZA_ACCOUNT, /* has username and password, borrowed from the element */
 };
 enum register_stanza_kind register_stanza_read(const struct xml_node *iq,
                                                struct span *ret_username,

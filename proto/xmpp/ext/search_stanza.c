@@ -5,7 +5,7 @@
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-/* Fields of the form and of old clients; of results, too. */
+/* The fields of the data form, of legacy requests and of results. */
 static const struct search_field {
     const char *var, *label;
 } search_fields[] = {
@@ -23,7 +23,7 @@ static struct span search_value(const struct xml_node *query, const struct xml_n
     return child ? xml_node_text(child, arena) : SPAN_NONE;
 }
 
-/* People write "ali*", too. */
+/* Trims spaces and wildcards, since users also type "ali*". */
 static struct span search_trim(struct span text)
 {
     while (text.size && (text.ptr[text.size - 1] == '*' || text.ptr[text.size - 1] == ' '))

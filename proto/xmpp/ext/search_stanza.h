@@ -11,11 +11,11 @@ struct search_stanza {
     bool is_form;              /* the response must be a form too */
 };
 
-/* Reads the `<query/>` of an IQ set. False: it asks for nothing. */
+/* Reads the `<query/>` of an IQ set. Returns false if it has no search terms. */
 bool search_stanza_parse(const struct xml_node *query, struct arena *arena,
                          struct search_stanza *ret_search);
 
-/* `<query/>` that answers an IQ get: what may be asked. */
+/* The `<query/>` that answers an IQ get: the searchable fields. */
 struct xml_node *search_stanza_form(struct arena *arena);
 
 /* Create a `<query/>` without results; add a result. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* HTTP File Upload (XEP-0363): asking for a slot, and the answers. */
+/* HTTP File Upload (XEP-0363): slot requests and their responses. */
 #pragma once
 
 #include <stdint.h>
@@ -10,12 +10,12 @@
 enum { UPLOAD_STANZA_TYPE_MAX = 128 }; /* bytes of a content type */
 
 struct upload_stanza {
-    struct span name; /* of the file; not empty */
+    struct span name; /* file name; not empty */
     uint64_t size;    /* bytes, > 0 */
-    struct span type; /* or empty */
+    struct span type; /* content type, or empty */
 };
 
-/* `<request/>`. Returns 0, or ERR_PROTOCOL: bad-request. */
+/* Parses `<request/>`. Returns 0, or ERR_PROTOCOL (bad-request). */
 int upload_stanza_parse(const struct xml_node *payload, struct upload_stanza *ret_request);
 
 /* `<slot/>` */
@@ -28,5 +28,5 @@ struct xml_node *upload_stanza_retry(struct arena *arena, uint64_t at_us);
 
 extern const struct disco_entity upload_stanza_service;
 
-/* The form that goes with its features (XEP-0128): the largest file. */
+/* The disco#info extension form (XEP-0128) with the maximum file size. */
 struct xml_node *upload_stanza_form(struct arena *arena, uint64_t size_max);

@@ -21,7 +21,7 @@ void vcard_read(const struct xml_node *element, struct arena *arena, struct vcar
                       .nick = vcard_field(element, "NICKNAME", arena),
                       .email = vcard_field(email, "USERID", arena)};
 
-    if (email && v.email.size == 0) /* some write it without */
+    if (email && v.email.size == 0) /* some clients omit <USERID/> */
         v.email = vcard_field(element, "EMAIL", arena);
     const struct span fields[] = {v.name, v.given, v.family, v.nick, v.email};
     for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)

@@ -10,9 +10,9 @@ enum {
     VCARD_FIELD_MAX = 256, /* bytes of a field; the rest is cut off */
 };
 
-struct vcard { /* absent: empty */
+struct vcard { /* an absent field is empty */
     struct span name, given, family, nick, email;
-    struct search_words words; /* of all of them, each once */
+    struct search_words words; /* from all fields, without duplicates */
 };
 
 void vcard_read(const struct xml_node *element, struct arena *arena, struct vcard *ret_vcard);

@@ -7,8 +7,8 @@ enum { VCARD4_PARTS_MAX = 7 };
 
 static const struct vcard4_property {
     const char *name, *legacy;
-    /* Children and their counterparts. An empty name stands for any value element, an empty
-     * counterpart for the text of the legacy element itself. */
+    /* Pairs of a vCard4 child and its vcard-temp counterpart. An empty name matches any value
+     * element; an empty counterpart means the text of the vcard-temp element itself. */
     const char *parts[VCARD4_PARTS_MAX][2];
 } vcard4_properties[] = {
     {"fn", "FN", {{"", ""}}},

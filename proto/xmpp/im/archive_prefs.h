@@ -11,7 +11,7 @@ enum archive_prefs_default {
     ARCHIVE_PREFS_ROSTER, /* contacts only */
 };
 
-enum { ARCHIVE_PREFS_ADDRESSES_MAX = 200 }; /* of each list */
+enum { ARCHIVE_PREFS_ADDRESSES_MAX = 200 }; /* per list */
 
 struct archive_prefs {
     enum archive_prefs_default default_mode;

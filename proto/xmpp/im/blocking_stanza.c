@@ -66,7 +66,7 @@ struct xml_node *blocking_stanza_new(struct arena *arena, enum blocking_stanza_k
 struct xml_node *blocking_stanza_error(struct arena *arena)
 {
     struct xml_node *error = stanza_error_node(arena, STANZA_ERROR_NOT_ACCEPTABLE, NULL);
-    /* XEP-0191, 3.3: the type is cancel here, for the text is not at fault */
+    /* XEP-0191, 3.3: the type is cancel, since modifying the stanza would not help. */
     xml_node_set(arena, error, "type", SPAN("cancel"));
     xml_node_add_new(arena, error, "blocked", XMPP_NS_BLOCKING_ERRORS);
     return error;

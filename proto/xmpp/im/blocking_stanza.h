@@ -8,7 +8,7 @@
 enum blocking_stanza_kind {
     BLOCKING_STANZA_LIST,
     BLOCKING_STANZA_BLOCK,
-    BLOCKING_STANZA_UNBLOCK, /* without items: everybody */
+    BLOCKING_STANZA_UNBLOCK, /* without items: unblock all */
 };
 
 enum { BLOCKING_STANZA_ITEMS_MAX = 1000 };

@@ -7,7 +7,7 @@
 enum carbons_request { CARBONS_NONE, CARBONS_ENABLE, CARBONS_DISABLE };
 enum carbons_direction { CARBONS_SENT, CARBONS_RECEIVED };
 
-/* What the payload of an IQ set asks for. */
+/* Identifies the request in the payload of an IQ set. */
 enum carbons_request carbons_parse(const struct xml_node *payload);
 
 /* A copy of message for one resource: from the owner's bare address, with the message's own
@@ -16,7 +16,7 @@ struct xml_node *carbons_wrap(struct arena *arena, enum carbons_direction direct
                               struct span owner_bare, struct span to_full,
                               struct xml_node *message);
 
-/* The message inside a carbon copy, or NULL when it is none. */
+/* The message inside a carbon copy, or NULL if this is not a carbon copy. */
 struct xml_node *carbons_content(const struct xml_node *message);
 
 /* Removes elements that only a server may send (XEP-0280, 12: spoofed copies); keeps `private`.

@@ -5,7 +5,7 @@
 #include "proto/xmpp/core/stanza.h"
 
 enum csi_state {
-    CSI_NONE, /* not an element of client state */
+    CSI_NONE, /* not a CSI element */
     CSI_ACTIVE,
     CSI_INACTIVE,
 };
@@ -13,11 +13,11 @@ enum csi_state {
 enum csi_weight {
     CSI_SEND,    /* now, after all held stanzas */
     CSI_HOLD,    /* until the client is active, or something is sent */
-    CSI_REPLACE, /* likewise, instead of an earlier one of the same sender */
+    CSI_REPLACE, /* like CSI_HOLD, replacing an earlier stanza from the same sender */
 };
 
 enum csi_state csi_parse(const struct xml_node *n);
 
-/* For a stanza on its way to an inactive client. Held: presence of availability (the newest
- * a sender), lone chat states, headlines, PEP events, and carbon copies of such. */
+/* Classifies a stanza for an inactive client. Held: availability presence (the newest per
+ * sender), standalone chat states, headlines, PEP events, and carbon copies of these. */
 enum csi_weight csi_weigh(const struct stanza *s);

@@ -11,7 +11,7 @@ struct mam_reader {
     struct arena *arena;
     struct mam_query *query;
     const struct xml_node *field;
-    struct span value; /* its first one */
+    struct span value; /* the field's first value */
     enum stanza_error_condition condition;
 };
 
@@ -95,10 +95,10 @@ static int mam_read_field(struct mam_reader *m)
         if (!span_is(var, fields[i].var))
             continue;
         m->value = dataform_value(m->field, m->arena);
-        /* A field left empty asks for nothing. */
+        /* An empty field is ignored. */
         return span_is_none(m->value) || m->value.size == 0 ? 0 : fields[i].read(m);
     }
-    /* XEP-0313, 4.1.6: not recognised */
+    /* XEP-0313, 4.1.6: an unknown field is an error. */
     return mam_refuse(m, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
 }
 
@@ -149,7 +149,7 @@ struct xml_node *mam_query_form(struct arena *arena)
     dataform_add_field(arena, form, "before-id", "text-single", SPAN_NONE);
     dataform_add_field(arena, form, "after-id", "text-single", SPAN_NONE);
     struct xml_node *ids = dataform_add_field(arena, form, "ids", "list-multi", SPAN_NONE);
-    /* XEP-0122: the list is open, for nobody sends all ids */
+    /* XEP-0122: an open list, because the form cannot offer all ids as options. */
     struct xml_node *validate =
         xml_node_add_new(arena, ids, "validate", "http://jabber.org/protocol/xdata-validate");
     xml_node_set(arena, validate, "datatype", SPAN("xs:string"));

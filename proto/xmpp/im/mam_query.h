@@ -10,10 +10,10 @@
 #include "proto/xmpp/core/rsm.h"
 #include "proto/xmpp/core/stanza_error.h"
 
-enum { MAM_QUERY_IDS_MAX = 100 }; /* of one query: a page is no longer */
+enum { MAM_QUERY_IDS_MAX = 100 }; /* per query; the maximum page size */
 
 struct mam_query {
-    struct span query_id; /* to be repeated; SPAN_NONE when absent */
+    struct span query_id; /* echoed in the results; SPAN_NONE when absent */
     bool has_with;
     struct address with; /* prepared */
     bool has_start, has_end;
@@ -41,6 +41,6 @@ struct xml_node *mam_query_result(struct arena *arena, const struct mam_query *q
 struct xml_node *mam_query_fin(struct arena *arena, bool is_complete,
                                const struct rsm_page *page);
 
-/* `<metadata/>`: ends of the archive; ids SPAN_NONE when it is empty. */
+/* `<metadata/>`: the first and last message. The ids are SPAN_NONE for an empty archive. */
 struct xml_node *mam_query_metadata(struct arena *arena, struct span first_id,
                                     uint64_t first_us, struct span last_id, uint64_t last_us);

@@ -6,11 +6,11 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 
 enum content {
-    CONTENT_KEEP = 1,       /* a person will want to read it later */
-    CONTENT_IM = 2,         /* carbons:rules:0 names it */
+    CONTENT_KEEP = 1,       /* worth archiving */
+    CONTENT_IM = 2,         /* eligible under carbons:rules:0 */
     CONTENT_STATE = 4,      /* chat state */
     CONTENT_EVENT = 8,      /* PubSub notification */
-    CONTENT_BYSTANDER = 16, /* changes nothing */
+    CONTENT_BYSTANDER = 16, /* does not affect the class */
     CONTENT_NO_STORE = 32,
     CONTENT_NO_ARCHIVE = 64,
     CONTENT_STORE = 128,
@@ -21,7 +21,7 @@ enum content {
     CONTENT_OTHER = 4096, /* not in the table */
 };
 
-/* name NULL: any element of the namespace. The first row that fits counts. */
+/* A NULL name matches any element of the namespace. The first matching row applies. */
 static const struct {
     const char *name;
     const char *ns;
@@ -91,8 +91,9 @@ static enum message_class_kind kind_of(enum stanza_type type, unsigned all)
     return all & (CONTENT_STORE | CONTENT_KEEP) ? MESSAGE_CLASS_KEEP : MESSAGE_CLASS_PASS;
 }
 
-/* XEP-0280, 6.1. An error is one that answers an eligible message when it repeats such
- * content; the bounces of our own are known to whoever makes them. */
+/* Whether a message is eligible for carbons (XEP-0280, 6.1). An error counts as the reply to an
+ * eligible message if it repeats such content. For our own bounces, the code that creates them
+ * decides. */
 static bool is_eligible(enum stanza_type type, unsigned all)
 {
     if (all & (CONTENT_NO_COPY | CONTENT_CARBON))
@@ -119,7 +120,7 @@ void message_class_of(const struct stanza *message, struct message_class *ret_cl
         .is_lone_state = (all & CONTENT_STATE) && !meaning,
         .is_event = (all & CONTENT_EVENT) && !(all & CONTENT_KEEP),
     };
-    /* Rooms copy what their occupants write to each other by themselves. */
+    /* Private messages through a room get no received carbons: the room makes the copies. */
     c.is_carbon_received = c.is_carbon_sent && (!(all & CONTENT_MUC) || (all & CONTENT_INVITE));
     *ret_class = c;
 }

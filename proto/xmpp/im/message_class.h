@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Classifies a message: whether it is archived, queued or transient, who gets carbon copies,
- * and whether it should wake an inactive client.
+/* Classifies a message: whether it is archived, queued or transient, which resources get carbon
+ * copies, and whether it should wake an inactive client.
  *
  * The type decides first (error, groupchat and headline are never stored), then the sender's
  * hints (XEP-0334), then the content. Carbons follow urn:xmpp:carbons:rules:0 (XEP-0280,

@@ -18,7 +18,7 @@ const char *presence_stanza_show_name(enum presence_stanza_show show)
     return show_names[show];
 }
 
-/* Spaces around are common in hand-made clients, and harmless. */
+/* Surrounding whitespace is common in handwritten XML, and harmless. */
 static struct span trimmed(struct span text)
 {
     while (text.size > 0 && strchr(" \t\r\n", text.ptr[0]))

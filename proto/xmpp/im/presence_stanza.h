@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a presence stanza says (RFC 6121, 4.7). */
+/* The content of a presence stanza (RFC 6121, 4.7). */
 #pragma once
 
 #include <stdint.h>
@@ -16,18 +16,18 @@ enum presence_stanza_show {
 
 struct presence_stanza {
     enum presence_stanza_show show;
-    int8_t priority;    /* 0 when it says none */
-    struct span status; /* the first one; SPAN_NONE without */
+    int8_t priority;    /* 0 if absent */
+    struct span status; /* the first one; SPAN_NONE if absent */
 };
 
-/* Returns 0; or ERR_PROTOCOL for an unknown show or a priority that is no number of one
- * signed byte: bad-request. */
+/* Returns 0; or ERR_PROTOCOL (bad-request) for an unknown show, or a priority that is not an
+ * integer from -128 to 127. */
 int presence_stanza_parse(const struct stanza *presence, struct arena *arena,
                           struct presence_stanza *ret_presence);
 
 /* Subscription stanzas (RFC 6121, 3): subscribe, subscribed, unsubscribe, unsubscribed. */
 bool presence_stanza_is_subscription(enum stanza_type type);
-/* Availability: none or unavailable. */
+/* Availability presence: no type, or unavailable. */
 bool presence_stanza_is_availability(enum stanza_type type);
 
 /* "away" and so on; NULL for online. */

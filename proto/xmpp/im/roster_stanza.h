@@ -29,9 +29,9 @@ struct roster_stanza_item {
     size_t group_count;
 };
 
-/* Reads the `<query/>` of an IQ set: name and groups, or removal; what else a client says is
- * ignored (RFC 6121, 2.1.2). Returns 0, or ERR_PROTOCOL and the condition to answer. Borrows
- * from the node and the arena. */
+/* Reads the `<query/>` of an IQ set: name and groups, or removal. Anything else is ignored (RFC
+ * 6121, 2.1.2). Returns 0, or ERR_PROTOCOL and the condition to answer. Borrows from the node
+ * and the arena. */
 int roster_stanza_parse(const struct xml_node *query, struct arena *arena,
                         struct roster_stanza_item *ret_item,
                         enum stanza_error_condition *ret_condition);

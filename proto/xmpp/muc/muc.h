@@ -34,13 +34,13 @@ enum muc_status {
     MUC_STATUS_SHOWS_ADDRESSES = 1 << 0,     /* 100: all occupants see your JID */
     MUC_STATUS_AFFILIATION_CHANGED = 1 << 1, /* 101: of a non-occupant */
     MUC_STATUS_SHOWS_ABSENT = 1 << 2,        /* 102: unavailable members are shown from now */
-    MUC_STATUS_HIDES_ABSENT = 1 << 3,        /* 103: and no longer */
-    MUC_STATUS_CONFIGURED = 1 << 4,          /* 104: anything but privacy has changed */
+    MUC_STATUS_HIDES_ABSENT = 1 << 3,        /* 103: they are no longer shown */
+    MUC_STATUS_CONFIGURED = 1 << 4,          /* 104: a change unrelated to privacy */
     MUC_STATUS_SELF = 1 << 5,                /* 110: this presence is your own */
     MUC_STATUS_LOGGED = 1 << 6,              /* 170: the room is logged */
     MUC_STATUS_NOT_LOGGED = 1 << 7,          /* 171 */
     MUC_STATUS_NOT_ANONYMOUS = 1 << 8,       /* 172: addresses are shown from now on */
-    MUC_STATUS_SEMI_ANONYMOUS = 1 << 9,      /* 173: to moderators alone */
+    MUC_STATUS_SEMI_ANONYMOUS = 1 << 9,      /* 173: addresses are shown only to moderators */
     MUC_STATUS_CREATED = 1 << 10,            /* 201: a new room, yours */
     MUC_STATUS_NICK_GIVEN = 1 << 11,         /* 210: the room changed your nick */
     MUC_STATUS_BANNED = 1 << 12,             /* 301 */
@@ -52,7 +52,7 @@ enum muc_status {
     MUC_STATUS_FAULT = 1 << 18,              /* 333: removed by a technical error */
 };
 
-/* Appends `<status code=''/>` for each, in order of the codes. */
+/* Appends `<status code=''/>` for each flag, in the order of the codes. */
 void muc_add_status(struct arena *arena, struct xml_node *x, unsigned status);
 
 /* Get the text of the child `<reason/>` (SPAN_NONE if absent); add one unless it is empty. */

@@ -4,7 +4,7 @@
 #include "proto/auth/address.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-/* The words of an item. Exactly one of affiliation and role is said. */
+/* Parses an item's affiliation or role. Exactly one of them must be present. */
 static bool muc_admin_words(const struct xml_node *n, struct muc_admin_item *item)
 {
     const struct span affiliation = xml_node_attr(n, "affiliation");

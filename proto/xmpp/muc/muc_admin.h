@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists of a room and their changes (muc#admin: XEP-0045, 8.2 to 9.8 and 10.3 to 10.8). */
+/* A room's affiliation and role lists, and changes to them (muc#admin: XEP-0045, 8.2 to 9.8 and
+ * 10.3 to 10.8). */
 #pragma once
 
 #include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/muc/muc.h"
 
-enum { MUC_ADMIN_ITEMS_MAX = 500 }; /* in a request */
+enum { MUC_ADMIN_ITEMS_MAX = 500 }; /* per request */
 
 struct muc_admin_item {
-    bool has_affiliation, has_role; /* in a request: one of both */
+    bool has_affiliation, has_role; /* in a request, exactly one is set */
     enum muc_affiliation affiliation;
     enum muc_role role;
-    struct span address; /* prepared and bare in a request; SPAN_NONE */
-    struct span nick;    /* prepared; SPAN_NONE */
-    struct span reason;  /* SPAN_NONE */
+    struct span address; /* prepared and bare in a request; or SPAN_NONE */
+    struct span nick;    /* prepared; or SPAN_NONE */
+    struct span reason;  /* or SPAN_NONE */
 };
 
 /* In a get: one item with the affiliation or role to list. In a set: the changes; an

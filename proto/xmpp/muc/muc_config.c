@@ -11,17 +11,17 @@
 
 #define MUC_CONFIG_FORM XMPP_NS_MUC "#roomconfig"
 
-/* One field on its way in or out. */
+/* A field that is being parsed or written. */
 struct muc_config_value {
     struct arena *arena;
-    struct xml_node *form;        /* out */
-    const struct xml_node *field; /* in */
-    struct span text;             /* in: its first value; empty without */
+    struct xml_node *form;        /* when writing */
+    const struct xml_node *field; /* when parsing */
+    struct span text;             /* when parsing: the first value, or empty */
     const char *var;
-    void *at; /* in struct muc_config */
+    void *at; /* the member of struct muc_config */
 };
 
-/* ---- Kinds of fields -------------------------------------------------------------------- */
+/* ---- Field types ------------------------------------------------------------------------- */
 
 static bool muc_config_read_text(const struct muc_config_value *v)
 {
@@ -143,7 +143,7 @@ static struct xml_node *muc_config_show_users(const struct muc_config_value *v)
     return field;
 }
 
-/* ---- The form --------------------------------------------------------------------------- */
+/* ---- Form -------------------------------------------------------------------------------- */
 
 enum muc_config_type {
     MUC_CONFIG_TEXT,
@@ -155,7 +155,7 @@ enum muc_config_type {
     MUC_CONFIG_USERS,
 };
 static const struct {
-    bool (*read)(const struct muc_config_value *v); /* false: cannot be */
+    bool (*read)(const struct muc_config_value *v); /* false: invalid value */
     struct xml_node *(*show)(const struct muc_config_value *v);
 } muc_config_types[] = {
     [MUC_CONFIG_TEXT] = {muc_config_read_text, muc_config_show_text},
@@ -232,7 +232,7 @@ int muc_config_parse(const struct xml_node *form, struct arena *arena,
             return ERR_PROTOCOL;
         config.fields |= 1U << i;
     }
-    /* 10.1.3: a room whose password nobody has said would be closed to everybody */
+    /* XEP-0045, 10.1.3: a password-protected room needs a non-empty password. */
     if (config.is_protected && config.fields & MUC_CONFIG_HAS_PASSWORD &&
         config.password.size == 0)
         return ERR_PROTOCOL;

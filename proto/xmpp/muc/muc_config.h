@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Options of a room (muc#roomconfig: XEP-0045, 10.1 and 10.2), and the form of them. */
+/* Room options and their form (muc#roomconfig: XEP-0045, 10.1 and 10.2). */
 #pragma once
 
 #include <stdint.h>
 
 #include "proto/xmpp/muc/muc.h"
 
-enum muc_config_privacy { /* who may send private messages */
+enum muc_config_privacy { /* the roles that may send private messages */
                           MUC_CONFIG_ANYONE,
                           MUC_CONFIG_PARTICIPANTS,
                           MUC_CONFIG_MODERATORS,
@@ -49,16 +49,16 @@ struct muc_config {
     unsigned fields; /* enum muc_config_field flags: those present */
     struct span name, description, lang;
     struct span password; /* empty: none; the caller wipes what it copies */
-    bool is_protected;    /* by that password: false takes it away */
-    bool is_public;       /* in the list of rooms */
+    bool is_protected;    /* a password is required; false removes it */
+    bool is_public;       /* shown in the room list */
     bool is_persistent;   /* kept when the room is empty */
     bool is_moderated;    /* new occupants are visitors until granted voice */
     bool is_members_only;
-    bool shows_addresses; /* to everybody, not to moderators alone */
+    bool shows_addresses; /* to all occupants, not only to moderators */
     bool is_archived;
     bool is_logged;          /* in a submitted form: XEP-0045's name for is_archived */
-    bool can_change_subject; /* participants, not moderators alone */
-    bool can_invite;         /* members into a members-only room, not admins alone */
+    bool can_change_subject; /* participants may, not only moderators */
+    bool can_invite;         /* members may invite to a members-only room, not only admins */
     enum muc_config_privacy privacy;
     uint32_t occupants_max; /* 0: as many as the service allows */
     struct muc_config_users admins, owners;

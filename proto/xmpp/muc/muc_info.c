@@ -15,7 +15,7 @@ const struct disco_entity muc_info_service = {muc_info_identities, 1, muc_info_s
                                               sizeof(muc_info_service_features) /
                                                   sizeof(muc_info_service_features[0])};
 
-/* What every room can. */
+/* The features of every room. */
 static const char *const muc_info_room_features[] = {
     XMPP_NS_MUC,
     XMPP_NS_MUC "#register",
@@ -37,7 +37,7 @@ static void muc_info_feature(struct arena *arena, struct xml_node *query, const 
                  span_text(feature));
 }
 
-/* 15.3.2: each option has a word for yes and one for no. */
+/* XEP-0045, 15.3.2: each option has one feature for on and one for off. */
 static void muc_info_options(struct arena *arena, struct xml_node *query,
                              const struct muc_config *c)
 {

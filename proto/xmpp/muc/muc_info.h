@@ -10,11 +10,12 @@
 extern const struct disco_entity muc_info_service;
 
 /* disco#info nodes of a room. */
-#define MUC_INFO_NICK_NODE "x-roomuser-item" /* "what is my reserved nick?" */
+#define MUC_INFO_NICK_NODE "x-roomuser-item" /* queries the requester's reserved nick */
 
 struct muc_info {
     const struct muc_config *config;
-    struct span name; /* never empty, or profanity 0.13 crashes: if need be, the address's */
+    /* Falls back to the local part, because an empty name crashes Profanity 0.13. */
+    struct span name;
     uint64_t occupant_count;
     uint32_t history_max;       /* history messages for a new occupant */
     struct span subject;        /* SPAN_NONE: hidden from the requester */

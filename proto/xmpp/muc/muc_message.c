@@ -7,11 +7,11 @@
 
 #define MUC_MESSAGE_REQUEST XMPP_NS_MUC "#request"
 
-/* A message on its way. */
+/* State for parsing a message. */
 struct muc_message_reader {
     struct arena *arena;
     struct muc_message *message;
-    enum stanza_error_condition condition; /* of a refusal */
+    enum stanza_error_condition condition; /* the error, if it is refused */
 };
 
 static int muc_message_refuse(struct muc_message_reader *r,
@@ -78,7 +78,8 @@ static int muc_message_voice(struct muc_message_reader *r, const struct xml_node
     return 0;
 }
 
-/* What is not for everybody is for the room itself. */
+/* A message that is not groupchat is a request to the room: an invitation, a decline or a voice
+ * request form. */
 static int muc_message_request(struct muc_message_reader *r, const struct xml_node *n)
 {
     const struct xml_node *x = xml_node_child(n, "x", XMPP_NS_MUC_USER);
@@ -109,7 +110,7 @@ int muc_message_parse(const struct stanza *message, struct arena *arena,
         *ret_condition = r.condition;
         return rc;
     }
-    /* 8.1: beside a body or thread it is an old client's way to talk */
+    /* XEP-0045, 8.1: a subject with a body or thread is an ordinary message. */
     if (message->type == STANZA_GROUPCHAT && subject &&
         !xml_node_child(n, "body", XMPP_NS_CLIENT) &&
         !xml_node_child(n, "thread", XMPP_NS_CLIENT)) {

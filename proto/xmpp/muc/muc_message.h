@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Messages to a room, and those that only a room writes (XEP-0045, 7.4 to 8.6; XEP-0249). */
+/* Messages sent to a room, and messages that a room generates (XEP-0045, 7.4 to 8.6;
+ * XEP-0249). */
 #pragma once
 
 #include "proto/auth/address.h"
@@ -7,8 +8,8 @@
 #include "proto/xmpp/muc/muc.h"
 
 enum muc_message_kind {
-    MUC_MESSAGE_TALK,    /* groupchat: to everybody */
-    MUC_MESSAGE_SUBJECT, /* the same, and nothing but a subject (8.1) */
+    MUC_MESSAGE_TALK,    /* groupchat: to all occupants */
+    MUC_MESSAGE_SUBJECT, /* groupchat with only a subject (8.1) */
     MUC_MESSAGE_INVITE,  /* 7.8.2 */
     MUC_MESSAGE_DECLINE,
     MUC_MESSAGE_ASK_VOICE,   /* 7.13: a visitor requests voice */
@@ -16,21 +17,21 @@ enum muc_message_kind {
     MUC_MESSAGE_REFUSE_VOICE,
 };
 
-enum { MUC_MESSAGE_USERS_MAX = 100 }; /* invited at once */
+enum { MUC_MESSAGE_USERS_MAX = 100 }; /* invitees per message */
 
 struct muc_message_user {
     struct address address; /* prepared; the invitee or the inviter */
-    struct span reason;     /* SPAN_NONE */
+    struct span reason;     /* or SPAN_NONE */
     bool is_continued;      /* continues a one-to-one chat (7.9) */
-    struct span thread;     /* of that chat; SPAN_NONE */
+    struct span thread;     /* that chat's thread, or SPAN_NONE */
 };
 
 struct muc_message {
     enum muc_message_kind kind;
-    struct span subject; /* of SUBJECT; empty: taken away */
+    struct span subject; /* for SUBJECT; empty clears the subject */
     struct muc_message_user *users;
     size_t person_count; /* DECLINE has one */
-    struct span nick;    /* of GRANT_VOICE and REFUSE_VOICE */
+    struct span nick;    /* for GRANT_VOICE and REFUSE_VOICE */
 };
 
 /* Reads a message to a room's bare address. Returns 0; or ERR_PROTOCOL and the condition. */
@@ -43,7 +44,7 @@ int muc_message_parse(const struct stanza *message, struct arena *arena,
 void muc_message_add_invite(struct arena *arena, struct xml_node *message, struct span room,
                             struct span inviter, const struct muc_message_user *person,
                             struct span password);
-/* The answer, to the inviter. */
+/* Builds the declined invitation, for the inviter. */
 void muc_message_add_decline(struct arena *arena, struct xml_node *message, struct span invited,
                              struct span reason);
 

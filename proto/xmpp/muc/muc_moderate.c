@@ -19,7 +19,7 @@ int muc_moderate_parse(const struct xml_node *payload, struct arena *arena,
     return 0;
 }
 
-/* `<moderated/>` and the reason, inside what says that the message is gone. */
+/* Adds `<moderated/>` and the reason to a retraction or tombstone element. */
 static void muc_moderate_fill(struct arena *arena, struct xml_node *n,
                               const struct muc_moderate *moderate,
                               const struct muc_moderate_by *by)

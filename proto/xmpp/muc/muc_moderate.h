@@ -7,8 +7,8 @@
 #include "proto/xml/xml_node.h"
 
 struct muc_moderate {
-    struct span id;     /* that the room gave the message (XEP-0359) */
-    struct span reason; /* SPAN_NONE */
+    struct span id;     /* the room's stanza-id for the message (XEP-0359) */
+    struct span reason; /* or SPAN_NONE */
 };
 
 /* Reads the payload of an IQ set. Returns 0; or ERR_PROTOCOL: bad-request. */

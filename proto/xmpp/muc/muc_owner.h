@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What only owners ask of a room (muc#owner: XEP-0045, 10.1, 10.2 and 10.9). */
+/* Owner requests to a room (muc#owner: XEP-0045, 10.1, 10.2 and 10.9). */
 #pragma once
 
 #include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/muc/muc_config.h"
 
 enum muc_owner_kind {
-    MUC_OWNER_FORM,      /* get: the options are asked for */
-    MUC_OWNER_CONFIGURE, /* they are set; an empty form opens a new room as it is (10.1.2) */
+    MUC_OWNER_FORM,      /* get the configuration form */
+    MUC_OWNER_CONFIGURE, /* set the options; an empty form creates an instant room (10.1.2) */
     MUC_OWNER_CANCEL,    /* cancels a new room (10.1.3); otherwise no effect */
     MUC_OWNER_DESTROY,
 };
 
 struct muc_owner {
     enum muc_owner_kind kind;
-    struct muc_config config;      /* of CONFIGURE */
-    struct span alternate, reason; /* of DESTROY; SPAN_NONE without. alternate is prepared */
+    struct muc_config config;      /* for CONFIGURE */
+    struct span alternate, reason; /* for DESTROY, or SPAN_NONE; alternate is prepared */
 };
 
 /* Reads the payload of an IQ. Returns 0; or ERR_PROTOCOL and the condition to answer. */

@@ -11,7 +11,7 @@
 
 /* ---- To a room -------------------------------------------------------------------------- */
 
-/* A number that may be absent: *number is what it was. */
+/* Parses an optional number. If it is absent, *number is unchanged. */
 static int muc_history_number(const struct xml_node *history, const char *name,
                               uint32_t *number)
 {
@@ -111,7 +111,7 @@ struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
     uint8_t key[SCRAM_VERIFIER_KEY_MAX], mac[SCRAM_VERIFIER_KEY_MAX];
     struct strbuf text = {0};
 
-    /* A secret of any size becomes a key of the one size that the function takes. */
+    /* Hash the secret, since the HMAC function takes a key of fixed size. */
     scram_verifier_hash(SCRAM_VERIFIER_SHA_256, secret, key);
     scram_verifier_hmac(SCRAM_VERIFIER_SHA_256, key, address, mac);
     base64_encode(&text, span_of(mac, scram_verifier_key_size(SCRAM_VERIFIER_SHA_256)));

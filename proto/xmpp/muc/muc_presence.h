@@ -10,13 +10,13 @@
 /* Limits on the discussion history (XEP-0045, 7.2.14); the strictest applies. */
 struct muc_presence_history {
     uint32_t stanzas;  /* UINT32_MAX: absent */
-    uint32_t chars;    /* of whole stanzas; the same */
+    uint32_t chars;    /* counted over whole stanzas; UINT32_MAX: absent */
     uint64_t since_us; /* 0: absent; `seconds` is converted to this */
 };
 
 struct muc_presence_join {
-    bool is_joining;      /* has `<x/>`; without: a change, or a client of groupchat 1.0 */
-    struct span password; /* SPAN_NONE without; the caller wipes what it copies */
+    bool is_joining; /* has `<x/>`; otherwise a presence update or a groupchat 1.0 client */
+    struct span password; /* or SPAN_NONE; the caller wipes what it copies */
     struct muc_presence_history history;
 };
 
@@ -33,11 +33,11 @@ size_t muc_presence_strip(struct xml_node *stanza);
 struct muc_presence_item {
     enum muc_affiliation affiliation;
     enum muc_role role;
-    struct span address; /* the real one; SPAN_NONE where it is hidden */
-    struct span nick;    /* the new one (303), or the reserved one; SPAN_NONE */
-    struct span actor;   /* nick of the actor; SPAN_NONE */
-    struct span reason;  /* SPAN_NONE */
-    unsigned status;     /* enum muc_status, or-ed */
+    struct span address; /* the real JID; SPAN_NONE if hidden */
+    struct span nick;    /* the new nick (303), the reserved nick, or SPAN_NONE */
+    struct span actor;   /* the actor's nick, or SPAN_NONE */
+    struct span reason;  /* or SPAN_NONE */
+    unsigned status;     /* bit mask of enum muc_status */
 };
 
 /* Appends `<x><item/><status/></x>`, and returns it. */

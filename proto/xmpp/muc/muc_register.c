@@ -9,7 +9,7 @@
 #define MUC_REGISTER_TYPE XMPP_NS_MUC "#register"
 #define MUC_REGISTER_VAR  "muc#register_roomnick"
 
-/* The nick of a form, or of the fields that XEP-0077 had before there were forms. */
+/* The nick from the data form, or from the legacy fields of XEP-0077. */
 static struct span muc_register_nick(const struct xml_node *query, const struct xml_node *form,
                                      struct arena *arena)
 {

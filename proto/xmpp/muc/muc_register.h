@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Registration with a room: to become a member, with a nick that is one's own (XEP-0045,
- * 7.10; jabber:iq:register, XEP-0077). */
+/* Registration with a room, to become a member with a reserved nick (XEP-0045, 7.10;
+ * jabber:iq:register, XEP-0077). */
 #pragma once
 
 #include "proto/xml/xml_node.h"
@@ -8,14 +8,14 @@
 
 enum muc_register_kind {
     MUC_REGISTER_FORM,   /* get */
-    MUC_REGISTER_NICK,   /* set: this nick */
-    MUC_REGISTER_REMOVE, /* set: no longer */
+    MUC_REGISTER_NICK,   /* set: reserve this nick */
+    MUC_REGISTER_REMOVE, /* set: unregister */
     MUC_REGISTER_CANCEL,
 };
 
 struct muc_register {
     enum muc_register_kind kind;
-    struct span nick; /* of NICK; prepared */
+    struct span nick; /* for NICK; prepared */
 };
 
 /* Reads the payload of an IQ. Returns 0; or ERR_PROTOCOL and the condition to answer. */

@@ -29,13 +29,13 @@ int bosh_body_parse(struct span text, size_t element_max, struct bosh_body *ret_
 {
     struct xml_reader_limits limits = xml_reader_limits_standard;
     limits.element_size = element_max;
-    limits.depth++; /* <body/> takes the place of <stream:stream/> … */
+    limits.depth++; /* for the <body/> wrapper */
     limits.node_count++;
     CLEANUP(body_reader_free) struct xml_reader *reader = xml_reader_new(&limits, 0);
     struct xml_reader_event event;
     uint64_t rid = 0;
 
-    xmpp_framing_begin(reader); /* … in a root that is no element of the peer's */
+    xmpp_framing_begin(reader); /* <body/> is parsed as the child of a synthetic root */
     xmpp_framing_read(reader, text, &event);
     if (event.kind == XML_READER_FAILED)
         return event.error == XML_READER_TOO_BIG ? ERR_TOO_BIG : ERR_PROTOCOL;
@@ -58,13 +58,13 @@ int bosh_body_parse(struct span text, size_t element_max, struct bosh_body *ret_
                            .is_restart = span_is(restart, "true") || span_is(restart, "1"),
                            .is_terminate = span_is(xml_node_attr(n, "type"), "terminate"),
                            .node = event.node};
-    *event.arena = (struct arena){0}; /* it is the caller's now */
+    *event.arena = (struct arena){0}; /* the caller now owns the arena */
     return 0;
 }
 
 void bosh_body_done(struct bosh_body *b)
 {
-    arena_wipe(&b->arena); /* passwords travel in it */
+    arena_wipe(&b->arena); /* it may contain passwords */
     *b = (struct bosh_body){0};
 }
 

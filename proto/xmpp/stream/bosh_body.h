@@ -8,15 +8,15 @@
 #include "base/util/strbuf.h"
 #include "proto/xml/xml_node.h"
 
-struct bosh_body { /* of a request; all in its arena */
+struct bosh_body { /* a request; all data is in its arena */
     struct arena arena;
     struct span sid; /* SPAN_NONE: a new session */
     uint64_t rid;
-    struct span to, from, lang; /* of a stream's header, or SPAN_NONE */
+    struct span to, from, lang; /* for the stream header, or SPAN_NONE */
     uint32_t wait_s, hold;      /* as requested; UINT32_MAX: absent */
-    bool is_restart;            /* the stream begins anew */
+    bool is_restart;            /* stream restart */
     bool is_terminate;
-    struct xml_node *node; /* its child elements are the stream's */
+    struct xml_node *node; /* its children are the stream's elements */
 };
 
 /* element_max: bytes. Returns 0 and a body to release with bosh_body_done(); ERR_TOO_BIG; or
@@ -39,8 +39,8 @@ struct bosh_body_terms {
 void bosh_body_answer(struct strbuf *out, const struct bosh_body_terms *terms,
                       struct span elements);
 
-/* Writes a session's last response. condition: of XEP-0124, 17.2; NULL: a normal end. */
+/* Writes a session's last response. condition: from XEP-0124, 17.2; NULL for a normal end. */
 void bosh_body_end(struct strbuf *out, const char *condition, struct span elements);
 
-/* To a request that came again over another connection (XEP-0124, 17.3). */
+/* Writes the response to a request that was resent on another connection (XEP-0124, 17.3). */
 void bosh_body_replaced(struct strbuf *out);

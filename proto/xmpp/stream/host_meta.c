@@ -34,7 +34,7 @@ void host_meta_xrd(struct strbuf *out, const struct host_meta_link *links, size_
 void host_meta_json(struct strbuf *out, const struct host_meta_link *links, size_t count)
 {
     strbuf_add_text(out, "{\"links\": [");
-    for (size_t i = 0; i < count; i++) /* a URI holds nothing that JSON would escape */
+    for (size_t i = 0; i < count; i++) /* URIs need no JSON escaping */
         strbuf_printf(out, "%s\n  {\"rel\": \"%s\", \"href\": \"%.*s\"}", i ? "," : "",
                       links[i].kind, SPAN_ARG(links[i].uri));
     strbuf_add_text(out, "\n]}\n");

@@ -10,11 +10,11 @@
 
 struct host_meta_link {
     const char *kind; /* one of the above */
-    struct span uri;  /* as host_meta_uri() makes them */
+    struct span uri;  /* from host_meta_uri() */
 };
 
-/* Adds SCHEME://HOST:PORT/PATH. A host's name may hold any character of a prepared domain;
- * those that a URI cannot are encoded (RFC 3986, 3.2.2). */
+/* Appends SCHEME://HOST:PORT/PATH. The host may contain any character of a prepared domain;
+ * those that a URI does not allow are percent-encoded (RFC 3986, 3.2.2). */
 void host_meta_uri(struct strbuf *out, const char *scheme, struct span host, unsigned port,
                    const char *path);
 

@@ -57,7 +57,7 @@ static void sasl2_parse_resume(const struct xml_node *resume, struct arena *aren
 {
     struct sm_stanza sm;
     sm_stanza_parse(resume, &sm);
-    /* One without h or previd names no stream, and is answered like that. */
+    /* A <resume/> without h or previd is answered like one for an unknown stream. */
     s->has_resume = true;
     s->previd = sm.kind == SM_STANZA_RESUME ? sasl2_copy(arena, sm.previd) : SPAN("");
     s->h = sm.h;
@@ -109,7 +109,7 @@ void sasl_stanza_failure(struct strbuf *out, bool is_sasl2, enum sasl_condition 
                          const char *text)
 {
     const char *name = sasl_condition_name(condition);
-    if (is_sasl2) /* the conditions stayed where they were */
+    if (is_sasl2) /* SASL2 keeps the conditions in the SASL namespace */
         strbuf_printf(out, "<failure xmlns='" XMPP_NS_SASL2 "'><%s xmlns='" XMPP_NS_SASL "'/>",
                       name);
     else
@@ -140,7 +140,7 @@ void sasl_stanza_success(struct strbuf *out, const struct sasl_stanza_success *s
 void sasl_stanza_token(struct strbuf *out, struct span token, uint64_t expires_us)
 {
     char expiry[XMPP_TIME_SIZE];
-    /* Whole seconds: some clients read no fraction. */
+    /* Whole seconds, because some clients cannot parse a fraction. */
     xmpp_time_format(expires_us / 1000000 * 1000000, expiry);
     strbuf_add_text(out, "<token xmlns='" XMPP_NS_FAST "'");
     xml_writer_attr(out, "expiry", span_text(expiry));

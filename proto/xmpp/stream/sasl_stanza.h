@@ -13,29 +13,29 @@
 #include "proto/auth/sasl_condition.h"
 #include "proto/xml/xml_node.h"
 
-/* `<authenticate/>`. Texts are in the arena given. */
+/* A parsed `<authenticate/>`. Its strings are in the given arena. */
 struct sasl_stanza {
     struct span mechanism;
     struct span initial; /* SPAN_NONE: no initial response; "=": an empty one */
     struct span agent;   /* id of the user agent; empty: none */
 
-    bool has_resume; /* before anything else */
+    bool has_resume; /* resumption is tried before binding */
     struct span previd;
     uint32_t h;
 
     bool has_bind;
-    struct span tag; /* what the client calls itself; empty: nothing */
-    bool has_acks;   /* `<enable/>` of XEP-0198 … */
+    struct span tag; /* the client's name for itself; empty: none */
+    bool has_acks;   /* inline `<enable/>` of XEP-0198 */
     bool wants_resume;
     bool has_carbons;
     bool is_inactive;
 
     struct span token_mechanism; /* `<request-token/>`; empty: none */
-    uint64_t token_count;        /* of `<fast/>`; 0: none */
+    uint64_t token_count;        /* from `<fast/>`; 0: none */
     bool is_token_invalidated;
 };
 
-/* Copies every text into the arena, for what outlives the element. */
+/* Copies all strings into the arena, so that the result can outlive the element. */
 void sasl_stanza_parse(const struct xml_node *authenticate, struct arena *arena,
                        struct sasl_stanza *ret_stanza);
 
@@ -49,12 +49,12 @@ void sasl_stanza_failure(struct strbuf *out, bool is_sasl2, enum sasl_condition 
 
 struct sasl_stanza_success {
     struct span payload; /* additional data; empty: none */
-    struct span address; /* full where there is a resource */
-    struct span inner;   /* elements that follow, written already */
+    struct span address; /* a full JID if a resource is bound */
+    struct span inner;   /* serialized elements that follow */
 };
 void sasl_stanza_success(struct strbuf *out, const struct sasl_stanza_success *success);
 
-/* `<token/>`, for the inside of a success. */
+/* Writes `<token/>`, for use inside `<success/>`. */
 void sasl_stanza_token(struct strbuf *out, struct span token, uint64_t expires_us);
-/* `<bound/>` around the answers to what was to be enabled. */
+/* Writes `<bound/>` around the responses of the inline features. */
 void sasl_stanza_bound(struct strbuf *out, struct span inner);

@@ -31,10 +31,10 @@ enum server_stream_feature {
 /* A header or an element. Absent parts are SPAN_NONE; the others are in the arena. */
 struct server_stream_element {
     enum server_stream_kind kind;
-    unsigned features;    /* enum server_stream_feature, or-ed */
+    unsigned features;    /* bit mask of enum server_stream_feature */
     struct span from, to; /* prepared domains; SPAN_NONE also if malformed */
     struct span id;
-    struct span type; /* of dialback; of AUTH, the mechanism; of an error, the condition */
+    struct span type; /* the dialback type, the AUTH mechanism or the error condition */
     struct span text; /* a dialback key; the decoded authorization identity; an error's text */
 };
 
@@ -46,7 +46,7 @@ struct server_stream_element server_stream_parse(const struct xml_node *node,
 /* Moves a stanza from jabber:server to jabber:client. False if it is in another namespace. */
 bool server_stream_adopt(struct xml_node *node);
 
-/* Use from, to and id. */
+/* Uses the header's from, to and id. */
 void server_stream_write_header(struct strbuf *out, const struct server_stream_element *header);
 void server_stream_write_features(struct strbuf *out, unsigned features);
 /* SASL EXTERNAL with this authorization identity. */

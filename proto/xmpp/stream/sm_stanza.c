@@ -19,7 +19,7 @@ void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm)
     } else if (xml_node_is(n, "enable", XMPP_NS_SM)) {
         sm.kind = SM_STANZA_ENABLE;
         sm.wants_resume = is_true(xml_node_attr(n, "resume"));
-        (void)decimal_u32(xml_node_attr(n, "max"), &sm.max); /* a wish; 0 if it is none */
+        (void)decimal_u32(xml_node_attr(n, "max"), &sm.max); /* optional; stays 0 if invalid */
     } else if (xml_node_is(n, "a", XMPP_NS_SM)) {
         sm.kind = SM_STANZA_ACK;
     } else if (xml_node_is(n, "resume", XMPP_NS_SM)) {

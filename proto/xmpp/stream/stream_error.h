@@ -36,7 +36,7 @@ enum stream_error_condition {
 
 const char *stream_error_name(enum stream_error_condition condition);
 
-/* What to tell a peer whose XML was refused. */
+/* The stream error for XML that the reader refused. */
 enum stream_error_condition stream_error_of_reader(enum xml_reader_error error);
 
 /* `<stream:error>…</stream:error>`. text may be NULL; detail is the character data of the

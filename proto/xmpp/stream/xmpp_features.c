@@ -56,8 +56,8 @@ static void add_names(struct strbuf *out, const char *const *names, size_t count
         strbuf_printf(out, "<mechanism>%s</mechanism>", names[i]);
 }
 
-/* XEP-0388, 2.1: the same mechanisms, and what may be asked for with them (XEP-0386, XEP-0198,
- * XEP-0484). Nothing is taken from early data of TLS: no tls-0rtt. */
+/* XEP-0388, 2.1: the same mechanisms, plus the inline features (XEP-0386, XEP-0198, XEP-0484).
+ * TLS early data is not accepted, so tls-0rtt is not offered. */
 static void add_sasl2(struct strbuf *out, const struct xmpp_stream_offer *offer)
 {
     if (offer->mechanism_count == 0)

@@ -13,7 +13,7 @@ void xmpp_features_plain(struct strbuf *out, const struct xmpp_stream_config *co
 void xmpp_features_sign_in(struct strbuf *out, const struct xmpp_stream_config *config,
                            const struct xmpp_stream_offer *offer);
 
-/* Signed in: binding, legacy session, stream management, client state, roster versions,
+/* After login: binding, legacy session, stream management, client state, roster versions,
  * pre-approval, limits, own capabilities. */
 void xmpp_features_signed_in(struct strbuf *out, const struct xmpp_stream_config *config);
 

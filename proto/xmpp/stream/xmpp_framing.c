@@ -8,7 +8,7 @@
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
-/* A root that declares nothing: each message brings its own namespaces. */
+/* Feeds a synthetic root without namespace declarations, since each message has its own. */
 void xmpp_framing_begin(struct xml_reader *reader)
 {
     struct xml_reader_event opened;
@@ -24,9 +24,9 @@ static void framing_fail(struct xml_reader_event *event, enum xml_reader_error e
     *event = (struct xml_reader_event){.kind = XML_READER_FAILED, .error = error, .why = why};
 }
 
-/* An XML declaration may precede the element (RFC 7395, 3.3.3). It can only stand at the
- * beginning of a document, so another reader looks at it. Returns false and why it is refused.
- */
+/* Skips an XML declaration before the element (RFC 7395, 3.3.3). It is valid only at the start
+ * of a document, so a temporary reader checks it. Returns false and the error event if it is
+ * refused. */
 static bool framing_skip_declaration(struct span *message, struct xml_reader_event *ret_event)
 {
     static const struct span begin = {"<?xml", 5};
@@ -54,7 +54,7 @@ static bool framing_is_space(struct span text)
     return true;
 }
 
-/* The stream's own two elements become its tags. */
+/* Translates <open/> and <close/> into the events for the stream's tags. */
 static void framing_translate(struct xml_reader_event *event)
 {
     struct xml_node *n = event->node;
@@ -96,10 +96,10 @@ void xmpp_framing_read(struct xml_reader *reader, struct span message,
 }
 
 /* ---- Writing ---------------------------------------------------------------------------
- * What is taken apart here xml_writer wrote, or a text of ours: no comments, no CDATA, and in
- * text no '<'. */
+ * The input is our own output, from xml_writer or from string constants. It has no comments,
+ * no CDATA and no '<' in text. */
 
-/* Behind the '>' of the tag that begins at `at`; 0: it is not all there. */
+/* The offset after the '>' of the tag that begins at `at`; 0 if the tag is incomplete. */
 static size_t tag_end(struct span bytes, size_t at)
 {
     while (at < bytes.size && bytes.ptr[at] != '>') {
@@ -110,7 +110,7 @@ static size_t tag_end(struct span bytes, size_t at)
     return at < bytes.size ? at + 1 : 0;
 }
 
-/* Bytes of the element that stands at the beginning; 0: it is not all there. */
+/* The size of the first element in bytes; 0 if it is incomplete. */
 static size_t element_size(struct span bytes)
 {
     size_t at = 0, depth = 0;
@@ -129,7 +129,7 @@ static size_t element_size(struct span bytes)
     return 0;
 }
 
-/* Whether a start tag says its namespace itself. */
+/* Whether a start tag declares a default namespace. */
 static bool tag_has_ns(struct span tag)
 {
     static const struct span xmlns = {" xmlns=", 7};

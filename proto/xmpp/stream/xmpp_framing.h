@@ -16,9 +16,9 @@
 /* Prepares a new reader, which from then on gets its bytes by xmpp_framing_read() only. */
 void xmpp_framing_begin(struct xml_reader *reader);
 
-/* Reads one message as the reader's next event: <open/> is XML_READER_OPENED with a stream's
- * header, <close/> XML_READER_CLOSED; one that is no whole element, or more than that, is
- * XML_READER_FAILED, and nothing may follow. */
+/* Parses one message as the reader's next event. <open/> gives XML_READER_OPENED with a stream
+ * header, and <close/> gives XML_READER_CLOSED. A message that is not exactly one complete
+ * element gives XML_READER_FAILED, and nothing may be read after that. */
 void xmpp_framing_read(struct xml_reader *reader, struct span message,
                        struct xml_reader_event *ret_event);
 

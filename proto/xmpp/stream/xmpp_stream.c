@@ -18,18 +18,18 @@
 #include "proto/xmpp/stream/stream_header.h"
 #include "proto/xmpp/stream/xmpp_features.h"
 
-enum { STREAM_LANG_MAX = 64 }; /* bytes of xml:lang that are kept; RFC 5646 needs 35 */
+enum { STREAM_LANG_MAX = 64 }; /* maximum bytes of xml:lang; RFC 5646 needs 35 */
 
 enum stream_state {
     STREAM_AWAIT_HEADER,
-    STREAM_PLAIN,     /* only STARTTLS */
-    STREAM_AWAIT_TLS, /* the owner's */
+    STREAM_PLAIN,     /* only STARTTLS is allowed */
+    STREAM_AWAIT_TLS, /* waiting for the owner's TLS handshake */
     STREAM_SIGN_IN,
-    STREAM_AWAIT_AUTH,     /* the owner's answer */
+    STREAM_AWAIT_AUTH,     /* waiting for the owner's answer */
     STREAM_AWAIT_REGISTER, /* the same */
-    STREAM_RESPONSE,       /* a challenge is out */
+    STREAM_RESPONSE,       /* a challenge was sent */
     STREAM_BIND,
-    STREAM_AWAIT_BIND, /* the owner's answer */
+    STREAM_AWAIT_BIND, /* waiting for the owner's answer */
     STREAM_AWAIT_RESUME,
     STREAM_READY,
     STREAM_CLOSED,
@@ -41,18 +41,18 @@ struct xmpp_stream {
     enum stream_state state;
     bool is_secured;
     bool is_authenticated;
-    bool has_header;       /* ours went out since the last restart */
-    bool has_registration; /* was offered */
+    bool has_header;       /* our header was sent since the last restart */
+    bool has_registration; /* registration was offered */
     struct strbuf domain;  /* prepared */
-    struct strbuf address; /* bare after sign-in, full after binding */
+    struct strbuf address; /* bare after login, full after binding */
     struct strbuf lang;
-    struct strbuf iq_id;    /* of the request that the owner answers */
-    struct strbuf from, id; /* of the last header */
+    struct strbuf iq_id;    /* id of the request that the owner is handling */
+    struct strbuf from, id; /* from the last header */
 
-    bool is_sasl2;            /* the last try was begun so, and its success is not out */
-    struct sasl_stanza sasl2; /* what was asked for with it */
+    bool is_sasl2;            /* the last attempt uses SASL2, and its success is not yet sent */
+    struct sasl_stanza sasl2; /* its inline requests */
     struct arena sasl2_arena;
-    struct strbuf payload, inner; /* of the success */
+    struct strbuf payload, inner; /* content of the success */
     struct strbuf resource;
 };
 
@@ -64,14 +64,14 @@ struct xmpp_stream *xmpp_stream_new(const struct xmpp_stream_config *config)
     return s;
 }
 
-/* Forgets what came with the last try. */
+/* Discards the SASL2 state of the last attempt. */
 static void sasl2_done(struct xmpp_stream *s)
 {
     s->is_sasl2 = false;
     s->sasl2 = (struct sasl_stanza){0};
     arena_wipe(&s->sasl2_arena);
     strbuf_done(&s->payload);
-    strbuf_wipe(&s->inner); /* a token */
+    strbuf_wipe(&s->inner); /* may contain a token */
     strbuf_done(&s->resource);
 }
 
@@ -89,7 +89,7 @@ void xmpp_stream_free(struct xmpp_stream *s)
     free(s);
 }
 
-/* ---- Headers and ends ---- */
+/* ---- Opening and closing the stream ------------------------------------------------------ */
 
 static void header_format(struct xmpp_stream *s, struct span to, struct span id,
                           struct strbuf *out)
@@ -99,7 +99,7 @@ static void header_format(struct xmpp_stream *s, struct span to, struct span id,
                          s->domain.size ? strbuf_span(&s->domain) : s->config.domain, to, id);
 }
 
-/* detail: where to go, with see-other-host. */
+/* detail: the target of see-other-host, or SPAN_NONE. */
 static enum xmpp_stream_action stream_end(struct xmpp_stream *s,
                                           enum stream_error_condition condition,
                                           const char *text, struct span detail,
@@ -109,7 +109,8 @@ static enum xmpp_stream_action stream_end(struct xmpp_stream *s,
         return XMPP_STREAM_CLOSE;
     if (!s->has_header) /* RFC 6120, 4.9.1.2 */
         header_format(s, SPAN_NONE, SPAN_NONE, out);
-    if (!s->config.is_framed || span_is_none(detail)) /* RFC 7395, 3.6.1: no error */
+    /* RFC 7395, 3.6.1: a redirect has no error. */
+    if (!s->config.is_framed || span_is_none(detail))
         stream_error_format(out, condition, text, detail);
     stream_header_end(out, s->config.is_framed, detail);
     s->state = STREAM_CLOSED;
@@ -144,7 +145,7 @@ enum xmpp_stream_action xmpp_stream_ended(struct xmpp_stream *s, struct strbuf *
     return XMPP_STREAM_CLOSE;
 }
 
-/* Offers what comes next (RFC 6120, 4.3.2). */
+/* Sends the stream features for the next step (RFC 6120, 4.3.2). */
 static void stream_offer(struct xmpp_stream *s, struct strbuf *out)
 {
     if (!s->is_secured) {
@@ -162,9 +163,9 @@ static void stream_offer(struct xmpp_stream *s, struct strbuf *out)
     }
 }
 
-/* ---- The peer's header ---- */
+/* ---- The client's header ----------------------------------------------------------------- */
 
-/* Takes the domain over when it may be. */
+/* Validates the header's `to` domain and stores it. */
 static struct stream_header_fault header_domain(struct xmpp_stream *s, struct span to)
 {
     struct address_part storage;
@@ -209,7 +210,7 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
 {
     if (s->state == STREAM_CLOSED)
         return XMPP_STREAM_CLOSE;
-    if (s->state != STREAM_AWAIT_HEADER) /* only messages can bring a second one */
+    if (s->state != STREAM_AWAIT_HEADER) /* only a framed stream can repeat its header */
         return xmpp_stream_fail(s, STREAM_ERROR_POLICY_VIOLATION, "unexpected element", out);
 
     const struct stream_header_fault fault = header_check(s, opened);
@@ -223,7 +224,7 @@ enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
     strbuf_add(&s->from, utf8_cut(xml_node_attr(opened->node, "from"), ADDRESS_TEXT_MAX));
     strbuf_clear(&s->id);
     strbuf_add(&s->id, stream_id);
-    /* Before anything is offered: some clients read no error where they have seen features. */
+    /* Redirect before sending features: some clients ignore an error that follows them. */
     CLEANUP(strbuf_done) struct strbuf host = {0};
     if (!s->is_authenticated && s->config.hooks->redirect &&
         s->config.hooks->redirect(&host, s->config.arg)) /* RFC 6120, 4.9.3.19 */
@@ -299,7 +300,7 @@ static enum xmpp_stream_action sign_in_element(struct xmpp_stream *s, const stru
         s->state = STREAM_AWAIT_AUTH;
         return XMPP_STREAM_AUTH_NEXT;
     }
-    if (xml_node_is(n, "response", profile)) { /* to no challenge */
+    if (xml_node_is(n, "response", profile)) { /* no challenge is pending */
         sasl_stanza_failure(out, is_sasl2, SASL_CONDITION_MALFORMED_REQUEST, NULL);
         return XMPP_STREAM_CONTINUE;
     }
@@ -320,7 +321,7 @@ static enum xmpp_stream_action sign_in_element(struct xmpp_stream *s, const stru
         sm_stanza_failed(out, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0); /* XEP-0198, 3 */
         return XMPP_STREAM_CONTINUE;
     }
-    /* RFC 6120, 4.9.3.12: nothing else before sign-in. */
+    /* RFC 6120, 4.9.3.12: nothing else is allowed before authentication. */
     return xmpp_stream_fail(s, STREAM_ERROR_NOT_AUTHORIZED, "authenticate first", out);
 }
 
@@ -330,7 +331,7 @@ static enum xmpp_stream_action resume_element(struct xmpp_stream *s, const struc
     struct sm_stanza sm;
     sm_stanza_parse(n, &sm);
     if (sm.kind != SM_STANZA_RESUME) {
-        /* XEP-0198, 3: <enable/> before binding, and what makes no sense at all. */
+        /* XEP-0198, 3: <enable/> before binding, or a malformed or unexpected element. */
         sm_stanza_failed(out,
                          sm.kind == SM_STANZA_MALFORMED ? STANZA_ERROR_BAD_REQUEST
                                                         : STANZA_ERROR_UNEXPECTED_REQUEST,
@@ -398,7 +399,7 @@ const struct xmpp_stream_request *xmpp_stream_request(const struct xmpp_stream *
     return &s->request;
 }
 
-/* ---- The owner's answers. One that comes after the end is dropped. ---- */
+/* ---- The owner's answers, ignored once the stream is closed ------------------------------ */
 
 static void stream_restart(struct xmpp_stream *s)
 {
@@ -424,9 +425,9 @@ void xmpp_stream_challenge(struct xmpp_stream *s, struct span payload, struct st
     sasl_stanza_challenge(out, s->is_sasl2, payload);
 }
 
-/* ---- What a client asked for together with its sign-in (XEP-0388, 2.6.1) ---- */
+/* ---- Inline requests of SASL2 (XEP-0388, 2.6.1) ------------------------------------------ */
 
-/* The stream is where the client wants it; no restart follows. */
+/* Sends the SASL2 success and the remaining features. No stream restart follows. */
 static void inline_succeed(struct xmpp_stream *s, struct strbuf *out)
 {
     const struct sasl_stanza_success success = {.payload = strbuf_span(&s->payload),
@@ -440,7 +441,7 @@ static void inline_succeed(struct xmpp_stream *s, struct strbuf *out)
     sasl2_done(s);
 }
 
-/* XEP-0386, 3.2: first the former stream, and only where that is gone a resource. */
+/* XEP-0386, 3.2: try to resume first, and bind a resource only if that fails. */
 static enum xmpp_stream_action inline_next(struct xmpp_stream *s, struct strbuf *out)
 {
     s->request = (struct xmpp_stream_request){.sasl2 = &s->sasl2};
@@ -452,7 +453,7 @@ static enum xmpp_stream_action inline_next(struct xmpp_stream *s, struct strbuf 
         return XMPP_STREAM_RESUME;
     }
     if (s->sasl2.has_bind) {
-        /* Who does not say which client it is gets a resource of this stream's own. */
+        /* Without a user agent id, the resource is derived from the stream id. */
         user_agent_resource(&s->resource, s->sasl2.tag, strbuf_span(&s->address),
                             s->sasl2.agent.size ? s->sasl2.agent : strbuf_span(&s->id));
         s->request.resource = strbuf_span(&s->resource);
@@ -470,7 +471,7 @@ void xmpp_stream_grant(struct xmpp_stream *s, struct span token, uint64_t expire
         sasl_stanza_token(&s->inner, token, expires_us);
 }
 
-/* ---- Answers, continued ---- */
+/* ---- The owner's answers, continued ------------------------------------------------------ */
 
 enum xmpp_stream_action xmpp_stream_authenticated(struct xmpp_stream *s, struct span user,
                                                   struct span payload, struct strbuf *out)
@@ -548,11 +549,11 @@ void xmpp_stream_bound(struct xmpp_stream *s, struct span full_address, struct s
     stream_ready(s, full_address);
 }
 
-/* Without its resource there is no success to be told. The peer may come again. */
+/* Fails the SASL2 login because its inline bind failed. The client may reconnect. */
 static enum xmpp_stream_action
 inline_fail(struct xmpp_stream *s, enum stanza_error_condition condition, struct strbuf *out)
 {
-    /* The peer has proved who it is: its account was disabled or removed since. */
+    /* The client has authenticated, so its account was disabled or removed since then. */
     const bool is_denied = condition == STANZA_ERROR_NOT_ALLOWED;
     sasl_stanza_failure(out, true,
                         is_denied ? SASL_CONDITION_ACCOUNT_DISABLED
@@ -609,7 +610,7 @@ enum xmpp_stream_action xmpp_stream_resume_refused(struct xmpp_stream *s,
     return XMPP_STREAM_CONTINUE;
 }
 
-/* ---- What is known ---- */
+/* ---- Accessors --------------------------------------------------------------------------- */
 
 bool xmpp_stream_is_ready(const struct xmpp_stream *s)
 {

@@ -28,8 +28,8 @@
 
 struct xmpp_stream; /* opaque */
 
-/* What is offered at sign-in; all borrowed until the next call of the hook or the end of
- * the stream, whichever is first. */
+/* The features offered for login. Everything is borrowed until the next call of the hook or the
+ * end of the stream, whichever is first. */
 struct xmpp_stream_offer {
     const char *const *mechanisms; /* in order of preference */
     size_t mechanism_count;
@@ -42,9 +42,9 @@ struct xmpp_stream_offer {
     size_t home_count;
 };
 
-/* Filled by the front end. */
+/* Implemented by the stream's owner. */
 struct xmpp_stream_hooks {
-    /* Is this (prepared, lower case) domain ours? */
+    /* Whether this prepared, lower-case domain is served here. */
     bool (*serves)(struct span domain, void *arg);
     /* Mechanisms for the domain on this connection. */
     void (*offer)(struct span domain, struct xmpp_stream_offer *ret_offer, void *arg);
@@ -55,68 +55,69 @@ struct xmpp_stream_hooks {
 
 struct xmpp_stream_config {
     const struct xmpp_stream_hooks *hooks;
-    void *arg;             /* of the hooks */
+    void *arg;             /* passed to the hooks */
     struct span domain;    /* `from` of an error if the client named no local domain */
     bool is_secured;       /* direct TLS */
-    bool is_framed;        /* its two ends are the elements of xmpp_framing.h */
-    size_t sign_in_max;    /* XEP-0478 max-bytes before sign-in … */
-    size_t stanza_max;     /* … and after */
+    bool is_framed;        /* uses <open/> and <close/> (xmpp_framing.h) */
+    size_t sign_in_max;    /* XEP-0478 max-bytes before login */
+    size_t stanza_max;     /* the same after login */
     uint32_t idle_seconds; /* XEP-0478, 0: omitted */
-    struct span caps_ver;  /* XEP-0115 of the server, or SPAN_NONE */
+    struct span caps_ver;  /* the server's XEP-0115 hash, or SPAN_NONE */
     struct span caps_node;
 };
 
 enum xmpp_stream_action {
-    XMPP_STREAM_CONTINUE,   /* go on reading */
+    XMPP_STREAM_CONTINUE,   /* continue reading */
     XMPP_STREAM_START_TLS,  /* drop unread bytes, restart the reader, start TLS, then
                                xmpp_stream_secured() */
     XMPP_STREAM_AUTH_START, /* mechanism, payload (SPAN_NONE: no initial response); sasl2 */
     XMPP_STREAM_AUTH_NEXT,  /* payload of a <response/> */
-    XMPP_STREAM_AUTH_ABORT, /* forget the exchange; the failure is already answered */
-    XMPP_STREAM_REGISTER,   /* username and password: make the account */
+    XMPP_STREAM_AUTH_ABORT, /* discard the exchange; the failure is already written */
+    XMPP_STREAM_REGISTER,   /* username and password: create the account */
     XMPP_STREAM_RESTART,    /* restart the reader, keep unread bytes */
-    XMPP_STREAM_BIND,       /* resource asked for (empty: choose one); sasl2 */
+    XMPP_STREAM_BIND,       /* the requested resource (empty: choose one); sasl2 */
     XMPP_STREAM_RESUME,     /* previd and h */
-    XMPP_STREAM_STANZA,     /* ready: the element is the session's */
-    XMPP_STREAM_CLOSE,      /* send out, then close; nothing goes in any more */
+    XMPP_STREAM_STANZA,     /* the stream is ready: pass the element to the session */
+    XMPP_STREAM_CLOSE,      /* send the output, then close; no more input is accepted */
 };
 
-/* What the last action is about; borrowed from the element. */
+/* The arguments of the last action; borrowed from the element. */
 struct xmpp_stream_request {
     struct span mechanism;
-    struct span payload;            /* base64, as it stands in the element */
-    struct span username, password; /* of REGISTER; as written: the owner wipes the latter */
-    struct span resource;           /* as asked, not prepared */
+    struct span payload; /* base64, as received */
+    /* For REGISTER, as received; the owner wipes the password. */
+    struct span username, password;
+    struct span resource; /* as requested, not prepared */
     struct span previd;
     uint32_t h;
-    struct span from;                /* of the header; as it stands there */
-    const struct sasl_stanza *sasl2; /* what else the client asked for; NULL: not by SASL2 */
+    struct span from;                /* from the stream header, as received */
+    const struct sasl_stanza *sasl2; /* the inline requests; NULL without SASL2 */
 };
 
 struct xmpp_stream *xmpp_stream_new(const struct xmpp_stream_config *config);
 void xmpp_stream_free(struct xmpp_stream *s);
 
-/* The peer's stream header (XML_READER_OPENED). stream_id: fresh and unguessable. */
+/* Handles the client's stream header (XML_READER_OPENED). stream_id: new and unguessable. */
 enum xmpp_stream_action xmpp_stream_opened(struct xmpp_stream *s,
                                            const struct xml_reader_event *opened,
                                            struct span stream_id, struct strbuf *out);
 
-/* A first-level element. */
+/* Handles a top-level element. */
 enum xmpp_stream_action xmpp_stream_element(struct xmpp_stream *s, struct xml_node *element,
                                             struct strbuf *out);
 const struct xmpp_stream_request *xmpp_stream_request(const struct xmpp_stream *s);
 
-/* TLS is up. */
+/* The TLS handshake has completed. */
 void xmpp_stream_secured(struct xmpp_stream *s);
 
-/* SASL goes on (RFC 6120, 6.4); payloads are base64, ready to be sent. */
+/* Writes a SASL challenge (RFC 6120, 6.4). Payloads are already in base64. */
 void xmpp_stream_challenge(struct xmpp_stream *s, struct span payload, struct strbuf *out);
-/* By SASL2 only, before the next call: the client gets a token. */
+/* SASL2 only: adds a FAST token to the success. Call before xmpp_stream_authenticated(). */
 void xmpp_stream_grant(struct xmpp_stream *s, struct span token, uint64_t expires_us);
 /* user: prepared bare JID of the authenticated user (copied). payload: empty if none. */
 enum xmpp_stream_action xmpp_stream_authenticated(struct xmpp_stream *s, struct span user,
                                                   struct span payload, struct strbuf *out);
-/* text may be NULL. The peer may try again, unless is_exhausted: then the stream ends. */
+/* text may be NULL. The client may try again, unless is_exhausted, which ends the stream. */
 enum xmpp_stream_action xmpp_stream_refused(struct xmpp_stream *s,
                                             enum sasl_condition condition, const char *text,
                                             bool is_exhausted, struct strbuf *out);
@@ -127,7 +128,7 @@ enum xmpp_stream_action xmpp_stream_registered(struct xmpp_stream *s,
                                                enum stanza_error_condition refusal,
                                                const char *text, struct strbuf *out);
 
-/* Answers the bind request. enabled: by SASL2, answers to the features asked for with it. */
+/* Answers the bind request. enabled: with SASL2, the responses of the inline features. */
 void xmpp_stream_bound(struct xmpp_stream *s, struct span full_address, struct span enabled,
                        struct strbuf *out);
 enum xmpp_stream_action xmpp_stream_bind_refused(struct xmpp_stream *s,
@@ -142,19 +143,19 @@ enum xmpp_stream_action xmpp_stream_resume_refused(struct xmpp_stream *s,
                                                    enum stanza_error_condition condition,
                                                    bool has_h, uint32_t h, struct strbuf *out);
 
-/* The peer's </stream:stream>: answers it. Also for a connection that is simply gone. */
+/* Answers the client's </stream:stream>. Also call it when the connection is lost. */
 enum xmpp_stream_action xmpp_stream_ended(struct xmpp_stream *s, struct strbuf *out);
 
 /* Ends the stream with see-other-host (RFC 6120, 4.9.3.19). */
 enum xmpp_stream_action xmpp_stream_redirect(struct xmpp_stream *s, struct span host,
                                              struct strbuf *out);
 
-/* Ends the stream with an error, the header first where it has not been sent. text may be
- * NULL. Idempotent. */
+/* Ends the stream with an error, after the header if that is not yet sent. text may be NULL.
+ * Idempotent. */
 enum xmpp_stream_action xmpp_stream_fail(struct xmpp_stream *s,
                                          enum stream_error_condition condition,
                                          const char *text, struct strbuf *out);
-/* The same for what the reader refused. */
+/* The same for a reader error. */
 enum xmpp_stream_action xmpp_stream_reader_failed(struct xmpp_stream *s,
                                                   const struct xml_reader_event *failed,
                                                   struct strbuf *out);
@@ -169,5 +170,5 @@ struct span xmpp_stream_from(const struct xmpp_stream *s);
 struct span xmpp_stream_domain(const struct xmpp_stream *s);
 struct span xmpp_stream_user(const struct xmpp_stream *s);
 struct span xmpp_stream_address(const struct xmpp_stream *s);
-/* xml:lang of the header: that of stanzas which name none; SPAN_NONE when it named none. */
+/* The header's xml:lang, which is the default for stanzas; SPAN_NONE if absent. */
 struct span xmpp_stream_lang(const struct xmpp_stream *s);
