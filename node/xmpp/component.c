@@ -28,9 +28,9 @@
 #include "replication/read/routing.h"
 
 enum {
-    COMPONENT_ID_SIZE = 16,  /* random bytes of a stream's id */
-    COMPONENT_RETRY_MS = 8,  /* until a full mailbox is tried again */
-    COMPONENT_KEEPALIVE = 60 /* seconds of silence, then TCP asks whether it is there */
+    COMPONENT_ID_SIZE = 16,  /* random bytes in a stream id */
+    COMPONENT_RETRY_MS = 8,  /* retry interval when the mailbox is full */
+    COMPONENT_KEEPALIVE = 60 /* idle seconds before TCP keepalive probes */
 };
 
 struct component_service {
@@ -47,18 +47,18 @@ struct component {
     struct component *next;
     struct bytestream *stream; /* NULL once it is closed */
     struct xml_reader *reader;
-    struct stream_channel *channel; /* from the proof to the end */
+    struct stream_channel *channel; /* set after the handshake */
     char id[2 * COMPONENT_ID_SIZE + 1], proof[COMPONENT_PROOF_SIZE];
-    char *domain; /* NULL until its header has named it */
+    char *domain; /* from the stream header; NULL until then */
     struct wheel_timer patience, later;
     struct token_bucket bucket;
-    struct xml_reader_event held; /* waits for room */
+    struct xml_reader_event held; /* stanza that waits for space in the mailbox */
     bool has_header, is_held, is_paused, is_ahead;
     void (*ended)(void *arg);
     void *ended_arg;
 };
 
-/* ---- The end ---------------------------------------------------------------------------- */
+/* ---- Teardown ---------------------------------------------------------------------------- */
 
 static void component_free(struct component *c)
 {
@@ -105,7 +105,7 @@ static void component_end(struct component *c, enum stream_error_condition condi
     bytestream_close(c->stream);
 }
 
-/* ---- The line's lower end --------------------------------------------------------------- */
+/* ---- Lower end of the stream channel ----------------------------------------------------- */
 
 static void component_read_on(struct component *c);
 
@@ -162,9 +162,9 @@ static const struct stream_channel_lower component_lower = {.write = component_w
                                                             .shut = component_shut,
                                                             .released = component_released};
 
-/* ---- The proof -------------------------------------------------------------------------- */
+/* ---- Handshake --------------------------------------------------------------------------- */
 
-/* What proves the domain's secret on this stream. False: the domain has none. */
+/* Computes the expected handshake value for this stream. False: the domain has no secret. */
 static bool component_secret(const struct component *c, char ret_proof[COMPONENT_PROOF_SIZE])
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
@@ -209,7 +209,7 @@ static void component_apply_limits(struct component *c)
     const struct c2s_limits *limits = &c->service->limits;
     struct xml_reader_limits reader = xml_reader_limits_standard;
     reader.element_size = limits->stanza_max;
-    if (c->channel) /* it has proved who it is */
+    if (c->channel) /* authenticated */
         xml_reader_set_limits(c->reader, &reader);
     if (c->stream)
         bytestream_set_output_max(c->stream, COMPONENT_UNREAD_FACTOR * limits->unread_max);
@@ -308,7 +308,7 @@ static void component_lost_patience(struct wheel_timer *timer, void *arg)
     component_end(arg, STREAM_ERROR_CONNECTION_TIMEOUT, NULL);
 }
 
-/* ---- The service ------------------------------------------------------------------------ */
+/* ---- Service ----------------------------------------------------------------------------- */
 
 void component_open(struct component_service *s, int fd, void (*ended)(void *arg), void *arg)
 {

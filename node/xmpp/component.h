@@ -3,7 +3,7 @@
  * authenticates with its domain's secret. Its stanzas then go over a stream channel
  * (stream_channel.h) to the worker of that domain (component_session.h).
  *
- * There is no TLS, so the listener is local unless node.yaml says otherwise.
+ * There is no TLS, so the listener is local unless node.yaml sets another address.
  *
  * Threads: the worker's loop. */
 #pragma once
@@ -16,11 +16,11 @@ struct component_service;
 
 enum {
     COMPONENT_BURST_S = 16, /* burst size, in seconds of its rate */
-    /* times a client's limit: it gets all users' presence at once */
+    /* Multiple of a client's limit: a component receives all users' presence at once. */
     COMPONENT_UNREAD_FACTOR = 16,
 };
 
-struct component_config { /* borrowed for the life of the service */
+struct component_config { /* borrowed for the lifetime of the service */
     struct loop *loop;
     struct im *im;
 };

@@ -27,7 +27,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_item.h"
 
-/* The parts in their order; the cursor says "part number node". */
+/* The parts of an export, in order. A cursor has the format "PART NUMBER NODE". */
 enum portable_part {
     PART_ACCOUNT,
     PART_ROSTER,
@@ -44,8 +44,8 @@ struct portable_writer {
     struct span user;
     struct strbuf *out;
     struct arena arena;
-    size_t start; /* of this piece, in out */
-    /* Where the piece ends; 0 and empty: with the part. */
+    size_t start; /* offset of this chunk in out */
+    /* Position within the part at which the chunk ends; 0 and empty at a part boundary. */
     uint64_t number;
     struct strbuf node;
     int rc;
@@ -61,7 +61,7 @@ static void writer_add(struct portable_writer *w, const struct xml_node *n)
     xml_writer_node(w->out, n, SPAN(XMPP_NS_PORTABLE));
 }
 
-/* ---- The account ------------------------------------------------------------------------ */
+/* ---- Account ----------------------------------------------------------------------------- */
 
 static void writer_add_bytes(struct portable_writer *w, struct xml_node *parent,
                              const char *name, ProtobufCBinaryData bytes)
@@ -85,7 +85,7 @@ static void writer_add_verifier(struct portable_writer *w, const Store__Verifier
     writer_add(w, n);
 }
 
-/* Who only asks stands beside the roster as the stanza that asked. */
+/* Writes a pending subscription request as a presence stanza, outside the roster. */
 static void writer_add_asker(struct portable_writer *w, struct span contact,
                              const Store__RosterRow *row)
 {
@@ -98,7 +98,7 @@ static void writer_add_asker(struct portable_writer *w, struct span contact,
     writer_add(w, n);
 }
 
-/* Whether a list's entry follows the cursor; if so, it becomes the cursor. */
+/* If the address sorts after the cursor, moves the cursor to it and returns true. */
 static bool writer_advance(struct portable_writer *w, struct span address)
 {
     if (span_compare(address, strbuf_span(&w->node)) <= 0)
@@ -142,8 +142,8 @@ static bool writer_block(struct span address, const Store__BlockRow *row, void *
     return !writer_is_full(w);
 }
 
-/* The roster, the requests or the block list, from the cursor on. Its element may span several
- * pieces. Returns whether it is complete. */
+/* Writes the roster, the subscription requests or the block list from the cursor on. The
+ * enclosing element may span several chunks. Returns whether the list is complete. */
 static bool writer_list(struct portable_writer *w, enum portable_part part)
 {
     if (part == PART_ROSTER && w->number == 0)
@@ -185,14 +185,14 @@ static void writer_account(struct portable_writer *w)
         writer_add(w, state);
 }
 
-/* ---- Items: vCard, private data, and what is published ---------------------------------- */
+/* ---- Items: vCard, private XML and PEP --------------------------------------------------- */
 
 struct writer_items {
     struct portable_writer *w;
     struct span node;
-    uint64_t *numbers; /* the newest first */
+    uint64_t *numbers; /* item numbers, newest first */
     size_t count, capacity;
-    struct span after; /* nodes up to this one are written */
+    struct span after; /* nodes up to this one are already written */
     bool is_found;
 };
 
@@ -208,7 +208,7 @@ static bool writer_number(uint64_t number, const Store__ItemRow *row, void *arg)
     return true;
 }
 
-/* One item in its place: hidden nodes are what an old client would be shown. */
+/* Writes one item. Items of hidden nodes take their legacy form: a vCard or private XML. */
 static void writer_item(struct portable_writer *w, struct span node, const Store__ItemRow *row)
 {
     const struct span payload = span_of(row->payload.data, row->payload.len);
@@ -238,7 +238,7 @@ static void writer_configuration(struct portable_writer *w, struct span node,
         writer_add(w, pubsub_stanza_configuration(&w->arena, node, &options));
 }
 
-/* The items of a node behind the one of the cursor, the oldest first. */
+/* Writes the node's items that follow the cursor, oldest first. */
 static void writer_node_items(struct portable_writer *w, struct span node)
 {
     struct writer_items items = {.w = w, .node = node};
@@ -257,7 +257,7 @@ static void writer_node_items(struct portable_writer *w, struct span node)
     free(items.numbers);
 }
 
-/* Finds the node of the cursor, or the one behind it. */
+/* Finds the cursor's node if it has items left, or else the next node. */
 static bool writer_next_node(struct span node, const Store__ItemNodeRow *row, void *arg)
 {
     struct writer_items *items = arg;
@@ -272,7 +272,7 @@ static bool writer_next_node(struct span node, const Store__ItemNodeRow *row, vo
     return false;
 }
 
-/* Returns whether all is written. */
+/* Returns whether all items are written. */
 static bool writer_items(struct portable_writer *w)
 {
     while (w->rc == 0 && !writer_is_full(w)) {
@@ -320,8 +320,8 @@ static bool writer_archived(const struct read_archive_row *row, void *arg)
     return !writer_is_full(w);
 }
 
-/* Rows up to w->number are written. An element around them begins with the first and ends with
- * the last piece. Returns whether that was it. */
+/* Writes the messages after w->number. The enclosing element opens in the first chunk and
+ * closes in the last. Returns whether all messages are written. */
 static bool writer_messages(struct portable_writer *w, bool is_archive)
 {
     const struct read_archive_query query = {
@@ -339,7 +339,7 @@ static bool writer_messages(struct portable_writer *w, bool is_archive)
     return true;
 }
 
-/* ---- Pieces ----------------------------------------------------------------------------- */
+/* ---- Chunks ------------------------------------------------------------------------------ */
 
 static enum portable_part writer_begin(struct portable_writer *w, struct span cursor,
                                        bool is_archive_only)

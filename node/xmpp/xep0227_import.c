@@ -9,7 +9,7 @@
 #include "proto/xml/xml_reader.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-enum { IN_NODES_MAX = 1 << 20 }; /* of one piece */
+enum { IN_NODES_MAX = 1 << 20 }; /* XML nodes per piece */
 
 static const struct in_element {
     const char *name, *ns; /* ns NULL: any */
@@ -25,7 +25,7 @@ static const struct in_element {
     {"pubsub", XMPP_NS_PUBSUB, import_items_published},
     {"offline-messages", NULL, import_messages_offline},
     {"archive", XMPP_NS_PORTABLE_MAM, import_messages_archive},
-    {"scram-credentials", XMPP_NS_PORTABLE_SCRAM, NULL}, /* import_account_read() */
+    {"scram-credentials", XMPP_NS_PORTABLE_SCRAM, NULL}, /* see import_account_read() */
     {"account", IMPORT_ACCOUNT_NS, NULL},
 };
 

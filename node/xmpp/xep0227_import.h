@@ -25,13 +25,13 @@ struct xep0227_import {
 
     Store__Command **commands;
     size_t count, capacity;
-    const char **refused; /* what cannot be imported, and why */
+    const char **refused; /* data that cannot be imported, with reasons */
     size_t refused_count, refused_capacity;
     const char **warnings;
     size_t warning_count, warning_capacity;
     size_t skipped; /* items that a merge left out */
 
-    struct hashmap seen; /* during the call: import_output.h */
+    struct hashmap seen; /* used during the call; see import_output.h */
     uint64_t archive_end_us;
 };
 

@@ -28,13 +28,14 @@
 #include "proto/xmpp/stream/xmpp_stream.h"
 
 enum {
-    C2S_PARK_MS = 250,      /* of silence, then the parser is put away: 12 KB for 3 us */
+    /* Idle time before the parser (12 KB) is freed; recreating it takes 3 us. */
+    C2S_PARK_MS = 250,
     C2S_STREAM_ID_SIZE = 16 /* random bytes: unguessable (RFC 6120, 4.7.3) */
 };
 
 static void c2s_read_on(struct c2s *c);
 
-/* ---- Output and the end --------------------------------------------------------------- */
+/* ---- Output and teardown ----------------------------------------------------------------- */
 
 void c2s_write(struct c2s *c, struct span bytes)
 {
@@ -104,7 +105,8 @@ void c2s_free(struct c2s *c)
     c2s_service_look_ended(s);
 }
 
-/* The socket is gone. The session hears of it and lets go of the line first. */
+/* The socket has closed. If there is a session, it is notified, and the connection is freed
+ * only after the session has released the channel. */
 static void c2s_closed(int rc, void *arg)
 {
     struct c2s *c = arg;
@@ -131,7 +133,7 @@ void c2s_hold(struct c2s *c, enum c2s_hold why)
         bytestream_pause(c->stream);
 }
 
-/* Goes on reading when nothing else holds it. */
+/* Clears one reason to pause, and resumes reading if no other is left. */
 void c2s_unhold(struct c2s *c, enum c2s_hold why)
 {
     c->holds &= ~(unsigned)why;
@@ -191,7 +193,7 @@ static void c2s_read_on(struct c2s *c)
     c2s_flush(c, &out);
 }
 
-/* A peer that is ahead of its rate waits. */
+/* Charges input to the client's rate limit, and pauses reading if the limit is exceeded. */
 static void c2s_charge(struct c2s *c, size_t size)
 {
     const struct c2s_limits *limits = &c->service->config.limits;
@@ -215,7 +217,7 @@ static void c2s_received(struct span bytes, void *arg)
     if (!c->stream || bytestream_is_closing(c->stream))
         return;
     c2s_parser_lru_up(c);
-    if (!c->web || !c2s_web_is_taking(c->web)) /* files have limits of their own */
+    if (!c->web || !c2s_web_is_taking(c->web)) /* uploads have their own limits */
         c2s_charge(c, bytes.size);
     if (c->channel)
         wheel_set(loop_wheel(c->service->config.loop), &c->patience,
@@ -255,14 +257,15 @@ static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
 void c2s_continue(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out)
 {
     c2s_carry_out(c, action, out);
-    if (action != XMPP_STREAM_BIND && action != XMPP_STREAM_RESUME) /* else there is another */
+    /* Bind and resume wait for another answer, so reading stays paused. */
+    if (action != XMPP_STREAM_BIND && action != XMPP_STREAM_RESUME)
         c2s_unhold(c, C2S_HOLD_ANSWER);
 }
 
 static void c2s_opened(void *arg)
 {
     struct c2s *c = arg;
-    if (!xmpp_stream_is_secured(c->xmpp)) /* with direct TLS it began so */
+    if (!xmpp_stream_is_secured(c->xmpp)) /* direct TLS streams start out secured */
         xmpp_stream_secured(c->xmpp);
 }
 
@@ -302,7 +305,7 @@ static void c2s_succeeded(void *arg, struct span user, struct span payload,
         xmpp_stream_grant(c->xmpp, span_text(grant->text), grant->expires_us);
     const enum xmpp_stream_action action =
         xmpp_stream_authenticated(c->xmpp, user, payload, &out);
-    c2s_sasl_free(STEAL(c->sign_in)); /* whatever it knew, passwords too, has served */
+    c2s_sasl_free(STEAL(c->sign_in)); /* wipes the exchange, including passwords */
     c2s_apply_limits(c);
     c2s_continue(c, action, &out);
 }
@@ -323,7 +326,7 @@ static void c2s_refused(void *arg, enum sasl_condition condition, const char *te
 static const struct c2s_sasl_events c2s_sign_in_events = {
     .challenged = c2s_challenged, .succeeded = c2s_succeeded, .refused = c2s_refused};
 
-/* With what stands beside the mechanism in SASL2's <authenticate/>. */
+/* Passes on the additional parameters of a SASL2 <authenticate/>, if any. */
 void c2s_start_sign_in(struct c2s *c)
 {
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);
@@ -340,10 +343,10 @@ void c2s_start_sign_in(struct c2s *c)
     c2s_sasl_start(c->sign_in, request->mechanism, request->payload, &options);
 }
 
-/* ---- Carrying out -------------------------------------------------------------------------
- */
+/* ---- Negotiation actions ----------------------------------------------------------------- */
 
-/* See login_limit.h. A resume may be made up, so it saves nobody a check that costs. */
+/* Whether the login may skip the password queue (login_limit.h). A resume request can be
+ * forged, so it does not exempt PLAIN, whose check is expensive. */
 static bool c2s_is_cheap(const struct xmpp_stream_request *request)
 {
     if (!request->sasl2)
@@ -352,7 +355,7 @@ static bool c2s_is_cheap(const struct xmpp_stream_request *request)
            (request->sasl2->has_resume && !span_is(request->mechanism, "PLAIN"));
 }
 
-/* Does what the negotiation decided, after sending what it wrote. */
+/* Sends the negotiation's output, then performs its action. */
 void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf *out)
 {
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);
@@ -363,7 +366,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
     case XMPP_STREAM_STANZA:
         break;
     case XMPP_STREAM_START_TLS:
-        /* What stands behind <starttls/> in the clear is nobody's word (RFC 6120, 5.4.3.3). */
+        /* Discard plaintext that follows <starttls/> (RFC 6120, 5.4.3.3). */
         xml_reader_restart(c->reader, false);
         c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
         break;
@@ -385,7 +388,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
         c2s_register_start(c);
         break;
     case XMPP_STREAM_RESTART:
-        if (!c->web) /* whose messages are documents of their own */
+        if (!c->web) /* each WebSocket message is a separate document */
             xml_reader_restart(c->reader, true);
         break;
     case XMPP_STREAM_BIND:
@@ -398,7 +401,7 @@ void c2s_carry_out(struct c2s *c, enum xmpp_stream_action action, struct strbuf 
     }
 }
 
-/* ---- The service ------------------------------------------------------------------------ */
+/* ---- Service ----------------------------------------------------------------------------- */
 
 static bool c2s_serves(struct span domain, void *arg)
 {
@@ -408,7 +411,7 @@ static bool c2s_serves(struct span domain, void *arg)
         log_info("edge: refused an XMPP client, because remote access is disabled");
         return false;
     }
-    if (c->sign_in) /* its mechanisms were offered for one domain */
+    if (c->sign_in) /* SASL mechanisms were already offered for one domain */
         return span_equal(domain, xmpp_stream_domain(c->xmpp));
     return span_is(domain, config->domain) ||
            directory_domain_is_served(im_view(config->im), domain);
@@ -499,7 +502,7 @@ void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *a
         c2s_service_look_ended(s);
 }
 
-/* The parts of a connection but the socket. */
+/* Creates a connection, without its socket. */
 static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage *peer,
                            enum c2s_listener_kind listener_kind)
 {

@@ -46,14 +46,14 @@ struct c2s_limits {
     uint32_t rate;               /* sustained bytes per second per client */
     uint32_t burst;              /* bytes allowed above that rate */
     size_t unread_max;           /* bytes queued for a client that does not read */
-    uint32_t component_rate;     /* rate for a component */
+    uint32_t component_rate;     /* the rate limit for a component */
     uint32_t bosh_wait_ms;       /* longest hold of a BOSH request */
     bool has_registration;       /* in-band registration */
     uint32_t registrations_max;  /* per hour and IP address */
     char reserved_names[C2S_RESERVED_SIZE]; /* names that cannot be registered */
 };
 
-struct c2s_config { /* everything borrowed for the life of the service */
+struct c2s_config { /* everything borrowed for the lifetime of the service */
     struct loop *loop;
     struct im *im;
     const char *domain;

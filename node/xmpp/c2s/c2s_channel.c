@@ -16,16 +16,17 @@
 #include "node/xmpp/session/xmpp_session.h"
 
 enum {
-    C2S_CHANNEL_RETRY_MS = 8,  /* until a full mailbox is tried again */
-    C2S_CHANNEL_DRAIN_MS = 50, /* until the kernel's send queue is looked at again */
+    C2S_CHANNEL_RETRY_MS = 8,  /* retry interval when the mailbox is full */
+    C2S_CHANNEL_DRAIN_MS = 50, /* polling interval for the kernel's send queue */
 };
 
 void c2s_channel_hand_up(struct c2s *c, const struct xml_reader_event *event)
 {
-    c2s_channel_look_drained(c); /* who asks for the next page has read the last one */
+    /* A client that requests the next page has read the previous one. */
+    c2s_channel_look_drained(c);
     if (stream_channel_stanza(c->channel, event->arena, event->node) == 0)
         return;
-    c->held = *event; /* valid as long as the reader is not asked again */
+    c->held = *event; /* valid until the next call to the reader */
     c2s_hold(c, C2S_HOLD_MAILBOX);
     wheel_set(loop_wheel(c->service->config.loop), &c->later,
               loop_now_ms(c->service->config.loop) + C2S_CHANNEL_RETRY_MS);
@@ -61,8 +62,8 @@ static void c2s_answered(void *arg, const struct stream_channel_answer *answer)
     c2s_continue(c, action, &out);
 }
 
-/* Notes where seq ends; writes that follow closely, or for which there is no room, move the
- * newest mark instead. */
+/* Records the output offset at which stanza seq ends. If the newest mark covers few bytes or
+ * the ring is full, that mark is moved instead. */
 static void c2s_mark_add(struct c2s *c, uint64_t seq)
 {
     if (!c->marks)
@@ -79,8 +80,8 @@ static void c2s_mark_add(struct c2s *c, uint64_t seq)
         (struct c2s_mark){seq, c->line_bytes};
 }
 
-/* Tells the session how far the peer's TCP has come; looks again until it has it all. What
- * is queued counts TLS as well, so this errs to the side of too little. */
+/* The queue size includes TLS overhead, so this can underestimate the acknowledged output but
+ * never overestimates it. */
 void c2s_channel_look_drained(struct c2s *c)
 {
     if (!c->stream || bytestream_is_closing(c->stream) || c->seq_drained == c->seq_written)
@@ -148,7 +149,7 @@ static void c2s_channel_shut(void *arg, struct span last)
 static void c2s_channel_released(void *arg)
 {
     struct c2s *c = arg;
-    assert(!c->stream); /* it is asked for by stream_channel_gone() only */
+    assert(!c->stream); /* release only follows stream_channel_gone() */
     c->channel = NULL;
     c2s_free(c);
 }
@@ -159,7 +160,8 @@ static const struct stream_channel_lower c2s_channel_lower = {.answered = c2s_an
                                                               .shut = c2s_channel_shut,
                                                               .released = c2s_channel_released};
 
-/* Makes the session's end of the line. Returns 0 or why its worker takes none. */
+/* Creates the channel and the session's end of it. Returns 0, or the error with which the
+ * user's worker refused it. */
 static int c2s_open_channel(struct c2s *c)
 {
     if (c->channel)
@@ -206,7 +208,7 @@ static unsigned c2s_bind_options(const struct sasl_stanza *sasl2)
            (sasl2->is_inactive ? STREAM_CHANNEL_OPTION_INACTIVE : 0U);
 }
 
-/* Bind or resume: the session answers. */
+/* Reading pauses until the session answers. */
 void c2s_channel_ask(struct c2s *c, enum xmpp_stream_action action)
 {
     const struct xmpp_stream_request *request = xmpp_stream_request(c->xmpp);

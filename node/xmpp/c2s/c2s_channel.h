@@ -17,7 +17,7 @@ void c2s_channel_ask(struct c2s *c, enum xmpp_stream_action action);
 /* Passes a stanza to the session. Pauses reading if the session's mailbox is full. */
 void c2s_channel_hand_up(struct c2s *c, const struct xml_reader_event *event);
 
-/* Tells the session how much TCP has acknowledged, and polls until all of it is. */
+/* Reports to the session how much output TCP has acknowledged, and polls until all of it is. */
 void c2s_channel_look_drained(struct c2s *c);
 
 /* Callback of the connection's drain timer. */

@@ -13,7 +13,8 @@
 
 enum {
     TURN_TICK_MS = 5,
-    TURN_WATCH_MS = 500, /* after a step: what it costs may come later */
+    /* Keep measuring this long after a step, whose CPU cost may come later. */
+    TURN_WATCH_MS = 500,
 };
 
 static uint64_t turn_address(const struct c2s *c)
@@ -36,7 +37,7 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
         bytestream_abort(c->stream);
 }
 
-/* ---- The clock of a service ------------------------------------------------------------- */
+/* ---- Service timer ----------------------------------------------------------------------- */
 
 static void turn_set_timer(struct c2s_service *s)
 {
@@ -87,7 +88,7 @@ void c2s_login_queue_close(struct c2s_service *s)
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.batch_end);
 }
 
-/* ---- One connection --------------------------------------------------------------------- */
+/* ---- Per connection ---------------------------------------------------------------------- */
 
 static void turn_set_coming(struct c2s *c, bool is_coming)
 {

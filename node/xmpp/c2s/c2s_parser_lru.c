@@ -62,6 +62,6 @@ void c2s_parser_lru_up(struct c2s *c)
     struct c2s *oldest = s->warm_oldest;
     if (c2s_parser_lru_cool(oldest))
         return;
-    c2s_parser_lru_forget(oldest); /* it comes round again */
+    c2s_parser_lru_forget(oldest); /* its parser is in use: retry later */
     warm_put_first(oldest);
 }

@@ -13,13 +13,13 @@
 #include "node/xmpp/web/c2s_web.h"
 #include "proto/auth/address.h"
 
-/* A client outside reaches only the edge proxy, so it is never sent to a node's address. */
+/* An external client can reach only the edge proxy, so it is never redirected to a node. */
 static const struct redirect *c2s_redirect_table(const struct c2s *c)
 {
     return edge_policy_has(&c->peer, EDGE_OUTSIDE) ? NULL : c->service->config.redirect;
 }
 
-/* Its bare address, if the client says one; nobody has checked that. */
+/* The bare JID in the stream header's `from`, or SPAN_NONE. It is not authenticated. */
 static struct span hints_claimed(const struct c2s *c, struct address_text *storage)
 {
     struct address address;
@@ -90,8 +90,7 @@ void c2s_redirect_failover_target(const struct c2s *c, struct span user,
     const struct redirect *redirect = c2s_redirect_table(c);
     const struct redirect_node *node =
         redirect ? redirect_failover_target(redirect, user, c->is_direct_tls) : NULL;
-    if (node &&
-        c->listener_kind <
-            C2S_LISTENER_WEB) /* XEP-0198 names hosts of TCP; host-meta names the others */
+    /* XEP-0198 `location` is for TCP only; web clients use host-meta. */
+    if (node && c->listener_kind < C2S_LISTENER_WEB)
         redirect_format(node, c->is_direct_tls, ret_host);
 }

@@ -17,7 +17,7 @@
 
 struct c2s_register {
     struct admin_local_call inquiry; /* must stay first */
-    struct c2s *c;                   /* NULL: it is gone */
+    struct c2s *c;                   /* NULL: the connection has closed */
 };
 
 static void register_free(struct admin_local_call *q)
@@ -37,7 +37,7 @@ static enum stanza_error_condition register_condition(enum rpc_status status)
 {
     switch (status) {
     case RPC_STATUS_OK:
-        return STANZA_ERROR_CONDITIONS; /* none */
+        return STANZA_ERROR_CONDITIONS; /* no error */
     case RPC_STATUS_ALREADY_EXISTS:
         return STANZA_ERROR_CONFLICT;
     case RPC_STATUS_INVALID_ARGUMENT:
@@ -65,7 +65,7 @@ void c2s_register_cancel(struct c2s *c)
         c->registration->c = NULL;
 }
 
-/* The prepared name must be none of the reserved ones, however it was written. */
+/* Whether the name is valid and, after normalization, not reserved. */
 static bool register_is_free(const struct c2s_limits *limits, struct span username)
 {
     struct address_part storage;

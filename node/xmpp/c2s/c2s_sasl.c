@@ -19,11 +19,11 @@
 #include "proto/auth/user_agent.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
 
-/* The steps of one try. Whatever ends a step, c2s_sasl_follow() starts the next.
+/* The steps of one authentication attempt. After each, c2s_sasl_follow() starts the next.
  *
- *     start, next -> follow -> challenged()                     the client's turn
- *                           -> serve -> answered -> follow      the store's turn
- *                           -> grant -> granted                 a token, if one is due
+ *     start, next -> follow -> challenged()                     wait for the client
+ *                           -> serve -> answered -> follow      check the credentials
+ *                           -> grant -> granted                 issue a FAST token, if due
  *                           -> succeeded() or refused()
  */
 static void c2s_sasl_follow(struct c2s_sasl *s, enum sasl_exchange_action action);
@@ -39,19 +39,19 @@ struct c2s_sasl {
     const struct c2s_sasl_events *events;
     void *arg;
     struct sasl_exchange exchange;
-    struct credentials_check *check;  /* what the store is asked just now */
-    struct token_call *call;          /* the same, about tokens */
-    struct message later;             /* an event that waits for its turn */
-    enum sasl_exchange_action action; /* which it is */
+    struct credentials_check *check;  /* pending credentials check, or NULL */
+    struct token_call *call;          /* pending FAST token call, or NULL */
+    struct message later;             /* defers an event to the loop */
+    enum sasl_exchange_action action; /* the deferred event */
     bool is_later_queued;
-    bool is_freed; /* while the event was queued */
+    bool is_freed; /* freed while the event was queued */
 
-    /* Of the last try. */
+    /* Parameters of the latest attempt. */
     struct strbuf agent;
-    enum hashed_token_kind wanted; /* a token of this kind is asked for; 0: none */
+    enum hashed_token_kind wanted; /* kind of token requested; 0: none */
     uint64_t count;
     bool is_invalidated;
-    uint64_t credentials; /* what they were when the store was asked */
+    uint64_t credentials; /* version of the credentials at the time of the check */
     struct fast_token_grant grant;
     bool has_grant;
 
@@ -60,8 +60,7 @@ struct c2s_sasl {
     struct certificate_identity identity;
 };
 
-/* ---- Life ---------------------------------------------------------------------------------
- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 static struct channel_binding_set c2s_sasl_bindings(const struct bytestream *stream)
 {
@@ -128,7 +127,7 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
     return s;
 }
 
-/* Nobody waits for them any more. */
+/* Cancels pending credential and token requests. */
 static void c2s_sasl_forget_questions(struct c2s_sasl *s)
 {
     credentials_cancel(s->check);
@@ -147,7 +146,7 @@ void c2s_sasl_free(struct c2s_sasl *s)
         c2s_sasl_release(s);
 }
 
-/* A FAST token stands for the password that it was issued for. */
+/* A FAST token replaces a password, so it is offered only where passwords are allowed. */
 static bool c2s_sasl_has_fast(const struct c2s_sasl *s)
 {
     return s->service->tokens && !edge_policy_has(&s->peer, EDGE_NO_PASSWORD);
@@ -165,8 +164,7 @@ void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer)
     }
 }
 
-/* ---- The store's turn -----------------------------------------------------------------------
- */
+/* ---- Credential checks ------------------------------------------------------------------- */
 
 void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
 {
@@ -190,10 +188,11 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     uint64_t delay_ms = 0;
 
     c2s_sasl_account(s, &account);
-    c2s_sasl_forget_questions(s); /* of a try that the client left behind */
+    c2s_sasl_forget_questions(s); /* left over from an abandoned attempt */
     if (s->wanted || need == SASL_EXCHANGE_NEED_TOKEN)
         s->credentials = fast_token_credentials(s->service->tokens, strbuf_span(&account));
-    if (need == SASL_EXCHANGE_NEED_BEARER) /* a FAST token would outlive its revocation */
+    /* A FAST token would outlive the OAuth token's revocation. */
+    if (need == SASL_EXCHANGE_NEED_BEARER)
         s->wanted = 0;
     if (need == SASL_EXCHANGE_NEED_BEARER && edge_policy_has(&s->peer, EDGE_NO_TOKEN) &&
         jwt_token_is_signed(strbuf_span(&s->exchange.password))) { /* in CISCO-VTG-TOKEN */
@@ -202,7 +201,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
                                                 "OAuth tokens are not accepted from outside"));
         return;
     }
-    if (need == SASL_EXCHANGE_NEED_TOKEN) { /* no brake: nobody guesses one */
+    if (need == SASL_EXCHANGE_NEED_TOKEN) { /* not throttled: tokens are unguessable */
         const struct fast_token_use use = {.user = strbuf_span(&account),
                                            .agent = strbuf_span(&s->agent),
                                            .count = s->count,
@@ -220,7 +219,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
                                      c2s_sasl_answered, s);
         return;
     }
-    /* Too many wrong tries wait before this one. */
+    /* Too many throttled attempts are already waiting: fail temporarily. */
     const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE] = {0};
     const uint64_t question = s->exchange.question;
     c2s_sasl_follow(
@@ -237,8 +236,7 @@ static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
     c2s_sasl_follow(s, action);
 }
 
-/* ---- What the exchange decided
- * ---------------------------------------------------------------- */
+/* ---- Outcome of the exchange ------------------------------------------------------------- */
 
 static void c2s_sasl_refuse(struct c2s_sasl *s)
 {
@@ -275,7 +273,7 @@ static void c2s_sasl_succeed(struct c2s_sasl *s)
                          s->has_grant ? &s->grant : NULL);
 }
 
-/* Whether a token has to be made before the client hears of its success. */
+/* Starts issuing a FAST token if one is due. Returns true if the success must wait for it. */
 static bool c2s_sasl_grant(struct c2s_sasl *s)
 {
     CLEANUP(strbuf_done) struct strbuf account = {0};
@@ -303,7 +301,7 @@ static void c2s_sasl_granted(const struct fast_token_grant *grant, void *arg)
     c2s_sasl_succeed(s);
 }
 
-/* An event that was decided inside a call of the owner's. */
+/* Delivers a deferred event, so that callbacks never run inside a call from the connection. */
 static void c2s_sasl_later_ran(struct message *message, void *owner)
 {
     struct c2s_sasl *s =
@@ -356,7 +354,7 @@ static void c2s_sasl_follow(struct c2s_sasl *s, enum sasl_exchange_action action
     }
 }
 
-/* A token is given for a mechanism that this stream was offered. */
+/* The kind of the requested token; 0 unless its mechanism was offered on this stream. */
 static enum hashed_token_kind c2s_sasl_wanted(const struct c2s_sasl *s, struct span mechanism)
 {
     for (size_t i = 0; c2s_sasl_has_fast(s) && i < s->exchange.token_count; i++)
@@ -390,5 +388,5 @@ void c2s_sasl_next(struct c2s_sasl *s, struct span payload)
 void c2s_sasl_abort(struct c2s_sasl *s)
 {
     c2s_sasl_forget_questions(s);
-    (void)sasl_exchange_abort(&s->exchange); /* the stream has answered it already */
+    (void)sasl_exchange_abort(&s->exchange); /* the stream has already sent the failure */
 }

@@ -56,7 +56,7 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
 /* No events follow. Accepts NULL. */
 void c2s_sasl_free(struct c2s_sasl *s);
 
-/* What this stream can offer; borrowed for the life of s. */
+/* What this stream can offer; borrowed for the lifetime of s. */
 void c2s_sasl_offer(struct c2s_sasl *s, struct xmpp_stream_offer *ret_offer);
 
 /* Additional parameters of an authentication request (XEP-0388, XEP-0484). */
@@ -68,13 +68,13 @@ struct c2s_sasl_options {
     bool is_invalidated; /* invalidate the token used for this login */
 };
 
-/* payload: initial response, or SPAN_NONE. wishes: copied; NULL for RFC 6120 SASL, which has no
- * tokens. Exactly one event follows. */
+/* payload: initial response, or SPAN_NONE. options: copied; NULL for RFC 6120 SASL, which has
+ * no tokens. Exactly one event follows. */
 void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span payload,
                     const struct c2s_sasl_options *options);
 void c2s_sasl_next(struct c2s_sasl *s, struct span payload);
 
-/* Appends the bare JID that the client has named in the exchange; nothing has verified it. */
+/* Appends the bare JID that the client named in the exchange. It is not yet verified. */
 void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out);
 
 /* The client aborted the exchange. No event follows. */

@@ -22,11 +22,11 @@ struct c2s_service {
     struct strbuf caps_ver; /* our entity capabilities (XEP-0115) */
     struct c2s *first;      /* all connections */
     uint32_t count;
-    struct c2s *warm_newest, *warm_oldest; /* c2s_parser_lru.h */
+    struct c2s *warm_newest, *warm_oldest; /* see c2s_parser_lru.h */
     uint32_t warm_count;
     struct c2s_turns turns;
     struct bosh_context *bosh; /* NULL if disabled or closed */
-    unsigned big_body_count;   /* c2s_web.c */
+    unsigned big_body_count;   /* large HTTP bodies in progress (c2s_web.c) */
     unsigned file_count;       /* c2s_web.c: uploads and downloads in progress */
     bool is_closing;
     void (*closed)(void *arg);
@@ -67,8 +67,9 @@ struct c2s {
     enum xmpp_stream_action batched; /* bind or resume, while in the login batch */
     bool is_coming;                  /* counted in the login batch's coming_count */
 
-    struct wheel_timer patience; /* login deadline; later the idle timer for parking */
-    struct wheel_timer later;    /* mailbox retry, or end of a rate limit pause */
+    /* Login deadline; after login, the idle timer that frees the parser. */
+    struct wheel_timer patience;
+    struct wheel_timer later; /* mailbox retry, or end of a rate limit pause */
     struct wheel_timer drain;
     struct xml_reader_event held;
     unsigned holds; /* bit mask of enum c2s_hold */

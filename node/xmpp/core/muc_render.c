@@ -13,7 +13,7 @@
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 
-/* ---- Words ------------------------------------------------------------------------------ */
+/* ---- Conversions ------------------------------------------------------------------------- */
 
 static const enum muc_affiliation muc_affiliations[] = {
     [STORE__ROOM_AFFILIATION__AFFILIATION_NONE] = MUC_NONE,
@@ -49,7 +49,7 @@ struct span muc_render_address(struct arena *arena, struct span room, struct spa
     return arena_copy(arena, strbuf_span(&text));
 }
 
-/* A text of the store, in the arena; SPAN_NONE for an empty one. */
+/* Copies a stored string into the arena; SPAN_NONE if it is empty. */
 static struct span muc_text(struct arena *arena, const char *text)
 {
     return text && *text ? arena_copy(arena, span_text(text)) : SPAN_NONE;
@@ -70,7 +70,8 @@ static struct span muc_secret(const Store__RoomRow *row)
 
 /* ---- Occupants -------------------------------------------------------------------------- */
 
-/* What the room says beside a presence: why somebody is out, and to oneself more. */
+/* Status codes of an occupant's presence: the reason for leaving, and additional codes in the
+ * occupant's own presence. */
 static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
                                  const Store__RoomRow *row)
 {
@@ -131,7 +132,7 @@ static struct xml_node *muc_occupant(struct arena *arena, const struct packet *p
     return n;
 }
 
-/* ---- The room itself -------------------------------------------------------------------- */
+/* ---- Room notifications ------------------------------------------------------------------ */
 
 /* XEP-0045, 10.2.1 */
 static unsigned muc_change_status(const Store__RoomConfig *former, const Store__RoomRow *row)
@@ -159,7 +160,7 @@ static struct xml_node *muc_notice(struct arena *arena, const struct packet *p,
     if (is_change) {
         muc_message_add_status(arena, n,
                                muc_change_status(feed->room ? feed->room->config : NULL, row));
-    } else if (who) { /* 9.3 and its like: the affiliation of who is not inside */
+    } else if (who) { /* XEP-0045, 9.3 and similar: affiliation change of a non-occupant */
         const struct muc_presence_item item = {.affiliation =
                                                    muc_render_affiliation(who->affiliation),
                                                .role = MUC_OUTSIDE,
@@ -180,7 +181,7 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
     return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
 }
 
-/* ---- What is said ----------------------------------------------------------------------- */
+/* ---- Messages ---------------------------------------------------------------------------- */
 
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
                                    struct span secret)
@@ -192,12 +193,13 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
 
     if (p->is_subject && p->body.size == 0)
         muc_message_add_subject(arena, n, SPAN(""));
-    if (p->index && p->class == PACKET_KEEP && !is_whispered) /* which no archive has */
+    /* Private messages are not archived. */
+    if (p->index && p->class == PACKET_KEEP && !is_whispered)
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
     if (packet_is_message(p) && p->nick.size)
         muc_add_occupant_id(arena, n, secret, p->from);
-    if (is_whispered) /* 7.5 */
+    if (is_whispered) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);
     return n;
 }

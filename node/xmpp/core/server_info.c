@@ -20,7 +20,7 @@ static const char *const server_info_fields[CLUSTER_SETTINGS_CONTACTS] = {
     [CLUSTER_SETTINGS_CONTACT_SUPPORT] = "support-addresses",
 };
 
-/* The first address makes the field. */
+/* Adds a field with the addresses, or nothing if there are none. */
 static void server_info_add(struct arena *arena, struct xml_node *form, const char *var,
                             struct span addresses)
 {
@@ -28,7 +28,7 @@ static void server_info_add(struct arena *arena, struct xml_node *form, const ch
 
     for (struct span next = cidr_next(&addresses); next.size; next = cidr_next(&addresses)) {
         if (span_index(next, '<') < next.size)
-            continue; /* no URI has one, and the hash would be none */
+            continue; /* invalid in a URI, and would make the caps hash ambiguous */
         if (field)
             xml_node_add_leaf(arena, field, "value", next);
         else
@@ -44,11 +44,11 @@ struct xml_node *server_info(const struct statedb_view *view, struct arena *aren
     struct xml_node *form =
         dataform_new(arena, "result", "http://jabber.org/network/serverinfo");
 
-    (void)cluster_settings_load(&settings, view); /* what is unreadable: default */
+    (void)cluster_settings_load(&settings, view); /* defaults on a read error */
     for (int i = 0; i < CLUSTER_SETTINGS_CONTACTS; i++)
         server_info_add(arena, form, server_info_fields[i],
                         arena_copy(arena, span_text(settings.contacts[i])));
-    if (xml_node_child_count(form) > 1) /* beside FORM_TYPE */
+    if (xml_node_child_count(form) > 1) /* more than FORM_TYPE */
         xml_node_add(query, form);
     return query;
 }
@@ -60,6 +60,6 @@ void server_info_ver(const struct statedb_view *view, struct strbuf *ver)
     strbuf_clear(ver);
     const bool is_made =
         caps_ver(server_info(view, &arena, SPAN_NONE), SPAN("sha-1"), &arena, ver);
-    assert(is_made); /* no list of ours has anything twice */
+    assert(is_made); /* our lists have no duplicates */
     (void)is_made;
 }

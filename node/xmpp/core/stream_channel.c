@@ -13,7 +13,8 @@ struct stream_channel {
     void *lower_arg;
 
     struct loop *upper_loop;
-    const struct stream_channel_upper *upper; /* of the upper thread, like the next one */
+    /* This and the following fields: upper loop only. */
+    const struct stream_channel_upper *upper;
     void *upper_arg;
     struct stream_channel_item *batch; /* coalesced writes; NULL: none */
     struct wheel_timer batch_end;
@@ -27,7 +28,7 @@ enum stream_channel_word {
     STREAM_CHANNEL_RESUME,
     STREAM_CHANNEL_STANZA,
     STREAM_CHANNEL_DRAINED,
-    STREAM_CHANNEL_GONE, /* the last one upwards */
+    STREAM_CHANNEL_GONE, /* the last item sent up */
     STREAM_CHANNEL_ANSWER,
     STREAM_CHANNEL_WRITE,
     STREAM_CHANNEL_PAUSE,
@@ -40,13 +41,13 @@ struct stream_channel_item {
     struct stream_channel *channel;
     enum stream_channel_word word;
     bool flag;
-    uint64_t seq; /* of STREAM_CHANNEL_RESUME: h; of STREAM_CHANNEL_BIND: wishes; of
-                     STREAM_CHANNEL_ANSWER: size of address */
+    /* For RESUME: h; for BIND: the options; for ANSWER: the size of the address. */
+    uint64_t seq;
     struct stream_channel_answer answer;
-    struct arena arena; /* of STREAM_CHANNEL_STANZA */
+    struct arena arena; /* for STREAM_CHANNEL_STANZA */
     struct xml_node *node;
     size_t size;
-    char bytes[]; /* resource, previd, address, or what to write */
+    char bytes[]; /* resource, previd, address, or output bytes */
 };
 
 static void item_discard(struct message *message)
@@ -147,14 +148,14 @@ int stream_channel_stanza(struct stream_channel *channel, struct arena *arena,
 
     const int rc = loop_post(channel->upper_loop, &item->message);
     if (rc < 0) {
-        free(item); /* the arena is still the caller's */
+        free(item); /* the caller still owns the arena */
         return rc;
     }
     *arena = (struct arena){0};
     return 0;
 }
 
-/* Sends an item up, past the mailbox's limit: at most one of its kind is under way. */
+/* Sends an item up, bypassing the mailbox limit: at most one of each kind is in flight. */
 static void stream_channel_tell_upper(struct stream_channel *channel,
                                       enum stream_channel_word word, bool flag, uint64_t seq,
                                       struct span bytes)
@@ -232,7 +233,7 @@ void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq
     const uint64_t now_ms = loop_now_ms(channel->upper_loop);
     struct stream_channel_item *batch = channel->batch;
     if (!batch && now_ms >= channel->coalesce_until_ms) {
-        /* All channels share their deadlines, so that one wake-up serves them. */
+        /* Deadlines are aligned, so that one wake-up serves all channels. */
         channel->coalesce_until_ms =
             now_ms - now_ms % STREAM_CHANNEL_COALESCE_MS + STREAM_CHANNEL_COALESCE_MS;
         stream_channel_write(channel, seq, bytes);

@@ -67,7 +67,7 @@ struct stream_channel_lower {
 /* Callbacks of the session, called on its loop. */
 struct stream_channel_upper {
     /* Bind (an empty resource means any) and resume requests. Answer each with
-     * stream_channel_answer(). Spans are borrowed. wishes: enum stream_channel_option. */
+     * stream_channel_answer(). Spans are borrowed. options: enum stream_channel_option. */
     void (*bind)(void *arg, struct span resource, unsigned options);
     void (*resume)(void *arg, struct span previd, uint32_t h);
     /* One top-level element. The callee takes ownership of *arena, which holds it. */
@@ -86,7 +86,7 @@ struct stream_channel *stream_channel_new(struct loop *lower_loop,
 /* Frees a channel that was never passed to the upper loop. */
 void stream_channel_free(struct stream_channel *channel);
 
-/* Asks the session to bind or resume, one request at a time. wishes: enum
+/* Asks the session to bind or resume, one request at a time. options: enum
  * stream_channel_option.
  */
 void stream_channel_bind(struct stream_channel *channel, struct span resource,
@@ -107,9 +107,9 @@ void stream_channel_join(struct stream_channel *channel,
 void stream_channel_answer(struct stream_channel *channel,
                            const struct stream_channel_answer *answer);
 void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes);
-/* The same for bytes that may wait. The first such write leaves at once. Those that follow it
- * closely leave together within STREAM_CHANNEL_COALESCE_MS, or before any other call's effect.
- */
+/* The same for bytes that may be delayed. The first such write is sent at once. Writes that
+ * follow it closely are sent together within STREAM_CHANNEL_COALESCE_MS, or before any other
+ * call takes effect. */
 void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq,
                                     struct span bytes);
 bool stream_channel_is_coalescing(const struct stream_channel *channel); /* bytes are waiting */

@@ -17,7 +17,7 @@ struct upload_config {
     uint16_t web_port;               /* the same on all nodes; 0 disables uploads */
     uint64_t node_id;                /* this node */
     struct replica *replica;         /* settings, and the secret that signs slots */
-    struct fileservice *fileservice; /* access to other nodes; NULL if there never are any */
+    struct fileservice *fileservice; /* access to other nodes; NULL on a standalone node */
 };
 
 /* Prefixed to the domain, this gives the service's JID and its HTTPS host. */

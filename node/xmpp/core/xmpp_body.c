@@ -10,7 +10,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/im/carbons.h"
 
-enum { BODY_USUAL_SIZE = 500 }; /* bytes; a larger one grows */
+enum { BODY_USUAL_SIZE = 500 }; /* initial buffer size, bytes */
 
 static bool body_is_our_domain(struct span domain, void *arg)
 {

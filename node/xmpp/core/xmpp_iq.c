@@ -17,7 +17,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "replication/read/read_node.h"
 
-/* Somebody abroad is reached through his gate, at whichever node that is. */
+/* Routes a reply to a remote JID through its domain's gate, which may be on any node. */
 static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
@@ -46,7 +46,7 @@ void xmpp_iq_write(const struct xmpp_iq *iq, const struct xml_node *stanza)
     session_write(iq->xmpp->session, strbuf_span(&out));
 }
 
-/* The one answer that ends a request. */
+/* Sends the reply and completes the request. */
 static void iq_end(const struct xmpp_iq *iq, struct xml_node *answer)
 {
     xmpp_iq_write(iq, answer);
@@ -89,7 +89,7 @@ bool xmpp_iq_require_level(const struct xmpp_iq *iq, uint32_t level)
     return false;
 }
 
-/* A ticket: the texts of struct xmpp_iq_asked, before each its size, 4 bytes. */
+/* Ticket format: the strings of struct xmpp_iq_asked, each preceded by its 4-byte size. */
 void xmpp_iq_ticket(const struct xmpp_iq *iq, struct strbuf *out)
 {
     const struct span texts[] = {iq->stanza->id, iq->stanza->to,

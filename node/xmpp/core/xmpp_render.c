@@ -46,7 +46,7 @@ static const struct {
     [PACKET_REPLY] = {STANZA_IQ, STANZA_RESULT},
     [PACKET_REPLY_FAULT] = {STANZA_IQ, STANZA_ERROR},
     [PACKET_EVENT] = {STANZA_MESSAGE, STANZA_HEADLINE},
-    [PACKET_ROOM] = {STANZA_PRESENCE, STANZA_AVAILABLE}, /* muc_render() knows */
+    [PACKET_ROOM] = {STANZA_PRESENCE, STANZA_AVAILABLE}, /* muc_render() sets the type */
     [PACKET_ANNOUNCEMENT] = {STANZA_MESSAGE, STANZA_NORMAL},
 };
 
@@ -59,7 +59,7 @@ enum packet_kind xmpp_render_kind_of(const struct stanza *stanza)
     return kind;
 }
 
-/* The <event/> of a PEP notification; NULL when the packet is damaged. */
+/* The <event/> of a PEP notification; NULL if the packet is corrupt. */
 static struct xml_node *render_pubsub_event(struct arena *arena, const struct packet *p)
 {
     static const enum pubsub_stanza_kind kinds[] = {
@@ -86,7 +86,7 @@ static struct xml_node *render_pubsub_event(struct arena *arena, const struct pa
     return event;
 }
 
-/* XEP-0163, 4.3: from the account, to the resource that wishes it. */
+/* XEP-0163, 4.3: sent from the account's bare JID to the interested resource. */
 struct xml_node *xmpp_render_event(struct arena *arena, const struct packet *p, struct span to)
 {
     struct xml_node *n =
@@ -185,7 +185,7 @@ void xmpp_render_bounce(void *arg, const struct packet *p, const char *reason,
                         struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    /* A request to an occupant comes back from there, not from who that is. */
+    /* The error for a request to an occupant comes from room/nick, not from the real JID. */
     const bool is_asked = !span_is_none(p->room) && !packet_is_message(p);
     struct xml_node *n =
         stanza_new(&arena, render_kinds[p->kind].kind, STANZA_ERROR,
@@ -222,14 +222,13 @@ void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *ou
 {
     const struct xmpp_session *f = arg;
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
-    /* RFC 6121, 3.1.3 and 8.5.2.1.2: presence that was sent to the bare JID keeps it. */
+    /* RFC 6121, 3.1.3 and 8.5.2.1.2: presence sent to the bare JID keeps that `to` address. */
     const struct span user = span_text(f->user);
     const bool is_to_user = presence_is_subscription(p) || span_equal(p->to, user);
     xmpp_render_presence_to(p, is_to_user ? user : session_info_address(f->session), out);
 }
 
-/* ---- Pushes
- * ---------------------------------------------------------------------------------------- */
+/* ---- Roster pushes ----------------------------------------------------------------------- */
 
 void xmpp_render_item_of_row(struct span contact, const Store__RosterRow *row,
                              struct roster_stanza_item *ret_item)

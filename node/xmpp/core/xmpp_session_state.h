@@ -20,7 +20,7 @@ struct xmpp_share {
     struct wheel_timer timer;                  /* armed while the client is throttled */
     struct xmpp_cpu_limit_item *first, **rest; /* queued elements */
     bool is_window_closed;                     /* the session's window is closed (frontend.h) */
-    bool is_paused;                            /* the connection was told to pause */
+    bool is_paused;                            /* the connection was asked to pause */
 };
 
 struct xmpp_session;
@@ -29,7 +29,7 @@ struct xmpp_order_wakeup;
 /* See xmpp_order.h. Stanzas wait while the two numbers differ. */
 struct xmpp_order {
     uint64_t newest_n;   /* the newest stanza that requested a change */
-    uint64_t released_n; /* changes up to this stanza hold nothing back */
+    uint64_t released_n; /* changes up to this stanza no longer delay others */
     struct wheel_timer deadline;
     struct xmpp_order_wakeup *wakeup;
     void (*released)(struct xmpp_session *f);
@@ -72,7 +72,7 @@ struct xmpp_session {
     const struct upload_config *uploads;      /* NULL: uploads are disabled */
     struct session *session;                  /* NULL before bind and after the end */
     struct session_request *request;          /* bind or resume in progress */
-    unsigned options;                         /* enum stream_channel_option, for that bind */
+    unsigned options;                         /* the Bind 2 options of that bind */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;               /* the client's last capabilities, or NULL (xmpp_caps.h) */

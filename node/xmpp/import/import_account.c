@@ -33,8 +33,8 @@ static ProtobufCBinaryData account_bytes(const struct xep0227_import *in,
     return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
 }
 
-/* NULL if it is unusable. ejabberd encodes the salt and the keys in base64 twice, which shows
- * in the key's length. */
+/* NULL if the credentials are unusable. ejabberd encodes the salt and the keys in base64 twice,
+ * which is detected by the key's length. */
 static Store__Verifier *account_verifier(const struct xep0227_import *in,
                                          const struct xml_node *n)
 {
@@ -120,7 +120,8 @@ void import_account_read(struct xep0227_import *in, const struct xml_node *paren
         if (in->is_new || put->n_verifiers)
             import_output_add(in, STORE__COMMAND__BODY_USER_PUT)->user_put = put;
     }
-    if (is_disabled && !in->is_new && !in->is_merge) { /* REPLACE changes one or the other */
+    /* A REPLACE changes either the credentials or the disabled flag, not both. */
+    if (is_disabled && !in->is_new && !in->is_merge) {
         Store__UserPut *put = account_new_put(in);
         put->is_disabled = true;
         import_output_add(in, STORE__COMMAND__BODY_USER_PUT)->user_put = put;

@@ -4,9 +4,8 @@
 
 #include "node/xmpp/import/import_output.h"
 
-/* The namespace of `<account disabled='true' hold='true'/>`, which XEP-0227 has no place for.
- */
+/* The namespace of `<account disabled='true' hold='true'/>`, our extension to XEP-0227. */
 #define IMPORT_ACCOUNT_NS "urn:presenced:account:0"
 
-/* Takes these elements from the children of parent. */
+/* Imports these elements from the children of parent. */
 void import_account_read(struct xep0227_import *in, const struct xml_node *parent);

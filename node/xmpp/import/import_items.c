@@ -14,7 +14,7 @@
 static void import_add_steps(struct xep0227_import *in, const struct pep_batch *steps)
 {
     Store__ItemsChange *change = arena_zeroed(in->arena, sizeof(*change));
-    store__items_change__init(change); /* no limits: it was allowed where it comes from */
+    store__items_change__init(change); /* no quota: the source server accepted the data */
     change->user = import_output_user(in);
     change->steps = steps->steps;
     change->n_steps = steps->count;
@@ -205,7 +205,7 @@ static void import_configure(struct xep0227_import *in, const struct xml_node *c
     struct pubsub_stanza request;
     const struct span node = xml_node_attr(configure, "node");
     if (span_is(node, BOOKMARKS_STORAGE) || pep_batch_is_hidden(node))
-        return; /* not real nodes here */
+        return; /* these nodes are virtual or internal here */
     if (import_has_node(in, node))
         in->skipped += in->is_merge;
     else if (import_parse_options(in, configure, &request))

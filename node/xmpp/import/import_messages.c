@@ -34,7 +34,7 @@ static ProtobufCBinaryData import_message_body(const struct xep0227_import *in,
                                  (uint8_t *)import_output_text(in, strbuf_span(&body))};
 }
 
-/* The old server's archive ids mean nothing here. */
+/* Removes the source server's archive ids, which are invalid here. */
 static void import_remove_ids(const struct xep0227_import *in, struct xml_node *n)
 {
     for (struct xml_node *next, *id = xml_node_child(n, NULL, NULL); id; id = next) {
@@ -46,7 +46,7 @@ static void import_remove_ids(const struct xep0227_import *in, struct xml_node *
     }
 }
 
-/* NULL after a refusal. */
+/* Returns NULL if the message is refused. */
 static Store__MessagePut *import_message(struct xep0227_import *in, struct xml_node *n)
 {
     struct stanza stanza;
@@ -71,7 +71,7 @@ static Store__MessagePut *import_message(struct xep0227_import *in, struct xml_n
     return put;
 }
 
-/* 0 if it has no valid time. */
+/* The time in the delay element; 0 if it is missing or invalid. */
 static uint64_t import_delay_us(const struct xml_node *parent)
 {
     const struct xml_node *delay = xml_node_child(parent, "delay", XMPP_NS_DELAY);
@@ -79,7 +79,7 @@ static uint64_t import_delay_us(const struct xml_node *parent)
     return delay && xmpp_time_parse(xml_node_attr(delay, "stamp"), &us) == 0 ? us : 0;
 }
 
-/* ---- Recognizing stored messages in a merge --------------------------------------------- */
+/* ---- Duplicate detection for merges ------------------------------------------------------ */
 
 /* kind names a set: the inbox, the archive, or one time in the archive. */
 static void **import_message_slot(struct xep0227_import *in, const char *kind, const char *from,
@@ -117,7 +117,7 @@ static bool import_note_offline(uint64_t index, const Store__InboxRow *row, void
     return true;
 }
 
-/* Whether a merge finds the message at this time in the archive; 0: at any time. */
+/* In a merge: whether the archive already has the message at this time (0: at any time). */
 static bool import_is_archived(struct xep0227_import *in, const Store__MessagePut *put,
                                uint64_t us)
 {

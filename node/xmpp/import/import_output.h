@@ -10,14 +10,14 @@ Store__Command *import_output_add(struct xep0227_import *in, Store__Command__Bod
 
 void import_output_refuse(struct xep0227_import *in, const struct xml_node *what,
                           const char *why);
-/* The same text is reported once. */
+/* Identical warnings are reported once. */
 void import_output_warn(struct xep0227_import *in, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* The slot of a kind and a name, at first NULL. It lasts for one piece. */
+/* A scratch slot keyed by kind and name, initially NULL. It lasts for one piece. */
 void **import_output_slot(struct xep0227_import *in, const char *kind, struct span name);
 
-/* Texts for a command's fields. An invalid address gives NULL. */
+/* Strings for a command's fields. An invalid address gives NULL. */
 char *import_output_text(const struct xep0227_import *in, struct span text);
 char *import_output_user(const struct xep0227_import *in);
 char *import_output_address(const struct xep0227_import *in, struct span text);

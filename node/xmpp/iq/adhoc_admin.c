@@ -14,7 +14,7 @@
 #define ADMIN_NODE(word)      XMPP_NS_ADMIN "#" word
 #define REQUEST(plan_, type_) request_new((plan_), &presenced__admin__v1__##type_##__descriptor)
 
-/* Fields that the forms are made of. */
+/* Form fields, as a bit mask. */
 enum admin_field {
     FIELD_USER = 1,
     FIELD_USERS = 2,
@@ -46,15 +46,15 @@ static const struct admin_field_row {
 struct adhoc_admin {
     const char *node, *name;
     unsigned fields;
-    int detail; /* which of several that differ in little */
-    /* Adds the calls: once, or with FIELD_USERS for each user. user: empty where the form names
-     * none. */
+    int detail; /* variant, where several rows share an implementation */
+    /* Adds the API calls. Called once, or with FIELD_USERS once per user. user is empty if the
+     * form names none. */
     void (*plan)(struct adhoc_admin_plan *plan, struct span user);
     void (*show)(struct adhoc_admin_plan *plan, const void *answer);
-    const char *refusal; /* it is done elsewhere */
+    const char *refusal; /* for an unsupported command: the alternative */
 };
 
-/* ---- What the form says ----------------------------------------------------------------- */
+/* ---- Form values ------------------------------------------------------------------------- */
 
 static struct span form_value(const struct adhoc_admin_plan *plan, const char *var)
 {
@@ -63,7 +63,7 @@ static struct span form_value(const struct adhoc_admin_plan *plan, const char *v
     return span_is_none(value) ? SPAN("") : value;
 }
 
-/* All values of a field as lines of one text. */
+/* All values of a field, joined by newlines. */
 static struct span form_lines(const struct adhoc_admin_plan *plan, const char *var)
 {
     const struct xml_node *field = plan->form ? dataform_field(plan->form, var) : NULL;
@@ -84,7 +84,7 @@ static char *form_text(const struct adhoc_admin_plan *plan, struct span text)
     return arena_text(plan->arena, text);
 }
 
-/* ---- Calls ------------------------------------------------------------------------------ */
+/* ---- API calls --------------------------------------------------------------------------- */
 
 static void *request_new(const struct adhoc_admin_plan *plan,
                          const ProtobufCMessageDescriptor *type)
@@ -142,7 +142,7 @@ static void plan_switch(struct adhoc_admin_plan *plan, struct span user)
               &presenced__admin__v1__user__descriptor);
 }
 
-/* A full address means one session alone. */
+/* A full JID ends only that session. */
 static void plan_end_session(struct adhoc_admin_plan *plan, struct span user)
 {
     Presenced__Admin__V1__EndSessionsRequest *request = REQUEST(plan, end_sessions_request);
@@ -212,7 +212,8 @@ static void plan_list(struct adhoc_admin_plan *plan, struct span user)
               &presenced__admin__v1__list_users_response__descriptor);
 }
 
-/* Sets, corrects or removes what everybody is told: `detail` says which kind. */
+/* Sends an announcement, or sets or deletes the message of the day or the welcome message.
+ * `detail` selects which. */
 static void plan_announce(struct adhoc_admin_plan *plan, struct span user)
 {
     static const char *const vars[] = {"announcement", "motd", "welcome"};
@@ -232,7 +233,7 @@ static void plan_announce(struct adhoc_admin_plan *plan, struct span user)
               &presenced__admin__v1__announce_response__descriptor);
 }
 
-/* ---- The table -------------------------------------------------------------------------- */
+/* ---- Command table ----------------------------------------------------------------------- */
 
 #define AT_THE_NODE "run systemctl restart or systemctl stop on the node's host"
 

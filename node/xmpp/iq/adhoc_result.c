@@ -16,7 +16,7 @@ static struct xml_node *result_form(struct adhoc_admin_plan *plan)
     return plan->result;
 }
 
-/* One value more of a field, which is made with the first. */
+/* Appends a value to a field, creating the field if needed. */
 static void result_add(struct adhoc_admin_plan *plan, const char *var, const char *text)
 {
     struct xml_node *form = result_form(plan);
@@ -58,7 +58,8 @@ static void result_add_time(struct adhoc_admin_plan *plan, const char *var, uint
     result_add(plan, var, text);
 }
 
-/* Who is there signed in with the newest session; else the end of the last one is known. */
+/* The last login of an online user is the start of the newest session. For an offline user,
+ * only the end of the last session is known. */
 void adhoc_result_last(struct adhoc_admin_plan *plan, const void *answer)
 {
     const ProtobufCMessage *message = answer;
@@ -133,8 +134,7 @@ static bool list_has(const struct xml_node *form, const char *var, const char *u
     return value != NULL;
 }
 
-/* Whether a session says of its user what is asked for. Who has an available client is active,
- * whatever other sessions do. */
+/* A user is active if at least one session is available, regardless of the others. */
 static bool online_is_active(const Presenced__Admin__V1__ListSessionsResponse *list,
                              const char *user)
 {

@@ -22,18 +22,19 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/register_stanza.h"
 
-/* A new password on its way through the pool:
+/* A password change in progress:
  *
  *     account_change_start -> account_change_work (pool) -> account_change_derived -> put
- *                  iq_account_cancel ------------------->   (nobody left: freed)       */
+ *
+ * After iq_account_cancel(), account_change_derived() only frees it. */
 struct iq_account_change {
     struct pool_job job; /* must stay first */
 
-    struct xmpp_session *xmpp; /* home loop only; NULL: cancelled */
+    struct xmpp_session *xmpp; /* originating loop only; NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
 
-    uint32_t iterations; /* these are the pool's until the job comes home */
+    uint32_t iterations; /* the pool owns this and the following fields until the job returns */
     uint8_t salts[VERIFIER_RECORD_SALTS_SIZE];
     char *password;
     size_t password_size;
@@ -64,7 +65,7 @@ static void account_change_work(struct pool_job *job)
                                         &change->set);
 }
 
-/* Answers a request whose stanza is gone. */
+/* Fails the request from its ticket, since the stanza is already freed. */
 static void account_change_fail(const struct iq_account_change *change,
                                 enum stanza_error_condition condition)
 {
@@ -93,7 +94,7 @@ static void account_change_derived(struct message *message, void *owner)
 
     if (change->xmpp) {
         change->xmpp->account_change = NULL;
-        if (change->rc < 0) /* SASLprep takes it for none, or it is too long */
+        if (change->rc < 0) /* SASLprep rejects the password, or it is too long */
             account_change_fail(change, STANZA_ERROR_NOT_ACCEPTABLE);
         else
             account_change_put(change);
@@ -101,7 +102,7 @@ static void account_change_derived(struct message *message, void *owner)
     account_change_free(change);
 }
 
-/* The pool or the loop has ended, and with them the front. */
+/* The pool or the loop has stopped, so the front end no longer exists. */
 static void account_change_dropped(struct message *message)
 {
     account_change_free((struct iq_account_change *)message);
@@ -115,10 +116,10 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
     if (auth_account_find(xmpp_iq_view(iq), AUTH_ACCOUNT_ADDRESS, iq->asker, iq->arena,
                           &account) == 1 &&
         account.uses_ldap) {
-        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* the password is the directory's */
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* LDAP manages the password */
         return;
     }
-    (void)cluster_settings_load(&settings, xmpp_iq_view(iq)); /* what is unreadable: default */
+    (void)cluster_settings_load(&settings, xmpp_iq_view(iq)); /* defaults on a read error */
 
     struct iq_account_change *change = mem_zeroed(1, sizeof(*change));
     *change = (struct iq_account_change){
@@ -167,7 +168,7 @@ static bool account_is_own(const struct xmpp_session *f, struct span username)
            span_equal(local, account_local(f));
 }
 
-/* By the call of the admin API that removes users, where the setting lets them do so. */
+/* Deletes the user's own account through the admin API, if the settings allow it. */
 static void account_remove(struct xmpp_iq *iq)
 {
     struct cluster_settings settings;
@@ -198,14 +199,14 @@ static void account_set(struct xmpp_iq *iq, const struct register_stanza *wanted
         account_change_start(iq, wanted->password);
 }
 
-/* The arena that holds the stanza is freed unwiped. */
+/* Wipes the password in the stanza, whose arena is freed without wiping. */
 static void account_wipe_stanza(const struct xml_node *payload,
                                 const struct register_stanza *wanted)
 {
     const struct xml_node *password = xml_node_child(payload, "password", XMPP_NS_REGISTER);
     for (const struct xml_node *c = password ? password->first_child : NULL; c; c = c->next)
         account_wipe(c->text);
-    if (wanted->request == REGISTER_STANZA_PASSWORD) /* of several pieces: a copy */
+    if (wanted->request == REGISTER_STANZA_PASSWORD) /* a copy, if the text was split */
         account_wipe(wanted->password);
 }
 

@@ -54,7 +54,7 @@ void iq_blocking_handle(struct xmpp_iq *iq, const struct xml_node *payload)
     const bool is_block = blocking.kind == BLOCKING_STANZA_BLOCK;
     for (size_t i = 0; is_block && i < blocking.item_count; i++)
         if (span_equal(blocking.items[i], iq->asker)) {
-            xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* nobody blocks oneself */
+            xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* users cannot block themselves */
             return;
         }
     const struct session_block_change change = {

@@ -20,10 +20,11 @@
 #include "proto/xmpp/ext/adhoc.h"
 #include "replication/read/read.h"
 
-/* A command on its way through the admin API:
+/* A command in progress, as a sequence of admin API calls:
  *
- *     command_start -> command_continue -> command_answered -> command_continue ... ->
- * command_finish iq_command_cancel ----------->   (nobody left: freed) */
+ *     command_start -> (command_continue -> command_answered)... -> command_finish
+ *
+ * After iq_command_cancel(), command_answered() only frees it. */
 struct iq_command_run {
     struct admin_local_call inquiry; /* must stay first */
     struct xmpp_session *xmpp;       /* NULL: cancelled */
@@ -32,8 +33,8 @@ struct iq_command_run {
     struct arena arena;
     struct adhoc adhoc;
     struct adhoc_admin_plan plan;
-    size_t next;     /* call */
-    bool is_removal; /* of the user's own account: no command was sent */
+    size_t next;     /* index of the next call */
+    bool is_removal; /* account removal (XEP-0077), not an ad-hoc command */
 };
 
 static void command_run_free(struct iq_command_run *run)
@@ -49,7 +50,7 @@ static void command_dropped(struct admin_local_call *q)
     command_run_free((struct iq_command_run *)(void *)q);
 }
 
-/* ---- Carrying out ----------------------------------------------------------------------- */
+/* ---- Execution --------------------------------------------------------------------------- */
 
 static struct xml_node *command_completed(struct arena *arena, const struct adhoc *adhoc,
                                           struct xml_node *result, struct span fault)
@@ -62,7 +63,7 @@ static struct xml_node *command_completed(struct arena *arena, const struct adho
     return command;
 }
 
-/* fault SPAN_NONE: all is done. */
+/* Sends the reply and frees the run. fault is the error text, or SPAN_NONE on success. */
 static void command_finish(struct iq_command_run *run, struct span fault)
 {
     struct xmpp_session *f = run->xmpp;
@@ -122,7 +123,7 @@ void iq_command_cancel(struct xmpp_session *f, bool has_session)
     }
 }
 
-/* The arena that holds the stanza is freed unwiped. */
+/* Wipes the passwords in the form, whose arena is freed without wiping. */
 static void command_wipe_form(const struct xml_node *form)
 {
     static const char *const secrets[] = {"password", "password-verify"};
@@ -180,7 +181,8 @@ void iq_command_remove_account(struct xmpp_iq *iq)
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
     }
-    /* Whatever the user's own role is, it is not above this one. */
+    /* Use the highest role, so that the call may delete the user whatever the user's role
+     * is. */
     struct iq_command_run *run = command_run_new(iq, RPC_ROLE_ADMIN);
     run->is_removal = true;
     run->plan.command = adhoc_admin_find(SPAN(XMPP_NS_ADMIN "#delete-user"));
@@ -200,7 +202,7 @@ enum rpc_role iq_command_role(const struct xmpp_iq *iq)
     return role >= RPC_ROLE_VIEWER ? role : RPC_ROLE_UNSET;
 }
 
-/* A name for what follows, which only its client needs. */
+/* A random session id. Only the client needs it: the server keeps no command state. */
 static struct span command_session_id(struct arena *arena)
 {
     uint64_t number = 0;

@@ -27,7 +27,7 @@ bool iq_entity_is_shown(const struct xmpp_iq *iq)
 {
     Store__RosterRow *row = NULL;
     if (span_is_none(iq->to.local) || span_equal(address_full(&iq->to), iq->asker))
-        return true; /* the server, oneself */
+        return true; /* the server, or the requester's own account */
     const int rc = read_roster_item(xmpp_iq_view(iq), address_bare(&iq->to), iq->asker, &row);
     if (rc <= 0)
         return false;
@@ -36,7 +36,7 @@ bool iq_entity_is_shown(const struct xmpp_iq *iq)
     return is_shown;
 }
 
-/* The server's own caps node says the same as no node; all others are users'. */
+/* The server's own caps node gives the same result as no node. Other nodes are unknown. */
 static void entity_server_info(struct xmpp_iq *iq, struct span node)
 {
     CLEANUP(strbuf_done) struct strbuf ver = {0};

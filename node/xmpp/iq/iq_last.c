@@ -17,7 +17,7 @@ static struct xml_node *last_payload(struct arena *arena, uint64_t seconds)
     return query;
 }
 
-/* The domain is served as long as one of its nodes has been up since. */
+/* The server's uptime is that of the longest-running node that is up. */
 static bool last_look_at_node(const Store__NodeRow *row, void *arg)
 {
     uint64_t *oldest_us = arg;
@@ -58,7 +58,7 @@ void iq_last_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 
     if (iq->stanza->type != STANZA_GET) {
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
-    } else if (!iq_entity_is_shown(iq)) { /* the same as about nobody: M16 */
+    } else if (!iq_entity_is_shown(iq)) { /* M16: as for an unknown account */
         xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE);
     } else if (span_is_none(iq->to.local)) {
         last_of_server(iq);

@@ -19,20 +19,20 @@
 #include "replication/read/read_archive.h"
 #include "replication/replica.h"
 
-/* One query on its way. */
+/* A query in progress. */
 struct archive_request {
     struct xmpp_iq *iq;
     struct mam_query query;
-    struct read_archive_query bounds; /* of the form: the set that is paged through */
-    uint64_t after, before;           /* of the page; 0: none */
+    struct read_archive_query bounds; /* from the form: the whole result set */
+    uint64_t after, before;           /* RSM page bounds; 0: none */
     uint32_t max;
-    struct packet *rows[IQ_MAM_PAGE_MAX]; /* ours to unref */
+    struct packet *rows[IQ_MAM_PAGE_MAX]; /* owned references */
     size_t row_count;
     size_t byte_count;
     bool is_complete;
-    enum stanza_error_condition condition; /* why it is refused */
+    enum stanza_error_condition condition; /* the error, if the query is refused */
     bool is_of_room;
-    struct span secret; /* of the room */
+    struct span secret; /* the room's, for occupant ids */
 };
 
 static void archive_request_done(struct archive_request *r)
@@ -41,7 +41,7 @@ static void archive_request_done(struct archive_request *r)
         packet_unref(r->rows[i]);
 }
 
-/* Whose archive it is: the user's own, or that of a room. */
+/* The archive's owner: the user or a room. */
 static struct span archive_owner(const struct archive_request *r)
 {
     return address_bare(&r->iq->to);
@@ -67,9 +67,9 @@ static void archive_find_room(struct archive_request *r)
         store__room_row__free_unpacked(own, NULL);
 }
 
-/* ---- What is asked ------------------------------------------------------------------- */
+/* ---- Parsing the query ------------------------------------------------------------------- */
 
-/* The index that an id of this archive names. */
+/* Converts a message id to its log index. Refuses ids that are not in this archive. */
 static int archive_index_of(struct archive_request *r, struct span id, uint64_t *ret_index)
 {
     uint64_t index = 0;
@@ -87,7 +87,7 @@ static int archive_index_of(struct archive_request *r, struct span id, uint64_t 
     return 0;
 }
 
-/* The same for one that may be absent or empty: 0, no bound. */
+/* The same for an optional id: an absent or empty one gives 0 (no bound). */
 static int archive_bound_of(struct archive_request *r, struct span id, uint64_t *ret_index)
 {
     *ret_index = 0;
@@ -100,7 +100,8 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
 
     if (mam_query_parse(payload, r->iq->arena, q, &r->condition) < 0)
         return ERR_PROTOCOL;
-    /* XEP-0059, 2.4: for who does not support it. All of a room's archive is with the room. */
+    /* Paging by index is not supported (XEP-0059, 2.4). Neither is `with` in a room's archive,
+     * where all messages are with the room. */
     if (q->page.has_index || (r->is_of_room && q->has_with))
         return archive_refuse(r, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     r->max = q->page.has_max ? q->page.max : IQ_MAM_PAGE;
@@ -111,7 +112,7 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
         .start_us = q->has_start ? q->start_us : 0,
         .end_us = !q->has_end ? 0
                   : q->end_us ? q->end_us
-                              : 1, /* 0 is no bound */
+                              : 1, /* 0 would mean no bound */
         .is_backwards = !span_is_none(q->page.before),
     };
     int rc = archive_bound_of(r, q->after_id, &r->bounds.after);
@@ -124,7 +125,7 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
     return rc;
 }
 
-/* ---- What is found ------------------------------------------------------------------- */
+/* ---- Reading the archive ----------------------------------------------------------------- */
 
 static bool archive_take(const struct read_archive_row *row, void *arg)
 {
@@ -138,7 +139,7 @@ static bool archive_take(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-/* The bounds of the form and those of the page together. */
+/* The intersection of the form's bounds and the page's. */
 static struct read_archive_query archive_page_bounds(const struct archive_request *r)
 {
     struct read_archive_query page = r->bounds;
@@ -186,7 +187,7 @@ static void archive_keep_one(const struct archive_request *r, struct read_archiv
     bounds->max = 1;
 }
 
-/* The messages that are asked for by id, as far as they lie within all other bounds. */
+/* Reads the messages requested by id, if they are within all other bounds. */
 static int archive_find_ids(struct archive_request *r)
 {
     uint64_t indexes[MAM_QUERY_IDS_MAX];
@@ -203,10 +204,10 @@ static int archive_find_ids(struct archive_request *r)
         struct read_archive_query one;
         bool has_room = true;
         if (i > 0 && indexes[at] == indexes[is_backwards ? at + 1 : at - 1])
-            continue; /* named twice */
+            continue; /* duplicate id */
         archive_keep_one(r, &one, indexes[at]);
         if (r->row_count == r->max)
-            one.max = 0; /* is there another? */
+            one.max = 0; /* the page is full: only test for more */
         if (read_archive(xmpp_iq_view(r->iq), archive_owner(r), &one, archive_take, r,
                          &has_room) < 0)
             return archive_refuse(r, STANZA_ERROR_INTERNAL_SERVER_ERROR);
@@ -216,7 +217,7 @@ static int archive_find_ids(struct archive_request *r)
     return 0;
 }
 
-/* ---- The answer ---------------------------------------------------------------------- */
+/* ---- Response ---------------------------------------------------------------------------- */
 
 static void archive_write_row(const struct archive_request *r, const struct packet *p)
 {
@@ -234,7 +235,7 @@ static void archive_write_row(const struct archive_request *r, const struct pack
     xmpp_iq_write(r->iq, message);
 }
 
-/* The size of the whole set; none told when counting it would take long. */
+/* Counts the whole result set. The count is omitted if counting would take too long. */
 static int archive_count(struct archive_request *r, struct rsm_page *page)
 {
     const uint64_t most = r->max ? IQ_MAM_COUNT_MAX : IQ_MAM_COUNT_ASKED_MAX;
@@ -255,7 +256,8 @@ static int archive_answer(struct archive_request *r)
 
     if (archive_count(r, &page) < 0)
         return ERR_PROTOCOL;
-    /* XEP-0313, 4.2: flipping turns the order of sending, not the ends of the page. */
+    /* XEP-0313, 4.2: flip-page reverses the sending order, but not the page's first and
+     * last. */
     for (size_t i = 0; i < r->row_count; i++)
         archive_write_row(r, r->rows[r->query.is_flipped ? r->row_count - 1 - i : i]);
     if (r->row_count > 0) {
@@ -287,7 +289,7 @@ void iq_mam_query(struct xmpp_iq *iq, const struct xml_node *payload)
     archive_request_done(r);
 }
 
-/* ---- Its ends ------------------------------------------------------------------------ */
+/* ---- Metadata ---------------------------------------------------------------------------- */
 
 struct archive_end {
     uint64_t index, stamp_us; /* index 0: none */

@@ -10,7 +10,7 @@
 #include "proto/xmpp/im/archive_prefs.h"
 #include "replication/read/read.h"
 
-/* The lists of the store and of the stanza, one into the other. */
+/* Copies a stored list of strings into the arena, as spans. */
 
 static struct span *prefs_spans(struct arena *arena, char *const *texts, size_t count)
 {
@@ -38,7 +38,7 @@ static const struct {
 };
 enum { PREFS_MODES = sizeof(prefs_defaults) / sizeof(prefs_defaults[0]) };
 
-/* `<prefs/>` of what is stored; NULL when it cannot be read. */
+/* The stored preferences as `<prefs/>`; NULL on a read error. */
 static struct xml_node *prefs_stored(struct arena *arena, const struct statedb_view *view,
                                      struct span user)
 {

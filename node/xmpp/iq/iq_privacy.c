@@ -10,11 +10,11 @@
 #include "proto/xmpp/im/blocking_stanza.h"
 #include "replication/read/read.h"
 
-#define PRIVACY_LIST_NAME "blocked" /* of the list where nobody has named it */
+#define PRIVACY_LIST_NAME "blocked" /* used unless the client names the list */
 
 enum {
     PRIVACY_ITEMS_MAX = BLOCKING_STANZA_ITEMS_MAX,
-    PRIVACY_DONE = -1, /* no condition: the item is well */
+    PRIVACY_DONE = -1, /* no error: the item is valid */
 };
 
 /* ---- Get ------------------------------------------------------------------------------ */
@@ -38,7 +38,8 @@ static bool privacy_add_row(struct span address, const Store__BlockRow *row, voi
     return true;
 }
 
-/* The list by that name; an empty one is none. Returns its number of items, or < 0. */
+/* Builds the list under the given name. Returns its number of items, or < 0. An empty list
+ * counts as nonexistent. */
 static int privacy_read(const struct xmpp_iq *iq, struct span name, struct xml_node **ret_list)
 {
     struct privacy_listing listing = {.arena = iq->arena,
@@ -93,7 +94,7 @@ struct privacy_change {
     size_t denied_count, allowed_count;
 };
 
-/* All four kinds of stanza, or none named: the item is about everything (XEP-0016, 2.1). */
+/* An item applies to all stanzas if it names all four kinds, or none (XEP-0016, 2.1). */
 static bool privacy_is_about_all(const struct xml_node *item)
 {
     static const char *const kinds[] = {"message", "iq", "presence-in", "presence-out"};
@@ -103,7 +104,7 @@ static bool privacy_is_about_all(const struct xml_node *item)
     return xml_node_child_count(item) == found && (found == 0 || found == 4);
 }
 
-/* PRIVACY_DONE, or the condition that answers the item. */
+/* Returns PRIVACY_DONE, or the error condition for the item. */
 static int privacy_read_item(const struct xmpp_iq *iq, const struct xml_node *item,
                              struct privacy_change *change)
 {
@@ -115,7 +116,7 @@ static int privacy_read_item(const struct xmpp_iq *iq, const struct xml_node *it
     if (!xml_node_is(item, "item", XMPP_NS_PRIVACY) ||
         (!is_deny && !span_is(action, "allow")) || span_is_none(xml_node_attr(item, "order")))
         return STANZA_ERROR_BAD_REQUEST;
-    if (span_is_none(type)) /* the rest: denied it would be everybody */
+    if (span_is_none(type)) /* the fall-through item: deny would block all JIDs */
         return is_deny ? STANZA_ERROR_FEATURE_NOT_IMPLEMENTED : PRIVACY_DONE;
     if (!span_is(type, "jid") || (is_deny && !privacy_is_about_all(item)))
         return STANZA_ERROR_FEATURE_NOT_IMPLEMENTED;
@@ -125,7 +126,7 @@ static int privacy_read_item(const struct xmpp_iq *iq, const struct xml_node *it
         return STANZA_ERROR_JID_MALFORMED;
     const struct span text = address_full(&address);
     if (is_deny && span_equal(address_bare(&address), iq->asker))
-        return STANZA_ERROR_NOT_ALLOWED; /* nobody blocks oneself */
+        return STANZA_ERROR_NOT_ALLOWED; /* users cannot block themselves */
     if (is_deny)
         change->denied[change->denied_count++] = text;
     else
@@ -142,7 +143,7 @@ static bool privacy_covers(struct span denied, struct span allowed)
            (at < bare.size && span_equal(denied, span_from(bare, at + 1)));
 }
 
-/* An exception from a denied item is more than a block list can say. */
+/* Whether an allowed JID is covered by a denied one. A block list cannot express that. */
 static bool privacy_has_exception(const struct privacy_change *change)
 {
     for (size_t i = 0; i < change->allowed_count; i++)
@@ -187,7 +188,8 @@ static void privacy_set_list(struct xmpp_iq *iq, const struct xml_node *list)
     session_block(iq->xmpp->session, iq->n, &block, strbuf_span(&ticket), xmpp_iq_done);
 }
 
-/* Which list is in force: the one there is. Declining one that blocks is not possible. */
+/* Handles the choice of the active or default list. The only list always applies, so it cannot
+ * be declined unless it is empty. */
 static void privacy_choose(const struct xmpp_iq *iq, const struct xml_node *choice)
 {
     struct xml_node *list = NULL;

@@ -115,7 +115,7 @@ static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node 
     return true;
 }
 
-/* The oldest registration gives way at the limit. */
+/* At the limit, the oldest registration is removed. */
 static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDevice *device)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -199,7 +199,7 @@ void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query)
                      SPAN(IQ_PUSH_NS));
 }
 
-/* ---- The push service ------------------------------------------------------------------- */
+/* ---- Requests to the push service -------------------------------------------------------- */
 
 void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
                      const char *sender, const char *text)

@@ -20,6 +20,6 @@ void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query);
 void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
                      const char *sender, const char *text);
 
-/* Takes an IQ result or error that was sent to the server. from: the proved sender. A lasting
- * error from a push service ends its registration. */
+/* Handles an IQ result or error that was sent to the server. from: the verified sender. A
+ * permanent error from a push service removes its registration. */
 void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct span from);

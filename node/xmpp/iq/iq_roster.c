@@ -27,7 +27,7 @@ static bool roster_add_row(struct span contact, const Store__RosterRow *row, voi
     if (!row->is_listed)
         return true;
 
-    /* The row is the reader's: what goes into the answer is copied. */
+    /* The row is borrowed for this call, so the strings in the reply are copied. */
     struct roster_stanza_item *item = arena_zeroed(listing->arena, sizeof(*item));
     xmpp_render_item_of_row(arena_copy(listing->arena, contact), row, item);
     item->name = arena_copy(listing->arena, item->name);
@@ -58,7 +58,7 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;
     }
-    if (has_known && known == version) { /* RFC 6121, 2.6.3: the client has it */
+    if (has_known && known == version) { /* RFC 6121, 2.6.3: the client is up to date */
         xmpp_iq_result(iq, NULL);
         return;
     }

@@ -22,7 +22,7 @@ enum iq_target { IQ_SERVER = 1, IQ_OWN = 2, IQ_OTHER = 4 };
 
 static const struct iq_handler {
     const char *name, *ns;
-    unsigned targets; /* enum iq_target, or-ed */
+    unsigned targets; /* bit mask of enum iq_target */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
 } iq_handlers[] = {
     {"query", XMPP_NS_ROSTER, IQ_OWN | IQ_OTHER, iq_roster_handle},

@@ -13,14 +13,15 @@
 #include "replication/read/read_account.h"
 #include "replication/read/read_peer.h"
 
-enum { SEARCH_LOOKS_MAX = 1000 }; /* users that one request looks at: some milliseconds */
+/* Users scanned per request, which takes a few milliseconds. */
+enum { SEARCH_LOOKS_MAX = 1000 };
 
 struct search {
     struct xmpp_iq *iq;
     const struct search_stanza *wanted;
     struct xml_node *result;
     struct hashmap seen;
-    uint32_t left; /* results */
+    uint32_t left; /* results that may still be added */
     size_t remote_looks;
 };
 
@@ -49,7 +50,7 @@ static struct span search_copy(const struct search *search, const char *text)
     return arena_copy(search->iq->arena, span_text(text));
 }
 
-/* Adds who is meant, once. False: there is no room for more. */
+/* Adds a matching user, unless already added. Returns false when the result is full. */
 static bool search_look(struct search *search, struct span user, const Store__UserRow *row)
 {
     static const Store__Person nobody = STORE__PERSON__INIT;
@@ -79,7 +80,7 @@ static bool search_word(struct span user, void *arg)
     return has_room;
 }
 
-/* Users stand in the order of their names. */
+/* Users are sorted by name, so the scan ends at the first one without the prefix. */
 static bool search_user(struct span user, const Store__UserRow *row, void *arg)
 {
     struct search *search = arg;
@@ -143,7 +144,8 @@ void iq_search_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         return;
     }
     if (!search_stanza_parse(payload, iq->arena, &wanted)) {
-        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE); /* everybody is too many */
+        /* An empty query would match all users. */
+        xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
     struct search search = {.iq = iq,

@@ -31,7 +31,7 @@ bool iq_upload_is_for(const struct xmpp_session *f, struct span domain)
            span_is(span_from(domain, host.size), f->uploads->domain);
 }
 
-/* Bytes of the largest file; 0: uploads are switched off. */
+/* The maximum file size in bytes; 0: uploads are disabled. */
 static uint64_t upload_max(const struct cluster_settings *settings)
 {
     return settings->upload_max < settings->upload_day_max ? settings->upload_max
@@ -60,7 +60,7 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 
 /* ---- Slots ------------------------------------------------------------------------------ */
 
-/* Where files are for clients, without an end. */
+/* Appends the base URL of uploaded files, without a trailing slash. */
 static void upload_base(const struct upload_config *place,
                         const struct cluster_settings *settings, struct strbuf *out)
 {
@@ -87,8 +87,8 @@ static int upload_key(const struct xmpp_iq *iq, uint8_t ret_key[UPLOAD_SLOT_KEY_
     return 0;
 }
 
-/* The ticket: size of the address to put to, 4 bytes; that address, which begins with the one
- * to get from; the ticket of xmpp_iq.h. */
+/* Ticket format: the 4-byte size of the PUT URL; that URL, whose prefix is the GET URL; the
+ * ticket of xmpp_iq.h. */
 static void upload_granted(struct session *s, struct span ticket, int rc,
                            const Store__Result *result)
 {
@@ -96,7 +96,7 @@ static void upload_granted(struct session *s, struct span ticket, int rc,
     struct cursor c = cursor_of(ticket.ptr, ticket.size);
     const uint32_t size = cursor_u32be(&c);
     const uint8_t *url = cursor_take(&c, size);
-    assert(url); /* we have written it */
+    assert(url); /* this module built the ticket */
     const struct span put = span_of(url, size);
     const struct span get = span_first(put, span_index(put, '?'));
     const struct span rest = span_of(c.pos, cursor_left(&c));
@@ -153,7 +153,7 @@ static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)
         upload_grant(iq, &request, &settings);
 }
 
-/* ---- What it is ------------------------------------------------------------------------- */
+/* ---- Discovery --------------------------------------------------------------------------- */
 
 static void upload_disco(const struct xmpp_iq *iq, const struct xml_node *payload)
 {

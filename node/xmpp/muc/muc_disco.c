@@ -18,14 +18,14 @@
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
 
-/* ---- The service ------------------------------------------------------------------------ */
+/* ---- Service ----------------------------------------------------------------------------- */
 
 struct disco_rooms {
     struct arena *arena;
     struct xml_node *query;
     struct span first, last;
     size_t count, max;
-    bool is_cut; /* there are more */
+    bool is_cut; /* more rooms follow this page */
     struct span service, after;
     struct disco_remote *remote; /* rooms that peer clusters host, sorted */
 };
@@ -36,7 +36,7 @@ struct disco_remote {
     const char *name;
 };
 
-/* Keeps the first max + 1. */
+/* Inserts a remote room into the sorted list, if it is among the first max + 1. */
 static bool disco_note_remote(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
 {
     struct disco_rooms *rooms = arg;
@@ -73,7 +73,7 @@ static bool disco_add_room(struct disco_rooms *rooms, struct span room, const ch
     return true;
 }
 
-/* Those that sort before a room; SPAN_NONE: all. */
+/* Adds the remote rooms that sort before the given room; SPAN_NONE: all of them. */
 static void disco_add_remote(struct disco_rooms *rooms, struct span before)
 {
     while (rooms->remote &&
@@ -124,9 +124,9 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
     xmpp_iq_result(iq, rooms.query);
 }
 
-/* ---- A room ----------------------------------------------------------------------------- */
+/* ---- Room -------------------------------------------------------------------------------- */
 
-/* The text of the subject, from the message that has set it. */
+/* The subject's text, from the stored message that set it. */
 static struct span disco_subject(struct arena *arena, const Store__RoomRow *row)
 {
     const struct xml_node *content =
@@ -170,7 +170,7 @@ static void disco_nick(struct xmpp_iq *iq)
 struct disco_occupants {
     struct xmpp_iq *iq;
     struct xml_node *query;
-    struct hashmap nicks; /* that are listed: several sessions of a user may share one */
+    struct hashmap nicks; /* already listed: several sessions of a user may share a nick */
 };
 
 static bool disco_occupant(const Store__RoomOccupantRow *row, void *arg)

@@ -8,7 +8,7 @@
 struct xml_node;
 struct xmpp_iq;
 
-enum { MUC_DISCO_PAGE = 100, MUC_DISCO_PAGE_MAX = 500 }; /* rooms */
+enum { MUC_DISCO_PAGE = 100, MUC_DISCO_PAGE_MAX = 500 }; /* rooms per page */
 
 /* A disco#info or disco#items `<query/>` to the service or to an existing room. */
 void muc_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload);

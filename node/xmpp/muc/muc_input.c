@@ -24,9 +24,9 @@
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
 
-/* ---- Refusals --------------------------------------------------------------------------- */
+/* ---- Errors ------------------------------------------------------------------------------ */
 
-/* The payload as it goes on: what only a room may say is taken out, too. */
+/* Serializes the payload for routing, also without the elements that only a room may send. */
 static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
 {
     (void)muc_presence_strip(in->stanza->node);
@@ -35,7 +35,8 @@ static void muc_body(const struct xmpp_iq *in, struct strbuf *out)
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
-/* The ticket is that of xmpp_iq_ticket(). What went well the feed says. */
+/* Reports a failed join; a successful one is reported through the change feed. The ticket is
+ * from xmpp_iq_ticket(). */
 static void muc_entered(struct session *s, struct span ticket, int rc,
                         const Store__Result *result)
 {
@@ -93,12 +94,12 @@ static void muc_presence(struct xmpp_iq *in)
 
     if (span_is_none(in->to.local) || in->stanza->type == STANZA_ERROR ||
         in->stanza->type == STANZA_PROBE) {
-        session_handled(session, in->n); /* nobody is there to be shown anything */
+        session_handled(session, in->n); /* ignored: to the service, an error or a probe */
     } else if (in->stanza->type == STANZA_UNAVAILABLE) {
         muc_body(in, &body);
         rooms_leave(session, in->n, address_bare(&in->to), strbuf_span(&body), SPAN_NONE, NULL);
     } else if (in->stanza->type != STANZA_AVAILABLE) {
-        xmpp_iq_fail(in, STANZA_ERROR_NOT_ALLOWED); /* nobody subscribes to a room */
+        xmpp_iq_fail(in, STANZA_ERROR_NOT_ALLOWED); /* rooms have no presence subscriptions */
     } else if (!muc_presence_is_nick(in->to.resource)) {
         xmpp_iq_fail(in, STANZA_ERROR_JID_MALFORMED); /* XEP-0045, 7.2.1 and 17.1 */
     } else {
@@ -108,7 +109,7 @@ static void muc_presence(struct xmpp_iq *in)
 
 /* ---- Messages --------------------------------------------------------------------------- */
 
-/* What type says nothing of: a message to a room is weighed like one to a person. */
+/* Classifies a message to a room by its content, as if its type were chat. */
 static enum packet_class muc_class(const struct xmpp_iq *in)
 {
     struct stanza like_chat = *in->stanza;
@@ -118,7 +119,7 @@ static enum packet_class muc_class(const struct xmpp_iq *in)
     return class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE;
 }
 
-/* Into the log. fields: to, kind, class, body and what else is said of it. */
+/* Sends a message through the log. The caller sets to, kind, class, body and any flags. */
 static void muc_send(struct xmpp_iq *in, struct packet fields)
 {
     struct session *session = in->xmpp->session;
@@ -136,7 +137,7 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
     packet_unref(p);
 }
 
-/* What the client wrote, to all or to one. */
+/* Sends the client's message to the room, or privately to one occupant. */
 static void muc_say(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
@@ -149,7 +150,8 @@ static void muc_say(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
                                  .body = strbuf_span(&body)});
 }
 
-/* What the room writes to somebody because of it: the content of message. */
+/* Sends the content of a message that the room generates for the client's stanza: an
+ * invitation, a decline or a voice request. */
 static void muc_send_made(struct xmpp_iq *in, const struct xml_node *message, struct span to,
                           enum packet_class class, Store__RoomRole only_role)
 {
@@ -171,7 +173,7 @@ static void muc_pass_on(struct xmpp_iq *in, const struct muc_message *m)
     const struct muc_message_user *person = m->users;
     Store__RoomRow *own = NULL;
 
-    /* One stanza is one entry of the log: who invites several says so once for each. */
+    /* Each stanza becomes one log entry, so a client must send one stanza per invitee. */
     if (m->person_count != 1 || (!im_is_local(in->xmpp->im, address_bare(&person->address)) &&
                                  !im_peer_of(in->xmpp->im, address_bare(&person->address)))) {
         xmpp_iq_fail(in, m->person_count == 1 ? STANZA_ERROR_REMOTE_SERVER_NOT_FOUND
@@ -249,7 +251,7 @@ static void muc_message(struct xmpp_iq *in)
         muc_say(in, kinds[in->stanza->type], false);
 }
 
-/* ---- All -------------------------------------------------------------------------------- */
+/* ---- Dispatch ---------------------------------------------------------------------------- */
 
 void muc_input_stanza(struct xmpp_iq *in)
 {

@@ -39,7 +39,7 @@ char *muc_iq_text(struct arena *arena, struct span text)
     return arena_text(arena, text.size ? text : SPAN(""));
 }
 
-/* ---- Who asks --------------------------------------------------------------------------- */
+/* ---- Requester --------------------------------------------------------------------------- */
 
 struct muc_iq_seat {
     const struct xmpp_iq *iq;
@@ -177,7 +177,7 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
                  change->is_destroyed ? muc_iq_destroyed : muc_iq_changed);
 }
 
-/* A change of one step. */
+/* Builds a room change with a single step. */
 static Store__RoomChange *muc_iq_step(struct arena *arena, Store__RoomStep__Kind kind,
                                       struct span nick, Store__RoomStep **ret_step)
 {
@@ -259,7 +259,7 @@ static void muc_iq_register(struct xmpp_iq *iq, const struct xml_node *payload)
     }
 }
 
-/* ---- Taking back what was said ---------------------------------------------------------- */
+/* ---- Moderation -------------------------------------------------------------------------- */
 
 static ProtobufCBinaryData muc_iq_content(struct arena *arena, const struct xml_node *n)
 {
@@ -319,9 +319,10 @@ static void muc_iq_moderate(struct xmpp_iq *iq, const struct xml_node *payload)
     muc_iq_change(iq, change);
 }
 
-/* ---- To an occupant --------------------------------------------------------------------- */
+/* ---- Requests to an occupant ------------------------------------------------------------- */
 
-/* Clients ask who is beside them for a picture: their account has it. */
+/* Answers a vCard request to an occupant from the occupant's account. Clients use it to fetch
+ * avatars. Returns false if the request is not handled here. */
 static bool muc_iq_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     Store__RoomOccupantRow *occupant = NULL;
@@ -386,7 +387,7 @@ static void muc_iq_to_occupant(struct xmpp_iq *iq, const struct xml_node *payloa
         muc_iq_pass(iq, is_request);
 }
 
-/* ---- To the service, or to a room ------------------------------------------------------- */
+/* ---- Requests to the service or a room --------------------------------------------------- */
 
 static void muc_iq_ping(struct xmpp_iq *iq, const struct xml_node *payload)
 {
@@ -406,7 +407,7 @@ static void muc_iq_archive(struct xmpp_iq *iq, const struct xml_node *payload)
 
 static const struct muc_iq_handler {
     const char *name, *ns;
-    bool is_of_service; /* else of rooms alone */
+    bool is_of_service; /* also valid for the service; false: rooms only */
     void (*handle)(struct xmpp_iq *iq, const struct xml_node *payload);
 } muc_iq_handlers[] = {
     {"query", XMPP_NS_DISCO_INFO, true, muc_disco_handle},

@@ -8,8 +8,8 @@
 
 #include "node/xmpp/core/xmpp_iq.h"
 
-/* iq->to satisfies rooms_is(). The stanza may also be a reply. A remote user's is a request to
- * the service or a room. */
+/* iq->to satisfies rooms_is(). The stanza may also be a reply, unless it is from a remote user,
+ * who can only send requests to the service or a room. */
 void muc_iq_handle(struct xmpp_iq *iq);
 
 /* The requester's affiliation and role in the addressed room. */

@@ -12,7 +12,7 @@
 
 #define LISTS_NO_ERROR STANZA_ERROR_CONDITIONS
 
-/* ---- What there is ---------------------------------------------------------------------- */
+/* ---- Listing ----------------------------------------------------------------------------- */
 
 struct lists_walk {
     struct arena *arena;
@@ -72,9 +72,9 @@ static void lists_show(struct xmpp_iq *iq, const struct muc_admin_item *wanted)
         xmpp_iq_result(iq, walk.query);
 }
 
-/* ---- What becomes of whom --------------------------------------------------------------- */
+/* ---- Changes ----------------------------------------------------------------------------- */
 
-/* The address behind a nick, for an affiliation that is given by it. */
+/* An occupant's bare JID, for an affiliation change that names only the nick. */
 static struct span lists_address(const struct xmpp_iq *iq, struct span nick)
 {
     Store__RoomOccupantRow *row = NULL;
@@ -87,7 +87,7 @@ static struct span lists_address(const struct xmpp_iq *iq, struct span nick)
     return address;
 }
 
-/* Returns false for a nick that nobody has. */
+/* Returns false for an unknown nick. */
 static bool lists_fill_step(const struct xmpp_iq *iq, const struct muc_admin_item *item,
                             Store__RoomStep *step)
 {
@@ -105,7 +105,7 @@ static bool lists_fill_step(const struct xmpp_iq *iq, const struct muc_admin_ite
     step->kind = STORE__ROOM_STEP__KIND__AFFILIATE;
     step->address = muc_iq_text(iq->arena, address);
     step->affiliation = muc_render_stored_affiliation(item->affiliation);
-    if (!span_is_none(item->address)) /* 9.3.1: the nick that is reserved with it */
+    if (!span_is_none(item->address)) /* XEP-0045, 9.3.1: also reserves the nick */
         step->nick = muc_iq_text(iq->arena, item->nick);
     return !span_is_none(address);
 }
@@ -118,9 +118,9 @@ static enum stanza_error_condition lists_affiliation_error(const struct xmpp_iq 
     const bool is_ban = step->affiliation == ROOM_PRIVILEGE_OUTCAST;
     Store__RoomMemberRow *member = NULL;
 
-    if (by.affiliation < ROOM_PRIVILEGE_ADMIN) /* 9 */
+    if (by.affiliation < ROOM_PRIVILEGE_ADMIN) /* XEP-0045, 9 */
         return STANZA_ERROR_FORBIDDEN;
-    if (is_ban && span_is(iq->asker, step->address)) /* 9.1 */
+    if (is_ban && span_is(iq->asker, step->address)) /* XEP-0045, 9.1 */
         return STANZA_ERROR_CONFLICT;
     (void)read_room_member(xmpp_iq_view(iq), address_bare(&iq->to), span_text(step->address),
                            &member);
@@ -183,8 +183,8 @@ static void lists_change(struct xmpp_iq *iq, const struct muc_admin *request,
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-/* 8.5, 9.2, 9.5, 9.8, 10.5 and 10.8. In a non-anonymous room, members may also read the lists
- * of members, admins and owners. */
+/* Whether the requester may read the list (XEP-0045, 8.5, 9.2, 9.5, 9.8, 10.5 and 10.8). In a
+ * non-anonymous room, members may also read the lists of members, admins and owners. */
 static bool lists_may_see(const struct xmpp_iq *iq, const struct muc_admin_item *wanted,
                           struct muc_iq_asker asker)
 {

@@ -63,7 +63,7 @@ static void options_take_texts(struct arena *arena, const struct muc_config *sai
         c->password = muc_iq_text(arena, SPAN_NONE);
 }
 
-/* What the form says over what was there. */
+/* Overwrites the stored options with the fields that the form contains. */
 static void options_take(struct arena *arena, const struct muc_config *said,
                          Store__RoomConfig *c)
 {
@@ -84,7 +84,7 @@ static void options_take(struct arena *arena, const struct muc_config *said,
     for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
         if (said->fields & switches[i].field)
             *switches[i].option = switches[i].value;
-    /* Two fields set one option, and clients submit both: the one that was changed counts. */
+    /* Two fields set this option and clients submit both, so the one that differs wins. */
     if (((said->fields & MUC_CONFIG_HAS_IS_ARCHIVED) && said->is_archived == c->is_passing) ||
         ((said->fields & MUC_CONFIG_HAS_IS_LOGGED) && said->is_logged == c->is_passing))
         c->is_passing = !c->is_passing;
@@ -97,10 +97,10 @@ static void options_take(struct arena *arena, const struct muc_config *said,
 
 /* ---- Owners and admins ------------------------------------------------------------------ */
 
-/* Those of a room, and what becomes of them. */
+/* A room's current owners and admins, the submitted ones, and the resulting change. */
 struct options_users {
     struct arena *arena;
-    struct muc_config *config; /* to be shown */
+    struct muc_config *config; /* the current configuration */
     const struct muc_config *said;
     Store__RoomChange *change;
 };
@@ -147,8 +147,7 @@ static void options_affiliate(const struct options_users *users, struct span add
     users->change->steps[users->change->n_steps++] = step;
 }
 
-/* The lists of the form take the place of those that there are; who is in both owns the room.
- */
+/* The form's lists replace the current ones. A JID in both lists becomes an owner. */
 static void options_take_users(const struct options_users *users)
 {
     const struct muc_config *now = users->config, *said = users->said;
@@ -193,7 +192,7 @@ static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
     const struct options_users users = {iq->arena, now, said, &change};
 
     options_take(iq->arena, said, &config);
-    if (said->is_protected && !config.password[0]) { /* 10.1.3 */
+    if (said->is_protected && !config.password[0]) { /* XEP-0045, 10.1.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;
     }
@@ -228,7 +227,8 @@ static void options_answer(struct xmpp_iq *iq, const Store__RoomRow *row,
     case MUC_OWNER_CONFIGURE:
         options_configure(iq, row, &request->config, &config);
         return;
-    case MUC_OWNER_CANCEL: /* 10.1.3: a room that was never opened is none */
+    /* XEP-0045, 10.1.3: cancelling the initial configuration destroys the room. */
+    case MUC_OWNER_CANCEL:
         if (row->is_locked)
             options_destroy(iq, request);
         else

@@ -14,7 +14,7 @@
 #include "replication/read/routing.h"
 
 struct muc_search_hit {
-    struct span key; /* sorts as the query asks, and is the item's id in the result set */
+    struct span key; /* sort key of the query; also the item's RSM id */
     struct channel_search_item item;
 };
 

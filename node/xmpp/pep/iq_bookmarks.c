@@ -12,15 +12,15 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/read/read_item.h"
 
-enum { BOOKMARKS_MAX = 1000 }; /* that are read or written at once */
+enum { BOOKMARKS_MAX = 1000 }; /* maximum per read or write */
 
 struct bookmarks_row {
     struct span jid;
     const struct xml_node *item;
-    bool is_wanted; /* it is still there after the change */
+    bool is_wanted; /* still present after the change */
 };
 
-/* The user's rooms, the newest first. */
+/* The user's bookmarked rooms, newest first. */
 struct bookmarks_rows {
     struct arena *arena;
     struct bookmarks_row rows[BOOKMARKS_MAX];
@@ -55,7 +55,7 @@ void iq_bookmarks_show(const struct statedb_view *view, struct span user, struct
 {
     const struct bookmarks_rows *all = bookmarks_read(view, user, arena);
 
-    for (size_t i = all->count; i > 0; i--) /* in the order in which they were made */
+    for (size_t i = all->count; i > 0; i--) /* oldest first */
         bookmarks_add(arena, storage, all->rows[i - 1].jid, all->rows[i - 1].item);
 }
 
@@ -67,7 +67,7 @@ static struct bookmarks_row *bookmarks_find(struct bookmarks_rows *all, struct s
     return NULL;
 }
 
-/* XEP-0402, 4.2: as new clients would make the node; one that is there is left as it is. */
+/* Sets the node options of XEP-0402, 4.2, unless the node already exists. */
 static void bookmarks_set_options(const struct xmpp_iq *iq, Store__ItemStep *step)
 {
     Store__ItemNodeRow *node = NULL;

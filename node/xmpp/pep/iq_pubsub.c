@@ -22,7 +22,8 @@
 
 enum { PUBSUB_OFFERS_MAX = 256 }; /* roster groups in a configuration form */
 
-/* The fields of options stand in the same order here and there, the first at bit 2. */
+/* Parsed and stored options have their field flags in the same order. The stored flags start at
+ * bit 2. */
 enum { PUBSUB_FIELDS_SHIFT = 2 };
 _Static_assert((int)PUBSUB_STANZA_WHITELIST == (int)STORE__ITEM_ACCESS__ACCESS_WHITELIST &&
                    (int)PUBSUB_STANZA_LAST_ON_SUBSCRIBE ==
@@ -54,7 +55,7 @@ Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
     return row;
 }
 
-/* The texts are copied. */
+/* The strings are copied. */
 struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
                                                   const Store__ItemOptions *row)
 {
@@ -125,7 +126,7 @@ static void pubsub_show_options(struct xmpp_iq *iq, struct span node)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-/* Whether the asker may read the account's node. */
+/* Whether the requester may read the account's node. */
 static bool pubsub_may_read(const struct xmpp_iq *iq, struct span node,
                             const Store__ItemOptions *options)
 {
@@ -159,7 +160,7 @@ static void pubsub_subscribed(struct session *s, struct span ticket, int rc,
                               const Store__Result *result)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct span texts[2]; /* the node; whether events are wished: "", or not */
+    struct span texts[2]; /* the node; "" to subscribe or "-" to unsubscribe */
     const struct span rest = pubsub_change_ticket_read(ticket, texts);
 
     if (rc < 0 || xmpp_iq_is_done(rc, result))
@@ -170,7 +171,8 @@ static void pubsub_subscribed(struct session *s, struct span ticket, int rc,
         pubsub_change_refuse(s, rest, result);
 }
 
-/* Who sees the owner's presence is told without asking (XEP-0163, 3): he is answered so. */
+/* The owner and presence subscribers are subscribed implicitly (XEP-0163, 3), so their requests
+ * are answered with "subscribed" and nothing is stored. */
 static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
     static const struct pubsub_stanza_refusal refusal = {STANZA_ERROR_BAD_REQUEST,
@@ -183,7 +185,7 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
     if (address_parse_in(request->subscriber, iq->arena, &subscriber) < 0 ||
         !span_equal(address_bare(&subscriber), user)) {
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
-    } else if (!iq->xmpp) { /* nobody abroad is told of events */
+    } else if (!iq->xmpp) { /* remote users get no notifications */
         xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     } else if (span_equal(owner, user) ||
                pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
@@ -195,7 +197,7 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
     }
 }
 
-/* ---- Who asks for what ------------------------------------------------------------------ */
+/* ---- Dispatch ---------------------------------------------------------------------------- */
 
 static void pubsub_change_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
@@ -211,8 +213,8 @@ static void pubsub_change_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_
                              is_published ? request->items[0].id : SPAN_NONE);
 }
 
-/* legacy_bookmarks.h: a node that is not there, with one item and options that cannot change.
- * False: the request is about no node's content. */
+/* Handles a request to the virtual node of legacy_bookmarks.h, which has one item and fixed
+ * options. Returns false for a request that needs no special handling. */
 static bool pubsub_handle_old_bookmarks(struct xmpp_iq *iq, const struct pubsub_stanza *request)
 {
     static const struct pubsub_stanza_options options = {.access = PUBSUB_STANZA_WHITELIST};
@@ -310,7 +312,7 @@ void iq_pubsub_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, is_reader ? STANZA_ERROR_ITEM_NOT_FOUND : STANZA_ERROR_FORBIDDEN);
 }
 
-/* ---- What there is ---------------------------------------------------------------------- */
+/* ---- Discovery --------------------------------------------------------------------------- */
 
 struct pubsub_nodes {
     struct xmpp_iq *iq;

@@ -68,7 +68,7 @@ void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
         return;
     }
     if (!is_own && !pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
-        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE); /* as for nobody */
+        xmpp_iq_fail(iq, STANZA_ERROR_SERVICE_UNAVAILABLE); /* as for an unknown account */
         return;
     }
     if (iq->stanza->type == STANZA_SET) {
@@ -83,16 +83,16 @@ void iq_storage_vcard(struct xmpp_iq *iq, const struct xml_node *payload)
     xmpp_iq_result(iq, vcard);
 }
 
-/* ---- Private data ----------------------------------------------------------------------- */
+/* ---- Private XML ------------------------------------------------------------------------- */
 
-/* XEP-0049, 2.3: data of a namespace of its own, which is none of the server's. */
+/* XEP-0049, 2.3: the element needs its own namespace, other than the reserved ones. */
 static bool storage_is_private(const struct xml_node *element)
 {
     return element->ns.size > 0 && element->ns.size + element->name.size <= 1000 &&
            !span_is(element->ns, XMPP_NS_PRIVATE) && !span_is(element->ns, XMPP_NS_CLIENT);
 }
 
-/* What is stored under the name of an element, or that element without content. */
+/* The stored element with this name and namespace, or an empty one if there is none. */
 static struct xml_node *storage_private_find(const struct statedb_view *view, struct span user,
                                              const struct xml_node *element,
                                              struct arena *arena)

@@ -57,7 +57,7 @@ bool legacy_bookmarks_take(struct xmpp_iq *iq, const struct pubsub_stanza *reque
     return true;
 }
 
-/* ---- Events ----------------------------------------------------------------------------- */
+/* ---- Notifications ----------------------------------------------------------------------- */
 
 static void legacy_bookmarks_due(struct wheel_timer *timer, void *arg)
 {
@@ -109,7 +109,7 @@ void legacy_bookmarks_set_interest(struct xmpp_session *f)
     Store__ItemNodeRow *node = NULL;
 
     if (read_item_node(im_view(f->im), span_text(f->user), SPAN(BOOKMARKS_NODE), &node) != 1)
-        return; /* there never were any */
+        return; /* the user has never had bookmarks */
     store__item_node_row__free_unpacked(node, NULL);
     legacy_bookmarks_tell_soon(f);
 }

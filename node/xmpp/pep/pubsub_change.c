@@ -50,8 +50,8 @@ void pubsub_change_refuse(struct session *s, struct span ticket, const Store__Re
         xmpp_iq_refuse_with(s, ticket, pubsub_change_error(&arena, result->reason));
 }
 
-/* A ticket: size of the node's name, the name, size of the item's id, the id, then as
- * xmpp_iq_ticket() makes it. Returns that rest. */
+/* Ticket format: the node name and the item id, each preceded by its 4-byte size, then the
+ * ticket of xmpp_iq_ticket(). Returns that last part. */
 struct span pubsub_change_ticket_read(struct span ticket, struct span ret_texts[2])
 {
     struct cursor c = cursor_of(ticket.ptr, ticket.size);

@@ -21,13 +21,12 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
 void pubsub_change_commit(struct xmpp_iq *iq, const struct pep_batch *steps, struct span node,
                           struct span item);
 
-/* A ticket (xmpp_iq.h) with two more texts. Reading returns the plain ticket. */
+/* A ticket (xmpp_iq.h) with two more strings. Reading returns the plain ticket. */
 void pubsub_change_ticket(const struct xmpp_iq *iq, struct span node, struct span item,
                           struct strbuf *out);
 struct span pubsub_change_ticket_read(struct span ticket, struct span ret_texts[2]);
 
-/* The `<error/>` for a refusal reason of the applier; the reply to a change that was not made.
- */
+/* Build the `<error/>` for a refusal reason of the applier; reply to a change that failed. */
 struct xml_node *pubsub_change_error(struct arena *arena, const char *reason);
 void pubsub_change_refuse(struct session *s, struct span ticket, const Store__Result *result);
 

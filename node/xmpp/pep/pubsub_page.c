@@ -9,10 +9,10 @@
 #include "proto/xmpp/ext/pubsub_stanza.h"
 #include "replication/read/read_item.h"
 
-/* Bytes of payload; the rest comes with the next page. */
+/* Maximum payload bytes per page. */
 enum { PUBSUB_PAGE_SIZE_MAX = 1 << 20 };
 
-/* The ids of a node, the newest first, and which of them are wanted. */
+/* A node's item ids, newest first, up to the requested maximum. */
 struct pubsub_page {
     struct arena *arena;
     uint64_t *numbers;
@@ -41,7 +41,7 @@ static bool pubsub_page_row(uint64_t number, const Store__ItemRow *row, void *ar
     return l->count < l->max;
 }
 
-/* Position of an id; count when it is not there. */
+/* The position of an id; count if it is not found. */
 static size_t pubsub_page_position(const struct pubsub_page *l, struct span id)
 {
     size_t i = 0;
@@ -50,7 +50,7 @@ static size_t pubsub_page_position(const struct pubsub_page *l, struct span id)
     return i;
 }
 
-/* The page [*from, *to) that is asked for; false when it names an item that is not there. */
+/* Computes the requested page [*from, *to). Returns false if it names an unknown item. */
 static bool pubsub_page_bounds(const struct pubsub_page *l, const struct rsm *rsm, size_t *from,
                                size_t *to)
 {
@@ -74,7 +74,7 @@ static bool pubsub_page_bounds(const struct pubsub_page *l, const struct rsm *rs
     return true;
 }
 
-/* Adds an item; returns the bytes of its payload. */
+/* Adds an item and returns its payload size. */
 static size_t pubsub_page_add(const struct xmpp_iq *iq, struct xml_node *pubsub,
                               const Store__ItemRow *row)
 {
@@ -98,7 +98,7 @@ static void pubsub_page_answer_part(struct xmpp_iq *iq, const struct pubsub_stan
         Store__ItemRow *row = NULL;
         if (read_item_at(xmpp_iq_view(iq), address_full(&iq->to), request->node,
                          l->numbers[end], &row) != 1)
-            continue; /* it has just gone */
+            continue; /* deleted meanwhile */
         size += pubsub_page_add(iq, pubsub, row);
         store__item_row__free_unpacked(row, NULL);
     }

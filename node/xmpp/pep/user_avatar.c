@@ -30,7 +30,7 @@ static bool avatar_look_at(uint64_t number, const Store__ItemRow *row, void *arg
 
     if (metadata && avatar_named(metadata, search->avatar))
         search->found = USER_AVATAR_THERE;
-    return false; /* the newest comes first */
+    return false; /* stop after the first item, which is the newest */
 }
 
 enum user_avatar user_avatar_find(const struct statedb_view *view, struct span owner,
@@ -46,7 +46,7 @@ enum user_avatar user_avatar_find(const struct statedb_view *view, struct span o
     return search.found;
 }
 
-/* ---- In the vCard ----------------------------------------------------------------------- */
+/* ---- vCard ------------------------------------------------------------------------------- */
 
 void user_avatar_show(const struct statedb_view *view, struct span owner, struct span reader,
                       struct arena *arena, struct xml_node *vcard)
@@ -81,7 +81,7 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
     if (avatar_photo(vcard, steps->arena, &photo)) {
         avatar_remove_photo(vcard);
         if (before == USER_AVATAR_THERE && span_equal(former.id, photo.id))
-            return; /* it was read and is written back */
+            return; /* unchanged: the client wrote back the photo that it read */
         (void)pep_batch_publish(steps, SPAN(AVATAR_DATA), photo.id,
                                 avatar_data(steps->arena, &photo));
         (void)pep_batch_publish(steps, SPAN(AVATAR_METADATA), photo.id,
@@ -92,7 +92,7 @@ void user_avatar_take(const struct statedb_view *view, struct span owner,
     }
 }
 
-/* ---- In presence ------------------------------------------------------------------------ */
+/* ---- Presence ---------------------------------------------------------------------------- */
 
 static bool avatar_mark_for(const struct xmpp_session *f, struct arena *arena,
                             struct xml_node *presence)

@@ -18,7 +18,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
 
-/* By which all nodes know what it stands for. */
+/* The key under which all nodes cache these capabilities. */
 static void caps_name(const struct caps *caps, struct strbuf *out)
 {
     strbuf_printf(out, "%.*s#%.*s", SPAN_ARG(caps->hash), SPAN_ARG(caps->ver));
@@ -48,7 +48,7 @@ static void caps_look(struct xmpp_session *f, struct arena *arena, const struct 
 
     caps_name(caps, &name);
     if (f->caps && span_is(strbuf_span(&name), f->caps))
-        return; /* the same as before: known, or asked */
+        return; /* unchanged: already known or requested */
     free(f->caps);
     f->caps = mem_text(name.data, name.size);
     if (!span_is_none(caps->hash) &&

@@ -9,6 +9,6 @@
 struct xml_node;
 struct xmpp_iq;
 
-enum { PUBSUB_DISCO_PAGE_MAX = 500 }; /* nodes */
+enum { PUBSUB_DISCO_PAGE_MAX = 500 }; /* nodes per page */
 
 void pubsub_disco_handle(struct xmpp_iq *iq, const struct xml_node *payload);

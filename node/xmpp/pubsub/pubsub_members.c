@@ -74,7 +74,7 @@ static bool pubsub_members_send_item(uint64_t number, const Store__ItemRow *item
     return false;
 }
 
-/* 6.1.7: the new subscriber receives the last published item. */
+/* XEP-0060, 6.1.7: the new subscriber receives the last published item. */
 static void pubsub_members_send_last(struct session *s, struct span name, uint64_t index)
 {
     const struct im *im = im_worker_im(session_worker(s));
@@ -176,7 +176,7 @@ static void pubsub_members_of_node(struct xmpp_iq *iq, struct pubsub_members_lis
     } else if (r->is_of_owner &&
                pubsub_privilege_of(node, iq->asker) != PUBSUB_PRIVILEGE(OWNER)) {
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
-    } else if (iq->stanza->type == STANZA_SET) { /* without any change */
+    } else if (iq->stanza->type == STANZA_SET) { /* a set without changes */
         xmpp_iq_result(iq, NULL);
     } else {
         (void)pubsub_members_add(r->node, node, listing);

@@ -148,7 +148,8 @@ static void pubsub_service_request(struct xmpp_iq *iq, const struct xml_node *pa
 
     if (is_set && !xmpp_iq_require_level(iq, 1))
         return;
-    if (create && span_is_none(xml_node_attr(create, "node"))) /* 8.1.1: an instant node */
+    /* XEP-0060, 8.1.1: instant node. */
+    if (create && span_is_none(xml_node_attr(create, "node")))
         xml_node_set(iq->arena, create, "node", pubsub_change_new_id(iq->arena));
     int rc = pubsub_admin_parse(payload, is_set, iq->arena, &list, &refusal);
     if (rc == 0)

@@ -28,17 +28,17 @@
 #include "proto/xmpp/im/presence_stanza.h"
 #include "proto/xmpp/stream/stream_error.h"
 
-enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* a message that waited for longer says so */
+enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* older messages get a delay element */
 
 struct component_session {
-    struct message message; /* must stay first: on its way to the worker */
+    struct message message; /* must stay first; carries the session to its worker */
     struct im *im;
     struct stream_channel *channel;
     char *domain;
     struct gate *gate; /* NULL: closed */
 };
 
-/* One stanza of the component's. */
+/* A stanza from the component. */
 struct component_stanza {
     struct component_session *component;
     struct arena *arena;
@@ -177,7 +177,7 @@ static void component_show(const struct component_stanza *in)
     presence_unref(p);
 }
 
-/* To the server itself. */
+/* Handles an IQ addressed to the server. */
 static void component_ask(const struct component_stanza *in)
 {
     const struct xml_node *payload = stanza_payload(&in->stanza);
@@ -202,7 +202,7 @@ static void component_ask(const struct component_stanza *in)
     component_write(in->component, &out);
 }
 
-/* To an account, which answers like anybody else's request. */
+/* Handles a request to a local account, like one from any other remote user. */
 static void component_ask_account(struct component_stanza *in)
 {
     in->stanza.from = address_full(&in->from);
@@ -215,7 +215,7 @@ static void component_ask_account(struct component_stanza *in)
     iq_router_handle(&iq);
 }
 
-/* A component's stanzas have a namespace of their own, where clients' have theirs. */
+/* Moves a stanza from the component namespace to jabber:client. */
 static void component_adopt(struct xml_node *node)
 {
     const struct span old = SPAN(XMPP_NS_COMPONENT), new = SPAN(XMPP_NS_CLIENT);
@@ -232,7 +232,7 @@ static void component_stanza(void *arg, struct arena *arena, struct xml_node *no
     struct component_stanza in = {.component = f, .arena = arena};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     if (!f->gate)
-        return; /* it has failed */
+        return; /* the stream has already failed */
     component_adopt(node);
     const int rc = stanza_parse(node, &in.stanza, &condition);
     if (rc == STANZA_FOREIGN) {
@@ -262,7 +262,7 @@ static void component_stanza(void *arg, struct arena *arena, struct xml_node *no
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 static void component_session_free(struct component_session *f)
 {

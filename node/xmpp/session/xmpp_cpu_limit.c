@@ -14,7 +14,7 @@
 #include "proto/xml/xml_node.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
-/* So much of a second's share may be taken at once: others wait that long at most. */
+/* The burst is one second's limit divided by this. It bounds how long other clients wait. */
 enum { SHARE_BURST_PART = 5 };
 
 struct xmpp_cpu_limit_item {
@@ -56,7 +56,7 @@ static void share_take(struct xmpp_session *f, struct arena *arena, struct xml_n
     wheel_set(loop_wheel(im_worker_loop(f->worker)), &share->timer, now_ms + wait_ms);
 }
 
-/* Takes the first one out of the queue; the caller frees it. */
+/* Dequeues the first item; the caller frees it. */
 static struct xmpp_cpu_limit_item *share_next(struct xmpp_share *share)
 {
     struct xmpp_cpu_limit_item *item = share->first;
@@ -117,7 +117,7 @@ void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open)
     share_tell(f);
 }
 
-/* Nobody would hear the answer. */
+/* Whether the element is an IQ get, which is pointless once the client has disconnected. */
 static bool share_is_question(const struct xml_node *node)
 {
     return span_is(node->name, "iq") && span_is(xml_node_attr(node, "type"), "get");

@@ -32,13 +32,13 @@
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
 
-/* One stanza on its way in. */
+/* An inbound stanza. */
 struct intake {
     struct xmpp_session *xmpp;
     struct arena *arena;
     struct stanza stanza;
-    uint64_t n;        /* its count */
-    struct address to; /* prepared; where none was named, the user's own bare address */
+    uint64_t n;        /* its inbound stanza number */
+    struct address to; /* normalized; the user's bare JID if `to` is absent */
     bool has_to;
 };
 
@@ -72,7 +72,7 @@ static void intake_message(const struct intake *in)
     CLEANUP(strbuf_done) struct strbuf body = {0};
     struct message_class class;
 
-    if (span_is_none(in->to.local)) { /* the server itself reads no messages */
+    if (span_is_none(in->to.local)) { /* the server itself accepts no messages */
         intake_answer(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
         return;
     }
@@ -114,7 +114,7 @@ static void intake_presence(const struct intake *in)
     CLEANUP(strbuf_done) struct strbuf body = {0};
     const bool is_subscription = presence_stanza_is_subscription(in->stanza.type);
 
-    if (in->stanza.type == STANZA_PROBE) { /* the server's to send, not the client's */
+    if (in->stanza.type == STANZA_PROBE) { /* only servers send probes */
         session_handled(session, in->n);
         return;
     }
@@ -142,7 +142,7 @@ static void intake_presence(const struct intake *in)
     if (!is_subscription && !in->has_to)
         metric_add(in->xmpp->metrics->presence_updates, 1);
     if (is_subscription && span_equal(p->to, user))
-        session_handled(session, in->n); /* everybody sees oneself */
+        session_handled(session, in->n); /* users are implicitly subscribed to themselves */
     else if (is_subscription)
         session_subscribe(session, in->n, p);
     else
@@ -182,7 +182,7 @@ static void intake_pass_iq(const struct intake *in)
     packet_unref(p);
 }
 
-/* The stanza as those take it who answer it themselves. */
+/* Wraps the stanza for the local handlers (xmpp_iq.h). */
 static struct xmpp_iq intake_request(struct intake *in)
 {
     return (struct xmpp_iq){.worker = in->xmpp->worker,
@@ -205,7 +205,7 @@ static void intake_iq(struct intake *in)
         intake_pass_iq(in);
         return;
     }
-    if (!is_request) { /* an answer to a push, a ping or a question of ours */
+    if (!is_request) { /* a reply to our push, ping or caps query */
         xmpp_caps_answered(in->xmpp, in->arena, &in->stanza);
         session_handled(in->xmpp->session, in->n);
         return;
@@ -221,7 +221,8 @@ static void intake_iq(struct intake *in)
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-/* The cluster that hosts a room answers the requests to it. */
+/* Whether the local MUC code handles the stanza. An IQ to a room of a peer cluster is answered
+ * by that cluster. */
 static bool intake_is_of_room(const struct intake *in)
 {
     if (in->stanza.kind == STANZA_IQ && address_is_bare(&in->to) &&
@@ -237,10 +238,9 @@ static void intake_room(struct intake *in)
     muc_input_stanza(&request);
 }
 
-/* ---- All
- * ------------------------------------------------------------------------------------------ */
+/* ---- Dispatch ---------------------------------------------------------------------------- */
 
-/* RFC 6120, 8.1.2.1: a client that writes another's name is cut off. */
+/* RFC 6120, 8.1.2.1: `from` must be the client's own JID, or else the stream is closed. */
 static bool intake_is_from_us(const struct intake *in)
 {
     struct address from;

@@ -33,8 +33,7 @@
 
 enum { XMPP_SESSION_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
 
-/* ---- The end --------------------------------------------------------------------------------
- */
+/* ---- Teardown ---------------------------------------------------------------------------- */
 
 static void xmpp_session_free(struct xmpp_session *f)
 {
@@ -51,7 +50,7 @@ static void xmpp_session_free(struct xmpp_session *f)
     free(f);
 }
 
-/* Requests that are being dealt with elsewhere have no front to come back to. */
+/* Cancels the asynchronous requests that would return to this front end. */
 static void xmpp_session_cancel(struct xmpp_session *f, bool has_session)
 {
     iq_account_cancel(f, has_session);
@@ -72,7 +71,7 @@ static struct session *xmpp_session_lose_session(struct xmpp_session *f)
     return STEAL(f->session);
 }
 
-/* Sends the last words; the connection reports stream_channel_gone() when it is closed. */
+/* Sends the final bytes. The connection calls stream_channel_gone() once it has closed. */
 static void xmpp_session_shut(struct xmpp_session *f, struct span last)
 {
     f->is_shut = true;
@@ -95,7 +94,7 @@ void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condi
     xmpp_session_shut(f, strbuf_span(&out));
 }
 
-/* What the client is told when its session ends under it. */
+/* The stream error for a session that the server ends. */
 static enum stream_error_condition xmpp_session_condition(enum session_end why)
 {
     switch (why) {
@@ -159,13 +158,12 @@ static void xmpp_session_released(struct xmpp_session *f)
         xmpp_cpu_limit_resume(f);
 }
 
-/* ---- What the session writes
- * ------------------------------------------------------------------ */
+/* ---- Output ------------------------------------------------------------------------------ */
 
 static void xmpp_session_write(void *arg, uint64_t seq, struct span wire)
 {
     struct xmpp_session *f = arg;
-    /* With acknowledgements TCP's word is not asked for. */
+    /* With stream management, TCP acknowledgements are not tracked. */
     const uint64_t tcp_seq = f->flow.is_on ? 0 : seq;
     /* In a cluster, presence arrives in many small batches, and each would cost a packet. */
     if (im_worker_is_clustered(f->worker) && span_has_prefix(wire, SPAN("<presence")))
@@ -225,7 +223,7 @@ static void xmpp_session_refuse_bind(struct xmpp_session *f,
     stream_channel_answer(f->channel, &answer);
 }
 
-/* Turns acknowledgements on, and writes what the client is told. */
+/* Enables acknowledgements and writes `<enabled/>` to out. */
 static void xmpp_session_enable_acks(struct xmpp_session *f, bool is_resumable,
                                      struct strbuf *out)
 {
@@ -240,7 +238,7 @@ static void xmpp_session_enable_acks(struct xmpp_session *f, bool is_resumable,
     f->failover_target = NULL;
 }
 
-/* XEP-0386, 3.2: what is enabled is so from the first stanza on. */
+/* XEP-0386, 3.2: enables the inline features before the first stanza is sent. */
 static void xmpp_session_enable(struct xmpp_session *f, struct strbuf *out)
 {
     session_archive_queried(f->session);
@@ -405,7 +403,7 @@ void xmpp_session_take(struct xmpp_session *f, struct arena *arena, struct xml_n
     struct sm_stanza sm;
 
     if (!f->session)
-        return; /* it ended while this was on its way */
+        return; /* the session ended while the element was queued */
     sm_stanza_parse(node, &sm);
     const enum csi_state state = csi_parse(node);
     if (sm.kind != SM_STANZA_NONE)
@@ -431,8 +429,7 @@ static void xmpp_session_drained(void *arg, uint64_t seq)
         session_delivered(f->session, seq);
 }
 
-/* ---- The beginning
- * ---------------------------------------------------------------------------------- */
+/* ---- Startup ----------------------------------------------------------------------------- */
 
 static const struct stream_channel_upper xmpp_session_channel = {.bind = xmpp_session_bind,
                                                                  .resume = xmpp_session_resume,
@@ -441,7 +438,7 @@ static const struct stream_channel_upper xmpp_session_channel = {.bind = xmpp_se
                                                                      xmpp_session_drained,
                                                                  .gone = xmpp_session_gone};
 
-/* The front on its way to the user's worker. */
+/* Carries a new front end to the user's worker. */
 struct xmpp_session_arrival {
     struct message message; /* must stay first */
     struct xmpp_session *xmpp;
@@ -464,7 +461,7 @@ static void xmpp_session_arrived(struct message *message, void *owner)
 static void xmpp_session_turned_away(struct message *message)
 {
     struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
-    /* The worker stops; the connection ends with its own worker. */
+    /* The user's worker is stopping. The connection is closed when its own worker stops. */
     free(arrival->xmpp->user);
     free(arrival->xmpp->lang);
     free(arrival->xmpp->address);

@@ -25,8 +25,7 @@ static void flow_cancel(const struct xmpp_session *f, struct wheel_timer *timer)
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), timer);
 }
 
-/* ---- Answering ------------------------------------------------------------------------------
- */
+/* ---- Sending acknowledgements ------------------------------------------------------------ */
 
 static void flow_answer(struct xmpp_session *f)
 {
@@ -50,7 +49,7 @@ static void flow_answer_due(struct wheel_timer *timer, void *arg)
 void xmpp_sm_requested(struct xmpp_session *f)
 {
     if (!f->flow.is_on)
-        return; /* XEP-0198, 4: only once it was enabled */
+        return; /* XEP-0198, 4: valid only after <enable/> */
     if (session_info_safe(f->session) >= f->flow.counted) {
         flow_answer(f);
         return;
@@ -77,8 +76,7 @@ void xmpp_sm_counted(struct xmpp_session *f)
     f->flow.counted++;
 }
 
-/* ---- Asking ---------------------------------------------------------------------------------
- */
+/* ---- Requesting acknowledgements --------------------------------------------------------- */
 
 static void flow_ask(struct xmpp_session *f)
 {
@@ -119,7 +117,7 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
 {
     if (!f->flow.is_on)
         return;
-    /* First, for what had no room until now is written from inside session_acked(). */
+    /* Reset first: session_acked() may write queued stanzas, which can request a new ack. */
     f->flow.is_asked = false;
     flow_cancel(f, &f->flow.ask);
     if (session_acked(f->session, h) < 0) {
@@ -131,15 +129,14 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
         flow_set(f, &f->flow.ask, XMPP_SM_ASK_MS);
 }
 
-/* ---- Silence --------------------------------------------------------------------------------
- */
+/* ---- Idle clients ------------------------------------------------------------------------ */
 
 void xmpp_sm_heard(struct xmpp_session *f)
 {
     flow_set(f, &f->silence, im_worker_settings(f->worker)->silence_ms);
 }
 
-/* Asks the client for a sign of life; TCP finds out when there is nobody to answer. */
+/* Probes an idle client with <r/> or a ping. If the client is gone, the TCP write fails. */
 static void flow_silence_due(struct wheel_timer *timer, void *arg)
 {
     struct xmpp_session *f = arg;
@@ -163,8 +160,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
     session_write(f->session, strbuf_span(&out));
 }
 
-/* ---- Life
- * ------------------------------------------------------------------------------------ */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 void xmpp_sm_open(struct xmpp_session *f)
 {

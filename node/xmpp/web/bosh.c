@@ -18,17 +18,18 @@
 #include "proto/xmpp/stream/xmpp_framing.h"
 
 enum {
-    BOSH_POLL_MS = 100,                     /* that who does not want to wait waits */
-    BOSH_SID_BYTES = 16,                    /* random */
-    BOSH_SID_SIZE = 2 + 2 * BOSH_SID_BYTES, /* hexadecimal, behind the worker's number */
-    BOSH_SLOTS = 8, /* > 2 * (BOSH_HOLD_MAX + 1): requests ahead, and answers kept */
+    BOSH_POLL_MS = 100,  /* hold time for a polling client */
+    BOSH_SID_BYTES = 16, /* random bytes in a session id */
+    /* Hex digits: the worker's index, then the random bytes. */
+    BOSH_SID_SIZE = 2 + 2 * BOSH_SID_BYTES,
+    BOSH_SLOTS = 8, /* > 2 * (BOSH_HOLD_MAX + 1): early requests and cached responses */
 };
 
 struct bosh_shared {
     unsigned count;
     struct {
         struct loop *loop;
-        struct bosh_context *context; /* touched on that loop only */
+        struct bosh_context *context; /* accessed on that loop only */
     } places[];
 };
 
@@ -41,12 +42,12 @@ struct bosh_context {
     void *ended_arg;
 };
 
-/* A request by its number. */
+/* A request, identified by its rid. */
 struct bosh_slot {
     uint64_t rid;
-    struct bosh_call *call; /* until it is answered */
-    uint64_t due_ms;        /* then it is, whatever there is to say */
-    struct strbuf answer;   /* from then on, for who asks again */
+    struct bosh_call *call; /* NULL once it is answered */
+    uint64_t due_ms;        /* deadline for a response, even an empty one */
+    struct strbuf answer;   /* cached for retransmission */
 };
 
 struct bosh {
@@ -55,18 +56,18 @@ struct bosh {
     struct bytestream *pipe; /* NULL once c2s has closed it */
     struct strbuf domain;
     uint32_t wait_s, hold;
-    uint64_t next; /* the number whose turn it is */
+    uint64_t next; /* the next rid to process */
     struct bosh_slot slots[BOSH_SLOTS];
-    struct strbuf input;  /* from c2s, up to an element that is not whole */
-    struct strbuf output; /* whole elements for the client */
+    struct strbuf input;  /* from c2s: the start of an incomplete element */
+    struct strbuf output; /* complete elements for the client */
     struct wheel_timer timer;
-    bool is_told;     /* its terms went out */
-    bool is_known;    /* the client has signed in */
-    bool is_ended;    /* c2s has ended the stream … */
-    bool is_in_error; /* … with an error */
+    bool is_told;     /* the session creation response was sent */
+    bool is_known;    /* the client has authenticated */
+    bool is_ended;    /* c2s has ended the stream */
+    bool is_in_error; /* it ended with a stream error */
 };
 
-/* ---- Calls: there and back -------------------------------------------------------------- */
+/* ---- Calls between workers --------------------------------------------------------------- */
 
 static void bosh_call_free(struct bosh_call *call)
 {
@@ -84,7 +85,7 @@ static void bosh_call_came_back(struct message *message, void *owner)
     bosh_call_free(call);
 }
 
-/* Loops end when no connection is left, so nobody waits for it. */
+/* A loop stops only after its connections have closed, so no connection waits for this call. */
 static void bosh_call_lost(struct message *message)
 {
     bosh_call_free((struct bosh_call *)message);
@@ -115,7 +116,7 @@ static void bosh_call_arrived(struct message *message, void *owner)
         bosh_call_refuse(call, "system-shutdown");
 }
 
-/* The worker that a session's id names; one that names none is looked for here, in vain. */
+/* The worker named in a session id. An invalid id gives this worker, where the lookup fails. */
 static unsigned bosh_call_index(const struct bosh_shared *bosh_shared, unsigned here,
                                 struct span sid)
 {
@@ -146,14 +147,14 @@ int bosh_ask(struct bosh_shared *bosh_shared, unsigned here, struct bosh_body *b
     const int rc = loop_post(bosh_shared->places[call->index].loop, &call->message);
     if (rc < 0) {
         *ret_call = NULL;
-        free(call); /* the body is still the caller's */
+        free(call); /* the caller still owns the body */
         return rc;
     }
     *body = (struct bosh_body){0};
     return 0;
 }
 
-/* ---- A session's end -------------------------------------------------------------------- */
+/* ---- Session teardown -------------------------------------------------------------------- */
 
 static void bosh_context_check_ended(struct bosh_context *context)
 {
@@ -187,9 +188,9 @@ static void bosh_free(struct bosh *b)
     bosh_context_check_ended(context);
 }
 
-/* ---- Answering -------------------------------------------------------------------------- */
+/* ---- Responses --------------------------------------------------------------------------- */
 
-/* The oldest request that is held, or NULL; how many there are. */
+/* Returns the oldest held request, or NULL, and the number of held requests. */
 static struct bosh_slot *bosh_oldest(struct bosh *b, unsigned *ret_count)
 {
     struct bosh_slot *oldest = NULL;
@@ -233,8 +234,8 @@ static void bosh_answer(struct bosh *b, struct bosh_slot *slot)
     bosh_return(b, slot);
 }
 
-/* Answers what can be or must be, and waits for what is next. Frees a session that is over and
- * has said so. */
+/* Answers the held requests that have data or are due, then sets the timer. A session that has
+ * ended is freed after its last response. */
 static void bosh_settle(struct bosh *b)
 {
     const uint64_t now_ms = loop_now_ms(bosh_loop(b));
@@ -248,7 +249,7 @@ static void bosh_settle(struct bosh *b)
         bosh_answer(b, oldest);
         if (is_over) {
             if (b->pipe)
-                bytestream_close(b->pipe); /* and then it is freed */
+                bytestream_close(b->pipe); /* its closed callback frees the session */
             else
                 bosh_free(b);
             return;
@@ -272,8 +273,9 @@ static void bosh_timer_due(struct wheel_timer *timer, void *arg)
     (void)timer;
     if (bosh_oldest(b, &count))
         bosh_settle(b);
+    /* c2s sees a lost connection, so the stream can be resumed. */
     else if (b->pipe)
-        bytestream_abort(b->pipe); /* for c2s the connection broke: it may be resumed */
+        bytestream_abort(b->pipe);
     else
         bosh_free(b);
 }
@@ -317,7 +319,7 @@ static const struct bytestream_events bosh_pipe_events = {.received = bosh_recei
 
 /* ---- From the client -------------------------------------------------------------------- */
 
-/* The client broke the rules of its requests; its stream may still be resumed. */
+/* Ends the session after an invalid rid. Its stream can still be resumed. */
 static void bosh_break(struct bosh *b, struct bosh_call *call)
 {
     bosh_call_refuse(call, "item-not-found"); /* XEP-0124, 14.2 */
@@ -333,7 +335,7 @@ static void bosh_say(struct bosh *b, const struct bosh_body *body)
         bytestream_write(b->pipe, strbuf_span(&text));
 }
 
-/* For how long a request is held; the setting may have changed since the client was told. */
+/* How long a request is held. The setting may have changed since the session was created. */
 static uint32_t bosh_wait_ms(const struct bosh *b)
 {
     const uint32_t wait_ms = b->wait_s * 1000;
@@ -343,7 +345,8 @@ static uint32_t bosh_wait_ms(const struct bosh *b)
     return wait_ms < most_ms ? wait_ms : most_ms;
 }
 
-/* A request takes its place; the former call there, if any, lost its connection. */
+/* Puts a request into its slot. An earlier call with the same rid has lost its connection, and
+ * is answered with an error. */
 static void bosh_place(struct bosh *b, struct bosh_slot *slot, struct bosh_call *call)
 {
     if (slot->call) {
@@ -354,7 +357,7 @@ static void bosh_place(struct bosh *b, struct bosh_slot *slot, struct bosh_call 
     slot->due_ms = loop_now_ms(bosh_loop(b)) + bosh_wait_ms(b);
 }
 
-/* Nobody may ask for these again (XEP-0124, 14.3). */
+/* Drops the cached responses that the client may no longer request (XEP-0124, 14.3). */
 static void bosh_forget_answers(struct bosh *b)
 {
     for (size_t i = 0; i < BOSH_SLOTS; i++) {
@@ -376,7 +379,7 @@ static void bosh_take(struct bosh *b, struct bosh_call *call)
         bosh_break(b, call);
         return;
     }
-    if (rid < b->next && !slot->call) { /* it was answered: the same again */
+    if (rid < b->next && !slot->call) { /* a retransmission: resend the cached response */
         slot->call = call;
         bosh_return(b, slot);
         return;
@@ -396,9 +399,9 @@ static void bosh_take(struct bosh *b, struct bosh_call *call)
     bosh_settle(b);
 }
 
-/* ---- The desk --------------------------------------------------------------------------- */
+/* ---- Per-worker context ------------------------------------------------------------------ */
 
-/* Joins a new client of c2s. Returns 0 or why there is none. */
+/* Connects the session to c2s as a new client. Returns 0 or an error. */
 static int bosh_connect(struct bosh *b, const struct bosh_call *call, void *admission)
 {
     const struct c2s_config *config = &b->context->c2s->config;
@@ -475,7 +478,7 @@ void bosh_context_close(struct bosh_context *context, void (*ended)(void *arg), 
     while (hashmap_next(&context->sessions, &position, NULL, &value)) {
         struct bosh *b = value;
         if (b->pipe)
-            bytestream_resume(b->pipe); /* c2s says its last words, and closes */
+            bytestream_resume(b->pipe); /* c2s sends its final output and closes */
         else
             wheel_set(loop_wheel(bosh_loop(b)), &b->timer, loop_now_ms(bosh_loop(b)));
     }

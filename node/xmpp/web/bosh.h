@@ -55,8 +55,8 @@ struct bosh_call {
     struct sockaddr_storage peer;
     struct strbuf answer;
     bool is_known; /* it reached an authenticated session */
-    /* answered() runs once on home, the connection's loop, and the call is then freed. arg is
-     * NULL if the connection is gone. */
+    /* answered() runs once on the connection's loop (`home`), and the call is then freed. arg
+     * is NULL if the connection is gone. */
     struct loop *home;
     void (*answered)(struct bosh_call *call, void *arg);
     void *arg;

@@ -22,23 +22,23 @@
 #include "proto/xmpp/stream/xmpp_framing.h"
 
 enum {
-    WEB_BODY_SLACK = 1024,   /* around an element, for BOSH */
-    WEB_BIG_BODIES_MAX = 64, /* at a time, of connections that nobody has signed in through */
+    WEB_BODY_SLACK = 1024,   /* bytes for the BOSH wrapper around an element */
+    WEB_BIG_BODIES_MAX = 64, /* concurrent large bodies on unauthenticated connections */
 };
 
 struct c2s_web {
-    struct http1 *http;            /* NULL once it is a WebSocket */
-    struct http_exchange *waiting; /* for the answer to … */
+    struct http1 *http;            /* NULL after the WebSocket upgrade */
+    struct http_exchange *waiting; /* waits for the response to `call` */
     struct bosh_call *call;
-    struct upload_put *put; /* a file comes, … */
-    struct upload_get *get; /* … or goes */
-    bool is_known;          /* a client has signed in through it */
-    bool is_big_body;       /* counted as such */
+    struct upload_put *put; /* upload in progress */
+    struct upload_get *get; /* download in progress */
+    bool is_known;          /* it has served an authenticated client */
+    bool is_big_body;       /* counted in big_body_count */
     struct websocket socket;
-    enum websocket_code code; /* to end with */
+    enum websocket_code code; /* WebSocket close code */
 };
 
-/* ---- Where XMPP is -------------------------------------------------------------------- */
+/* ---- Connection discovery ---------------------------------------------------------------- */
 
 void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const char *path,
                  struct strbuf *out)
@@ -48,7 +48,7 @@ void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const ch
     CLEANUP(arena_done) struct arena arena = {0};
     if (edge_policy_has(&c->peer, EDGE_OUTSIDE))
         strbuf_add_text(&host, edge_policy_read(im_view(config->im), &arena)->host);
-    else if (node) /* the name that `presencectl dns` gives it */
+    else if (node) /* the node's name in the output of `presencectl dns` */
         strbuf_printf(&host, "%s.%s", node->name, config->domain);
     else
         strbuf_add_text(&host, config->domain);
@@ -64,11 +64,11 @@ static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
     const size_t known = redirect && !edge_policy_has(&c->peer, EDGE_OUTSIDE)
                              ? redirect_open(redirect, nodes)
                              : 0;
-    const size_t count = known ? known : 1; /* no node: the domain itself */
+    const size_t count = known ? known : 1; /* without nodes, list the domain itself */
     struct strbuf uris[2 * PLACEMENT_NODES_MAX] = {{0}};
     struct host_meta_link links[2 * PLACEMENT_NODES_MAX];
 
-    for (size_t i = 0; i < 2 * count; i++) { /* first all of the better kind */
+    for (size_t i = 0; i < 2 * count; i++) { /* WebSocket links first, then BOSH */
         const bool is_bosh = i >= count;
         c2s_web_uri(c, nodes[i % count], is_bosh ? C2S_WEB_PATH_BOSH : C2S_WEB_PATH, &uris[i]);
         links[i] = (struct host_meta_link){is_bosh ? HOST_META_BOSH : HOST_META_WEBSOCKET,
@@ -79,7 +79,7 @@ static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
         strbuf_done(&uris[i]);
 }
 
-/* Pages of any site may read it (XEP-0156, 4). */
+/* Serves host-meta, which any origin may read (XEP-0156, 4). */
 static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_json)
 {
     const struct httpmsg_field fields[] = {
@@ -104,7 +104,7 @@ static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_j
     httpmsg_end(x, NULL, 0);
 }
 
-/* ---- From HTTP to a WebSocket --------------------------------------------------------- */
+/* ---- WebSocket upgrade ------------------------------------------------------------------- */
 
 static struct sockaddr_storage web_client_address(const struct c2s *c,
                                                   const struct http_exchange *x)
@@ -143,7 +143,7 @@ static void web_upgrade(struct c2s *c, struct http_exchange *x)
 
 /* ---- BOSH ------------------------------------------------------------------------------- */
 
-/* Pages of any site may ask: who asks proves who it is in the stream, not by a cookie. */
+/* Any origin is allowed, because clients authenticate inside the stream, not with a cookie. */
 static void web_answer_bosh(struct http_exchange *x, int status, struct span body)
 {
     const struct httpmsg_field fields[] = {
@@ -159,7 +159,7 @@ static void web_answer_bosh(struct http_exchange *x, int status, struct span bod
     httpmsg_end(x, NULL, 0);
 }
 
-/* It may wait as long for the next request as others for their sign-in. */
+/* The timeout for the next request is the same as the login timeout. */
 static void web_wait(struct c2s *c)
 {
     const struct c2s_config *config = &c->service->config;
@@ -195,7 +195,7 @@ static void web_bosh(struct c2s *c, struct http_exchange *x)
     }
     const int rc = bosh_body_parse(strbuf_span(&x->request.body),
                                    config->limits.stanza_max + WEB_BODY_SLACK, &body);
-    strbuf_wipe(&x->request.body); /* it may wait long */
+    strbuf_wipe(&x->request.body); /* the request may be held for a long time */
     if (rc < 0) {
         CLEANUP(strbuf_done) struct strbuf out = {0};
         bosh_body_end(&out, "bad-request", SPAN(""));
@@ -247,7 +247,7 @@ void c2s_web_drained(struct c2s *c)
         upload_get_drained(c->web->get);
 }
 
-/* Only a file is taken as it comes. */
+/* Only the body of an upload is streamed; other bodies are buffered. */
 static bool web_opened(struct http_exchange *x, void *arg)
 {
     struct c2s *c = arg;
@@ -301,7 +301,7 @@ static void web_requested(struct http_exchange *x, void *arg)
         httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
 
-/* The connection goes; the answer will find nobody. */
+/* The connection is closing: detaches the pending BOSH call and cancels file transfers. */
 static void web_cancelled(struct http_exchange *x, void *arg)
 {
     struct c2s *c = arg;
@@ -317,7 +317,7 @@ static void web_cancelled(struct http_exchange *x, void *arg)
     c->web->get = NULL;
 }
 
-/* Sends what HTTP has to say, and goes over to what comes after it. */
+/* Sends the pending HTTP output, then switches to WebSocket or closes if HTTP is finished. */
 void c2s_web_flush(struct c2s *c)
 {
     struct c2s_web *w = c->web;
@@ -342,8 +342,9 @@ static void web_wrote(void *arg)
         c2s_web_flush(c);
 }
 
-/* Before sign-in a client may say little; through a new connection any client may come. So
- * large bodies are taken there as well, but few at a time. */
+/* Unauthenticated clients may send only small bodies, but an authenticated BOSH client can use
+ * a new connection at any time. New connections therefore accept large bodies too, but only a
+ * few at a time. */
 static void web_limit_body(struct c2s *c)
 {
     struct c2s_web *w = c->web;
@@ -405,9 +406,9 @@ void c2s_web_received(struct c2s *c, struct span bytes)
         bytestream_close(c->stream);
 }
 
-/* ---- The WebSocket -------------------------------------------------------------------- */
+/* ---- WebSocket --------------------------------------------------------------------------- */
 
-/* What broke the framing breaks the stream, in the words that TCP's clients hear. */
+/* Maps a WebSocket error to the reader error that a TCP client would cause. */
 static void web_failed(struct c2s_web *w, const struct websocket_event *got,
                        struct xml_reader_event *ret_event)
 {
@@ -441,7 +442,7 @@ int c2s_web_next(struct c2s *c, struct xml_reader_event *ret_event)
             break;
         case WEBSOCKET_PONG:
             break;
-        case WEBSOCKET_CLOSE: /* the stream is not over: it may be resumed (RFC 7395, 3.6) */
+        case WEBSOCKET_CLOSE: /* the stream can still be resumed (RFC 7395, 3.6) */
             w->code = got.code;
             c2s_end(c, true);
             return 0;

@@ -20,12 +20,15 @@
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
 
-/*     begin -> open -> opened -> head -> read -> sent -> drained -> read -> ... -> end
- *               ^- fetched <- (it is elsewhere)  */
+/* A download in progress:
+ *
+ *     begin -> open -> opened -> head -> read -> sent -> drained -> read -> ... -> end
+ *
+ * A file that is missing on this node is fetched from another, then opened again. */
 struct upload_get {
     uv_work_t work; /* must stay first */
     struct fileservice_ask ask;
-    struct c2s *c; /* NULL: gone */
+    struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
     struct loop *loop;
     const struct upload_config *place;
@@ -33,11 +36,11 @@ struct upload_get {
     char id[FILESTORE_ID_SIZE];
     struct filestore_label label;
     int fd;
-    uint64_t from, left; /* of what is to be sent */
+    uint64_t from, left; /* offset and size of the bytes still to send */
     struct strbuf piece;
     struct wheel_timer patience;
     bool is_working, is_fetched, is_read;
-    bool is_unsure; /* the other nodes had no time to look */
+    bool is_unsure; /* the fetch from other nodes failed, so the file may exist */
     int rc;
 };
 
@@ -52,7 +55,7 @@ static void get_free(struct upload_get *g)
     c2s_web_file_count(service, -1);
 }
 
-/* The connection is for the next request. */
+/* Ends the download and readies the connection for the next request. */
 static struct http_exchange *get_end(struct upload_get *g)
 {
     struct http_exchange *x = g->x;
@@ -62,7 +65,7 @@ static struct http_exchange *get_end(struct upload_get *g)
     return x;
 }
 
-/* ---- Pieces ----------------------------------------------------------------------------- */
+/* ---- Chunks ------------------------------------------------------------------------------ */
 
 static void get_read(uv_work_t *work)
 {
@@ -82,7 +85,7 @@ static void get_sent(uv_work_t *work, int status)
         get_free(g);
         return;
     }
-    if (g->rc < 0) { /* the head has promised more */
+    if (g->rc < 0) { /* the headers are sent, so only an abort can report it */
         log_error("upload: a file cannot be read", LOG_RC(g->rc));
         bytestream_abort(g->c->stream);
         return;
@@ -99,7 +102,7 @@ void upload_get_drained(struct upload_get *g)
 {
     if (g->is_working || !g->is_read)
         return;
-    if (g->left == 0) { /* now the connection may be closed */
+    if (g->left == 0) { /* all data is acknowledged: the connection may close now */
         httpmsg_end(get_end(g), NULL, 0);
         return;
     }
@@ -114,7 +117,7 @@ static void get_lost_patience(struct wheel_timer *timer, void *arg)
     bytestream_abort(g->c->stream);
 }
 
-/* ---- The head --------------------------------------------------------------------------- */
+/* ---- Response headers -------------------------------------------------------------------- */
 
 static void get_head(struct upload_get *g)
 {
@@ -157,7 +160,7 @@ static void get_head(struct upload_get *g)
                  fields, count);
 }
 
-/* ---- Finding it ------------------------------------------------------------------------- */
+/* ---- Opening the file -------------------------------------------------------------------- */
 
 static void get_open(uv_work_t *work)
 {

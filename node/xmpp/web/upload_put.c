@@ -22,14 +22,17 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-#define UPLOAD_PUT_TYPE "application/octet-stream" /* of who says none */
+#define UPLOAD_PUT_TYPE "application/octet-stream" /* default content type */
 
-/*     begin -> write <-> wrote -> (all is there) finish -> share -> 201
- *               any failure, or the client left -> drop -> its status */
+/* An upload in progress:
+ *
+ *     begin -> write <-> wrote -> finish (file complete) -> share -> 201
+ *
+ * After a failure or a disconnect, put_drop() deletes the file. */
 struct upload_put {
     uv_work_t work; /* must stay first */
     struct fileservice_ask ask;
-    struct c2s *c; /* NULL: gone */
+    struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
     struct loop *loop;
     const struct upload_config *place;
@@ -38,9 +41,9 @@ struct upload_put {
     struct filestore_label label;
     struct filestore_draft draft;
     struct strbuf waiting, writing;
-    uint64_t written;  /* bytes in the file */
-    uint64_t paced;    /* bytes that had come when it was looked at last */
-    uint64_t received; /* bytes that have come */
+    uint64_t written;  /* bytes written to the file */
+    uint64_t paced;    /* `received` at the last speed check */
+    uint64_t received; /* bytes received */
     struct wheel_timer pace;
     bool is_working, is_whole, is_finished;
     int rc;
@@ -54,7 +57,7 @@ static void put_free(struct upload_put *p)
     free(p);
 }
 
-/* ---- The answer ------------------------------------------------------------------------- */
+/* ---- Response ---------------------------------------------------------------------------- */
 
 static void put_answer(struct upload_put *p)
 {
@@ -102,14 +105,14 @@ static void put_drop(struct upload_put *p)
     (void)uv_queue_work(loop_uv(p->loop), &p->work, put_remove, put_removed);
 }
 
-/* ---- To another node -------------------------------------------------------------------- */
+/* ---- Copying to another node ------------------------------------------------------------- */
 
 static void put_shared(struct fileservice_ask *ask, void *owner)
 {
     struct upload_put *p =
         (struct upload_put *)((char *)ask - offsetof(struct upload_put, ask));
     (void)owner;
-    if (ask->rc == ERR_EXISTS) { /* the slot was used at another node */
+    if (ask->rc == ERR_EXISTS) { /* the slot was already used on another node */
         p->rc = ERR_EXISTS;
         put_drop(p);
         return;
@@ -131,7 +134,7 @@ static void put_share(struct upload_put *p)
     fileservice_ask(p->place->fileservice, &p->ask);
 }
 
-/* ---- To the disk ------------------------------------------------------------------------ */
+/* ---- Writing to disk --------------------------------------------------------------------- */
 
 static void put_write(uv_work_t *work)
 {
@@ -163,7 +166,7 @@ static void put_wrote(uv_work_t *work, int status)
         put_next(p);
 }
 
-/* Writes what has come meanwhile. */
+/* Writes the buffered data, or copies the file to another node once it is complete. */
 static void put_next(struct upload_put *p)
 {
     if (p->is_working)
@@ -184,7 +187,7 @@ static void put_next(struct upload_put *p)
     c2s_unhold(p->c, C2S_HOLD_FILE);
 }
 
-/* ---- From the client -------------------------------------------------------------------- */
+/* ---- Receiving --------------------------------------------------------------------------- */
 
 void upload_put_received(struct upload_put *p, struct span bytes)
 {
@@ -204,7 +207,7 @@ void upload_put_cancel(struct upload_put *p)
         put_drop(p);
 }
 
-/* The disk may be slow; the client may not. */
+/* Disconnects a client that sends too slowly, unless the disk is the bottleneck. */
 static void put_pace(struct wheel_timer *timer, void *arg)
 {
     struct upload_put *p = arg;
@@ -218,7 +221,8 @@ static void put_pace(struct wheel_timer *timer, void *arg)
     wheel_set(loop_wheel(p->loop), timer, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
 }
 
-/* Whether a slot of ours, now or until a moment ago, is for this file. */
+/* Whether the URL is a valid slot for this file, signed with the current or the previous
+ * key. */
 static bool put_is_allowed(const struct upload_config *place, struct span query,
                            struct upload_slot *slot)
 {
@@ -240,7 +244,7 @@ static bool put_is_allowed(const struct upload_config *place, struct span query,
     return is_allowed;
 }
 
-/* What goes into headers some day, and between nodes. */
+/* Sanitizes the content type, which is later sent in HTTP headers and to other nodes. */
 static struct span put_type(struct span type)
 {
     for (size_t i = 0; i < type.size; i++)

@@ -42,7 +42,7 @@ void upload_reply_options(struct http_exchange *x)
 
 struct span upload_reply_disposition(struct span type)
 {
-    /* Not all of image/: SVG has scripts. */
+    /* Not every image type: SVG can contain scripts. */
     static const struct span shown[] = {
         {"image/jpeg", 10}, {"image/png", 9}, {"image/gif", 9}, {"image/webp", 10},
         {"image/avif", 10}, {"audio/", 6},    {"video/", 6}};
