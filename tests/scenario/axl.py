@@ -248,6 +248,17 @@ def parameters_are_settings():
 
 
 @case
+def components_are_not_parameters():
+    name = f"component.gw.{DOMAIN}"
+    before = [p.findtext("name") for p in axl().listServiceParameter()]
+    node().ctl("setting", "set", name, "--password-stdin", stdin="component-secret\n")
+    after = [p.findtext("name") for p in axl().listServiceParameter()]
+    expect("ClusterID" in after and after == before, after)
+    expect_fault("not found", axl().getServiceParameter, name=name)
+    expect_fault("not found", axl().updateServiceParameter, name=name, value="another-secret")
+
+
+@case
 def sql_answers_the_queries_of_known_tools():
     node().add_users("quinn", "rita")
     node().ctl("user", "link", "quinn", "rita")

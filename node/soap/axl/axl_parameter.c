@@ -56,11 +56,14 @@ static const char *axl_duration_text(const Presenced__Admin__V1__Setting *settin
     return decimal_text(arena, (ms + unit_ms - 1) / unit_ms).ptr;
 }
 
+/* NULL for a row that is no parameter: the setting service also lists the components. */
 static struct xml_node *axl_parameter_record(const Presenced__Admin__V1__Setting *setting,
                                              struct arena *arena)
 {
     const struct settings_key *key =
         settings_find(&cluster_settings_table, span_text(setting->name));
+    if (!key)
+        return NULL;
     const struct axl_parameter parameter = axl_parameter_of(setting->name);
     const char *value = setting->value, *type = "string";
     if (key->type == SETTINGS_TYPE_BOOL) {
@@ -131,8 +134,11 @@ static void axl_listed_parameters(struct axl_call *call, const void *reply)
     struct axl_list *list = axl_record_list_begin(call);
     if (!list)
         return;
-    for (size_t i = 0; i < all->n_settings; i++)
-        (void)axl_record_list_add(list, axl_parameter_record(all->settings[i], call->arena));
+    for (size_t i = 0; i < all->n_settings; i++) {
+        struct xml_node *record = axl_parameter_record(all->settings[i], call->arena);
+        if (record)
+            (void)axl_record_list_add(list, record);
+    }
     axl_record_list_finish(list);
 }
 
