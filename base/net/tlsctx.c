@@ -148,9 +148,10 @@ static int ticket_key_wanted(SSL *ssl, unsigned char *name, unsigned char *iv,
 /* The hash of the certificate that this connection shows. */
 static int endpoint_hash_of_own(const SSL *ssl, uint8_t *out)
 {
-    const X509 *own = SSL_get_certificate(ssl);
+    X509 *own = SSL_get_certificate(ssl);
     int digest_nid = NID_undef;
-    if (!own || !OBJ_find_sigid_algs(X509_get_signature_nid(own), &digest_nid, NULL))
+    /* RSA-PSS names its hash in the signature's parameters, not in the algorithm's OID. */
+    if (!own || !X509_get_signature_info(own, &digest_nid, NULL, NULL, NULL))
         return ERR_TLS;
     if (digest_nid == NID_md5 || digest_nid == NID_sha1)
         digest_nid = NID_sha256; /* RFC 5929, 4.1 */

@@ -2,12 +2,11 @@
 /* TLS channel bindings (RFC 5056).
  *
  * tls-exporter (RFC 9266) is offered on TLS 1.3 only, tls-server-end-point (RFC 5929, 4)
- * always, and tls-unique never, because TLS 1.3 does not define it. XEP-0440 lists the types in
- * the stream features. Plain data, filled in by the connection's owner and used for every
- * exchange on that connection. */
+ * unless the certificate's signature has no hash, and tls-unique never, because TLS 1.3 does
+ * not define it. XEP-0440 lists the types in the stream features. Plain data, filled in by the
+ * connection's owner and used for every exchange on that connection. */
 #pragma once
 
-#include <openssl/x509.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -46,8 +45,3 @@ bool channel_binding_is_empty(const struct channel_binding_set *set);
 /* Puts a value into the set. ERR_INVALID: empty or too long. */
 int channel_binding_put(struct channel_binding_set *set, enum channel_binding_type type,
                         struct span value);
-
-/* Hashes the server certificate as in RFC 5929, 4.1: with its signature's hash, or SHA-256 for
- * MD5 and SHA-1. ERR_NOT_FOUND if the signature has no single hash (Ed25519, Ed448), so this
- * binding does not exist. */
-int channel_binding_end_point(const X509 *certificate, struct channel_binding *ret_binding);

@@ -33,14 +33,10 @@ static inline GENERAL_NAME *certificate_general_name(const struct certificate_na
     return name;
 }
 
-/* key: "RSA", "EC" or "ED25519"; digest: NULL for the key's own. The caller frees. */
-static inline X509 *certificate_made(const char *key, const char *digest,
-                                     const struct certificate_name *names, size_t count)
+/* The caller frees it. */
+static inline X509 *certificate_made(const struct certificate_name *names, size_t count)
 {
-    EVP_PKEY *pair = strcmp(key, "RSA") == 0
-                         ? EVP_PKEY_Q_keygen(NULL, NULL, "RSA", (size_t)2048)
-                     : strcmp(key, "EC") == 0 ? EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256")
-                                              : EVP_PKEY_Q_keygen(NULL, NULL, key);
+    EVP_PKEY *pair = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
     X509 *certificate = X509_new();
     if (!pair || !certificate)
         abort();
@@ -56,7 +52,7 @@ static inline X509 *certificate_made(const char *key, const char *digest,
     if (count)
         X509_add1_ext_i2d(certificate, NID_subject_alt_name, list, 0, X509V3_ADD_DEFAULT);
     GENERAL_NAMES_free(list);
-    if (!X509_sign(certificate, pair, digest ? EVP_get_digestbyname(digest) : NULL))
+    if (!X509_sign(certificate, pair, EVP_sha256()))
         abort();
     EVP_PKEY_free(pair);
     return certificate;

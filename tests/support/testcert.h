@@ -39,8 +39,8 @@ static inline void testcert_write(const struct testcert *c, X509 *cert, EVP_PKEY
     }
 }
 
-/* A self-signed certificate for name, good from an hour ago until `until_s` from now. */
-static inline X509 *testcert_sign(EVP_PKEY *key, const char *name, long until_s)
+/* A self-issued certificate for name, good from an hour ago until `until_s` from now. */
+static inline X509 *testcert_unsigned(EVP_PKEY *key, const char *name, long until_s)
 {
     X509 *cert = X509_new();
     assert_int_equal(X509_set_version(cert, 2), 1);
@@ -53,6 +53,13 @@ static inline X509 *testcert_sign(EVP_PKEY *key, const char *name, long until_s)
                      1);
     assert_int_equal(X509_set_issuer_name(cert, subject), 1);
     assert_int_equal(X509_set_pubkey(cert, key), 1);
+    return cert;
+}
+
+/* The same, signed with its own key. */
+static inline X509 *testcert_sign(EVP_PKEY *key, const char *name, long until_s)
+{
+    X509 *cert = testcert_unsigned(key, name, until_s);
     assert_true(X509_sign(cert, key, EVP_sha256()) > 0);
     return cert;
 }

@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include <openssl/err.h>
+#include <openssl/rsa.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -234,6 +235,72 @@ static void resumed_session_keeps_its_end_point(void **state)
     }
 }
 
+/* RFC 5929, 4.1 */
+static const struct end_point_case {
+    const char *name;
+    const char *key;    /* EVP key type */
+    const char *digest; /* of the signature; NULL: it has none */
+    bool is_pss;
+    const char *want; /* digest of the binding; NULL: there is no binding */
+} end_points[] = {
+    {"RSA, SHA-1 becomes SHA-256", "RSA", "SHA1", false, "SHA256"},
+    {"RSA, SHA-256", "RSA", "SHA256", false, "SHA256"},
+    {"RSA, SHA-384", "RSA", "SHA384", false, "SHA384"},
+    {"RSA, SHA-512", "RSA", "SHA512", false, "SHA512"},
+    {"RSA-PSS, SHA-256", "RSA", "SHA256", true, "SHA256"},
+    {"RSA-PSS, SHA-384", "RSA", "SHA384", true, "SHA384"},
+    {"EC, SHA-256", "EC", "SHA256", false, "SHA256"},
+    {"EC, SHA-384", "EC", "SHA384", false, "SHA384"},
+    {"Ed25519 has no end point", "ED25519", NULL, false, NULL},
+};
+
+static void write_end_point_certificate(const struct end_point_case *c, struct testcert *files)
+{
+    EVP_PKEY *key = strcmp(c->key, "RSA") == 0  ? EVP_RSA_gen(2048)
+                    : strcmp(c->key, "EC") == 0 ? EVP_EC_gen("P-256")
+                                                : EVP_PKEY_Q_keygen(NULL, NULL, c->key);
+    EVP_MD_CTX *signer = EVP_MD_CTX_new();
+    EVP_PKEY_CTX *options = NULL;
+    X509 *cert = testcert_unsigned(key, "a.test", 3600);
+    assert_int_equal(EVP_DigestSignInit_ex(signer, &options, c->digest, NULL, NULL, key, NULL),
+                     1);
+    if (c->is_pss)
+        assert_int_equal(EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING), 1);
+    assert_true(X509_sign_ctx(cert, signer) > 0);
+    testcert_dir(files);
+    testcert_write(files, cert, key);
+    X509_free(cert);
+    EVP_MD_CTX_free(signer);
+    EVP_PKEY_free(key);
+}
+
+static void end_point_uses_the_hash_of_the_signature(void **state)
+{
+    const struct end_point_case *c = *state;
+    struct testcert files;
+    uint8_t got[TLSCTX_ENDPOINT_HASH_MAX], want[EVP_MAX_MD_SIZE];
+    unsigned size = 0;
+    write_end_point_certificate(c, &files);
+    struct tlsctx *t = make_ctx(&files, "c2s");
+    SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+    SSL *client = SSL_new(ctx), *server = tlsctx_ssl(t);
+    assert_true(shake_hands(client, server));
+    if (c->want) {
+        assert_int_equal(X509_digest(SSL_get0_peer_certificate(client),
+                                     EVP_get_digestbyname(c->want), want, &size),
+                         1);
+        assert_int_equal(tlsctx_endpoint_hash(server, got), size);
+        assert_memory_equal(got, want, size);
+    } else {
+        assert_int_equal(tlsctx_endpoint_hash(server, got), ERR_TLS);
+    }
+    SSL_free(client);
+    SSL_free(server);
+    SSL_CTX_free(ctx);
+    tlsctx_free(t);
+    testcert_remove(&files);
+}
+
 struct alpn_case {
     const char *name;
     const char *offer; /* wire form */
@@ -388,11 +455,12 @@ static void bad_config_is_refused_with_a_reason(void **state)
 
 int main(void)
 {
-    struct CMUnitTest
-        tests[COUNT_OF(groups) + COUNT_OF(tickets) + COUNT_OF(alpns) + COUNT_OF(bads)];
+    struct CMUnitTest tests[COUNT_OF(groups) + COUNT_OF(tickets) + COUNT_OF(end_points) +
+                            COUNT_OF(alpns) + COUNT_OF(bads)];
     size_t count = 0;
     ROWS(groups, client_chooses_among_allowed_groups);
     ROWS(tickets, ticket_on_another_node);
+    ROWS(end_points, end_point_uses_the_hash_of_the_signature);
     ROWS(alpns, alpn_is_chosen);
     ROWS(bads, bad_config_is_refused_with_a_reason);
     static int v12 = TLS1_2_VERSION, v13 = TLS1_3_VERSION;

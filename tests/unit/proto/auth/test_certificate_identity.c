@@ -48,7 +48,7 @@ static void identity_case_holds(void **state)
     size_t count = 0;
     while (count < NAMES_MAX && t->names[count].text.size)
         count++;
-    X509 *certificate = certificate_made("EC", "SHA256", t->names, count);
+    X509 *certificate = certificate_made(t->names, count);
     struct arena arena = {0};
     struct strbuf got = {0};
     struct certificate_identity identity;
