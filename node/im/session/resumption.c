@@ -351,6 +351,7 @@ static void resumption_look(struct session_request *r)
         return;
     } else {
         r->outcome = SESSION_RESUME_BAD_COUNT;
+        r->failed_h = session_sent(s);
     }
     claim_answer_later(r);
 }

@@ -293,6 +293,11 @@ void session_delivered(struct session *s, uint64_t seq)
     session_output_pump(s);
 }
 
+uint64_t session_sent(const struct session *s)
+{
+    return s->outbound.written_seq;
+}
+
 size_t session_unacked(const struct session *s)
 {
     return s->outbound.written_seq - s->outbound.acked_seq;

@@ -64,7 +64,7 @@ enum session_resumed {
     SESSION_RESUMED,          /* reply with h; missed stanzas follow after the callback */
     SESSION_RESUME_FAILED,    /* the session has ended; h is exact and may be reported */
     SESSION_RESUME_UNKNOWN,   /* no such session of this user */
-    SESSION_RESUME_BAD_COUNT, /* client_h exceeds what was sent; the session remains */
+    SESSION_RESUME_BAD_COUNT, /* client_h is impossible, h were sent; the session remains */
     SESSION_RESUME_BUSY,      /* the store cannot accept a claim now; retry later */
 };
 typedef void (*session_resumed_fn)(void *arg, enum session_resumed outcome, struct session *s,
@@ -173,6 +173,8 @@ void session_delivered(struct session *s, uint64_t seq);
 
 /* Stanzas written and not acknowledged. */
 size_t session_unacked(const struct session *s);
+/* Stanzas written since stream management was enabled. */
+uint64_t session_sent(const struct session *s);
 
 /* ---- Options --------------------------------------------------------------------------- */
 

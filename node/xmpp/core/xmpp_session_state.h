@@ -73,6 +73,7 @@ struct xmpp_session {
     struct session *session;                  /* NULL before bind and after the end */
     struct session_request *request;          /* bind or resume in progress */
     unsigned options;                         /* the Bind 2 options of that bind */
+    uint32_t resume_h;                        /* the client's count, for that resume */
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;               /* the client's last capabilities, or NULL (xmpp_caps.h) */
@@ -92,3 +93,5 @@ void xmpp_session_take(struct xmpp_session *f, struct arena *arena, struct xml_n
 /* Ends the stream with an error. Detaches a resumable session unless it has already ended. */
 void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condition,
                        const char *text);
+/* The same for a client whose h (XEP-0198, 4) cannot be true after `sent` stanzas. */
+void xmpp_session_fail_count(struct xmpp_session *f, uint32_t h, uint64_t sent);

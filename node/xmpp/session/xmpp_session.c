@@ -80,18 +80,34 @@ static void xmpp_session_shut(struct xmpp_session *f, struct span last)
     stream_channel_shut(f->channel, last);
 }
 
-void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condition,
-                       const char *text)
+static void xmpp_session_fail_with(struct xmpp_session *f, struct span error)
 {
-    CLEANUP(strbuf_done) struct strbuf out = {0};
     if (f->is_shut)
         return;
     if (f->session) {
         xmpp_session_cancel(f, true);
         session_detach(xmpp_session_lose_session(f));
     }
+    xmpp_session_shut(f, error);
+}
+
+void xmpp_session_fail(struct xmpp_session *f, enum stream_error_condition condition,
+                       const char *text)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
     stream_error_format(&out, condition, text, SPAN_NONE);
-    xmpp_session_shut(f, strbuf_span(&out));
+    xmpp_session_fail_with(f, strbuf_span(&out));
+}
+
+void xmpp_session_fail_count(struct xmpp_session *f, uint32_t h, uint64_t sent)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    if (h - (uint32_t)sent <= UINT32_MAX / 2)
+        sm_stanza_count_too_high(&out, h, (uint32_t)sent);
+    else
+        stream_error_format(&out, STREAM_ERROR_UNDEFINED_CONDITION,
+                            "h is lower than an earlier acknowledgement", SPAN_NONE);
+    xmpp_session_fail_with(f, strbuf_span(&out));
 }
 
 /* The stream error for a session that the server ends. */
@@ -329,8 +345,7 @@ static void xmpp_session_resumed(void *arg, enum session_resumed outcome, struct
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
         return;
     case SESSION_RESUME_BAD_COUNT:
-        xmpp_session_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
-                          "h exceeds the number of stanzas sent");
+        xmpp_session_fail_count(f, f->resume_h, h);
         return;
     case SESSION_RESUME_BUSY:
         xmpp_session_refuse_resume(f, STANZA_ERROR_RESOURCE_CONSTRAINT, false, 0);
@@ -357,13 +372,15 @@ static void xmpp_session_resume(void *arg, struct span previd, uint32_t h)
     struct xmpp_session *f = arg;
     char id[SESSION_ID_SIZE];
 
-    if (f->session || f->request)
+    if (f->session || f->request) {
         xmpp_session_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
-    else if (!xmpp_session_read_id(previd, id))
+    } else if (!xmpp_session_read_id(previd, id)) {
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
-    else
+    } else {
+        f->resume_h = h;
         session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h,
                        &xmpp_session_table, f, xmpp_session_resumed, &f->request);
+    }
 }
 
 /* ---- Elements from the client

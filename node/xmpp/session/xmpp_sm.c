@@ -121,8 +121,7 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
     f->flow.is_asked = false;
     flow_cancel(f, &f->flow.ask);
     if (session_acked(f->session, h) < 0) {
-        xmpp_session_fail(f, STREAM_ERROR_UNDEFINED_CONDITION,
-                          "h exceeds the number of stanzas sent");
+        xmpp_session_fail_count(f, h, session_sent(f->session));
         return;
     }
     if (f->session && !f->flow.is_asked && session_unacked(f->session) > 0)

@@ -2,7 +2,6 @@
 #include "proto/xmpp/stream/sm_stanza.h"
 
 #include "base/util/decimal.h"
-#include "base/util/err.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
@@ -29,16 +28,6 @@ void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm)
         decimal_u32(xml_node_attr(n, "h"), &sm.h) < 0)
         sm.kind = SM_STANZA_MALFORMED;
     *ret_sm = sm;
-}
-
-int sm_stanza_count(uint32_t h, uint64_t acked, uint64_t sent, uint64_t *ret_count)
-{
-    /* The nearest count at or above `acked` whose low 32 bits are h. */
-    const uint64_t count = acked + (uint32_t)(h - (uint32_t)acked);
-    if (count > sent)
-        return ERR_PROTOCOL;
-    *ret_count = count;
-    return 0;
 }
 
 void sm_stanza_enabled(struct strbuf *out, struct span id, uint32_t max_s, struct span location)
@@ -84,6 +73,8 @@ void sm_stanza_count_too_high(struct strbuf *out, uint32_t h, uint32_t sent)
 {
     strbuf_printf(out,
                   "<stream:error><undefined-condition xmlns='" XMPP_NS_STREAM_ERRORS "'/>"
+                  "<text xmlns='" XMPP_NS_STREAM_ERRORS "' xml:lang='en'>"
+                  "h exceeds the number of stanzas sent</text>"
                   "<handled-count-too-high xmlns='" XMPP_NS_SM "' h='%u' send-count='%u'/>"
                   "</stream:error>",
                   h, sent);

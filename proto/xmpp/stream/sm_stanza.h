@@ -28,10 +28,6 @@ struct sm_stanza {
 
 void sm_stanza_parse(const struct xml_node *n, struct sm_stanza *ret_sm);
 
-/* Extends the 32-bit h to a full count, given the full counts `acked` and `sent`. Returns 0 and
- * that count, or ERR_PROTOCOL if it is above `sent` or below `acked`. */
-int sm_stanza_count(uint32_t h, uint64_t acked, uint64_t sent, uint64_t *ret_count);
-
 /* id empty: not resumable. location empty: omitted. */
 void sm_stanza_enabled(struct strbuf *out, struct span id, uint32_t max_s,
                        struct span location);
@@ -41,6 +37,5 @@ void sm_stanza_failed(struct strbuf *out, enum stanza_error_condition condition,
                       uint32_t h);
 void sm_stanza_request(struct strbuf *out);
 void sm_stanza_ack(struct strbuf *out, uint32_t h);
-/* Content of the stream error that answers an h beyond what was sent (undefined-condition
- * with handled-count-too-high). */
+/* The stream error that answers an h beyond what was sent (XEP-0198, 4). */
 void sm_stanza_count_too_high(struct strbuf *out, uint32_t h, uint32_t sent);

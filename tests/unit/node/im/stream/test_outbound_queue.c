@@ -168,6 +168,9 @@ static const struct count_case {
     {"less than before", 3, 5, 2, UINT64_MAX},
     {"around the end of 32 bits", 0xfffffffe, 0x100000003, 2, 0x100000002},
     {"the last before it", 0xfffffffe, 0x100000003, 0xffffffff, 0xffffffff},
+    {"some of it", 3, 9, 5, 5},
+    {"exactly at the wrap", 0xfffffffd, 0x100000000, 0, 0x100000000},
+    {"too many after the wrap", 0xfffffffd, 0x100000007, 8, UINT64_MAX},
 };
 
 static void counts_are_modulo_two_to_the_32(void **state)

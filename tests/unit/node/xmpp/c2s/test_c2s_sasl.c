@@ -69,8 +69,17 @@ static void one_round_trip(void **state)
     c.ssl = NULL;
     caller_leave(&c);
 
-    /* Back to the same stream. */
+    /* XEP-0198, 4: it claims a stanza that was never sent. */
     CLEANUP(strbuf_done) struct strbuf resume = {0};
+    strbuf_printf(&resume, "<resume " SM " h='1' previd='%s'/>", id);
+    caller_begin(&c);
+    caller_authenticate(&c, NULL, resume.data);
+    caller_wants(&c, "<handled-count-too-high " SM " h='1' send-count='0'/></stream:error>");
+    caller_wants_end(&c);
+    caller_leave(&c);
+
+    /* Back to the same stream. */
+    strbuf_clear(&resume);
     strbuf_printf(&resume, "<fast " FAST " count='1'/><resume " SM " h='0' previd='%s'/>", id);
     caller_begin(&c);
     caller_authenticate(&c, token, resume.data);

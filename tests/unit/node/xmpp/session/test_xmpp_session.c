@@ -93,6 +93,30 @@ static void acknowledgements_count_everything(void **state)
     xmppclient_send(&a, "<a " SM " h='99'/>"); /* more than it was sent */
     IMWORLD_UNTIL(&world, a.is_shut);
     xmppclient_wants(&a, "<undefined-condition ");
+    /* The ping's answer, the error and its own presence. */
+    xmppclient_wants(&a, "<handled-count-too-high " SM " h='99' send-count='3'/>");
+}
+
+static void a_resume_with_an_impossible_count_ends_the_stream(void **state)
+{
+    char id[40];
+    (void)state;
+    enable(&a, "alice", id); /* one stanza: the ping's answer */
+    xmppclient_send(&a, "<a " SM " h='1'/>");
+    xmppclient_settle(&a); /* a second one */
+
+    xmppclient_open(&b, &world, "alice");
+    stream_channel_resume(b.channel, span_text(id), 3);
+    IMWORLD_UNTIL(&world, b.is_shut);
+    xmppclient_wants(&b, "<undefined-condition ");
+    xmppclient_wants(&b, "<handled-count-too-high " SM " h='3' send-count='2'/>");
+
+    xmppclient_open(&c, &world, "alice");
+    stream_channel_resume(c.channel, span_text(id), 0); /* less than it has acknowledged */
+    IMWORLD_UNTIL(&world, c.is_shut);
+    xmppclient_wants(&c, "<undefined-condition ");
+    assert_null(strstr(c.wire.data, "handled-count-too-high"));
+    xmppclient_settle(&a); /* the session remains */
 }
 
 static void a_stream_resumes(void **state)
@@ -230,6 +254,8 @@ int main(void)
                                         xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(acknowledgements_count_everything, xmpp_session_setup,
                                         xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(a_resume_with_an_impossible_count_ends_the_stream,
+                                        xmpp_session_setup, xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(a_stream_resumes, xmpp_session_setup,
                                         xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(who_may_not_resume, xmpp_session_setup,

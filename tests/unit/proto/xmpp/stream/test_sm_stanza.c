@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sm_stanza: elements of XEP-0198 in and out, and the count across 2^32. */
+/* sm_stanza: elements of XEP-0198 in and out. */
 #include "tests/support/xml_text.h"
 
-#include "base/util/err.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 
 #define NS " xmlns='urn:xmpp:sm:3'"
@@ -47,36 +46,6 @@ static void sm_case_holds(void **state)
     arena_done(&a);
 }
 
-struct count_case {
-    const char *name;
-    uint64_t acked, sent;
-    uint64_t count;
-    uint32_t h;
-    int want;
-};
-#define WRAP (UINT64_C(1) << 32)
-static const struct count_case counts[] = {
-    {"nothing sent", 0, 0, 0, 0, 0},
-    {"one more than sent", 0, 0, 0, 1, ERR_PROTOCOL},
-    {"some of it", 3, 9, 5, 5, 0},
-    {"all of it", 3, 9, 9, 9, 0},
-    {"again the same", 3, 9, 3, 3, 0},
-    {"less than before", 3, 9, 0, 2, ERR_PROTOCOL},
-    {"beyond", 3, 9, 0, 10, ERR_PROTOCOL},
-    {"just before the wrap", WRAP - 3, WRAP - 1, WRAP - 1, 4294967295U, 0},
-    {"at the wrap", WRAP - 3, WRAP, WRAP, 0, 0},
-    {"behind the wrap", WRAP - 3, WRAP + 7, WRAP + 4, 4, 0},
-    {"beyond the wrap", WRAP - 3, WRAP + 7, 0, 8, ERR_PROTOCOL},
-};
-
-static void count_case_holds(void **state)
-{
-    const struct count_case *t = *state;
-    uint64_t count = 0;
-    assert_int_equal(sm_stanza_count(t->h, t->acked, t->sent, &count), t->want);
-    assert_true(count == t->count);
-}
-
 static void writes_elements(void **state)
 {
     (void)state;
@@ -102,17 +71,18 @@ static void writes_elements(void **state)
     sm_stanza_count_too_high(&out, 9, 7);
     assert_string_equal(
         out.data, "<stream:error><undefined-condition "
-                  "xmlns='urn:ietf:params:xml:ns:xmpp-streams'/><handled-count-too-high" NS
+                  "xmlns='urn:ietf:params:xml:ns:xmpp-streams'/><text "
+                  "xmlns='urn:ietf:params:xml:ns:xmpp-streams' xml:lang='en'>h exceeds the "
+                  "number of stanzas sent</text><handled-count-too-high" NS
                   " h='9' send-count='7'/></stream:error>");
     strbuf_done(&out);
 }
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + COUNT_OF(counts) + 1];
+    struct CMUnitTest tests[COUNT_OF(cases) + 1];
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, cases, sm_case_holds);
-    XML_TEXT_ROWS(tests, n, counts, count_case_holds);
     tests[n++] = (struct CMUnitTest)cmocka_unit_test(writes_elements);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
