@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The scale run of the current build compared with that of the last release.
+"""The scale run of the current build compared with that of an earlier release.
 
 A comparison has three sides: the release, the current build, and the current build with a tenth
-of the clients. Each side is saved as build/bench/scale-CLIENTS-SIDE.json, so that one side can be
-measured again without the others.
+of the clients. Each side is saved as build/bench/scale-CLIENTS-SIDE.json, the release's under its
+commit, so that one side can be measured again without the others.
 """
 import json
 import sys
@@ -13,12 +13,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from bench_report import number
 from figures import Target
-from released import RELEASED
+from released import FIRST
 from xmpp import OUT
 
 SIDES = ("baseline", "current", "tenth")
 GROWTH_MAX = 1.3
-# name, title, unit, part of a side, field, factor to the unit, the target as a divisor
+# name, title, unit, part of a side, field, factor to the unit, target against FIRST as a divisor
 ROWS = (
     ("presence", "CPU per presence delivery", "us", "presence", "cpu_us", 1, 4),
     ("steady", "CPU per message at 200 a second", "us", "chat_open", "cpu_us", 1, 3),
@@ -30,20 +30,20 @@ ROWS = (
      "bystander_p99_ms", 1, 10))
 
 
-def path(clients, side):
-    return OUT / f"scale-{clients}-{side}.json"
+def path(clients, side, release):
+    return OUT / f"scale-{clients}-{release if side == 'baseline' else side}.json"
 
 
-def save(clients, side, parts):
+def save(clients, side, release, parts):
     OUT.mkdir(parents=True, exist_ok=True)
     date = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime())
-    path(clients, side).write_text(json.dumps({"date": date, **parts}, indent=1))
+    path(clients, side, release).write_text(json.dumps({"date": date, **parts}, indent=1))
 
 
-def load(clients):
+def load(clients, release):
     """{side: its parts} of the sides that have been measured with this many clients."""
-    return {side: json.loads(path(clients, side).read_text())
-            for side in SIDES if path(clients, side).exists()}
+    return {side: json.loads(path(clients, side, release).read_text())
+            for side in SIDES if path(clients, side, release).exists()}
 
 
 def value(sides, side, part, field):
@@ -61,12 +61,13 @@ def not_resumed(sides, side):
     return None if killed is None else killed - value(sides, side, "crowd", "resumed")
 
 
-def targets(sides):
+def targets(sides, release):
+    """Only the first release has targets for the ratios."""
     def target(name, text, unit, measured, limit):
         return Target(f"scale_{name}", text, unit, lambda _: measured, limit)
-    return (*(target(name, f"{title}, against {RELEASED}", "x",
+    return (*(target(name, f"{title}, against {release}", "x",
                      ratio(sides, "baseline", part, field), 1 / divisor)
-              for name, title, _, part, field, _, divisor in ROWS),
+              for name, title, _, part, field, _, divisor in ROWS if release == FIRST),
             target("growth", "CPU per presence delivery, against a tenth of the clients", "x",
                    ratio(sides, "tenth", "presence", "cpu_us"), GROWTH_MAX),
             target("resumed", "clients that did not resume", "", not_resumed(sides, "current"), 0))
@@ -76,15 +77,16 @@ def verdict(measured, limit):
     return "not measured" if measured is None else "yes" if measured <= limit else "**no**"
 
 
-def markdown(sides):
+def markdown(sides, release):
     def cell(side, unit, part, field, factor):
         found = value(sides, side, part, field)
         return number(None) if found is None else f"{number(found * factor)} {unit}"
-    lines = [("", RELEASED, "now", "ratio", "target", "met"), ("---",) * 6]
+    lines = [("", release, "now", "ratio", "target", "met"), ("---",) * 6]
     for _, title, unit, part, field, factor, divisor in ROWS:
         measured = ratio(sides, "baseline", part, field)
+        goal = (f"≤ 1/{divisor}", verdict(measured, 1 / divisor)) if release == FIRST else ("", "")
         lines.append((title, *(cell(side, unit, part, field, factor) for side in SIDES[:2]),
-                      number(measured), f"≤ 1/{divisor}", verdict(measured, 1 / divisor)))
+                      number(measured), *goal))
     lost = [not_resumed(sides, side) for side in SIDES[:2]]
     lines.append(("Clients of the killed node that did not resume", *map(number, lost), "", "0",
                   verdict(lost[1], 0)))
@@ -92,7 +94,7 @@ def markdown(sides):
     lines.append(("CPU per presence delivery with a tenth of the clients; full size against it",
                   "", cell("tenth", "us", "presence", "cpu_us", 1), number(growth),
                   f"≤ {GROWTH_MAX}", verdict(growth, GROWTH_MAX)))
-    names = {"baseline": RELEASED, "current": "now", "tenth": "a tenth"}
+    names = {"baseline": release, "current": "now", "tenth": "a tenth"}
     runs = "; ".join(f"{names[side]}: {parts['crowd']['clients']:,} clients, TLS group "
                      f"{parts['presence']['tls_group']}, {parts['date']}"
                      for side, parts in sides.items())

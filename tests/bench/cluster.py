@@ -3,7 +3,7 @@
 """What a cluster costs and how fast it is, on loopback: tests/bench/README.md.
 
     cluster.py [PART...] [--clients N] [--rounds N] [--quick] [--accounts FOLDER]
-               [--baseline [FOLDER]] [--sides SIDE,..] [--tls-group NAME]
+               [--baseline [FOLDER]] [--release COMMIT] [--sides SIDE,..] [--tls-group NAME]
                [--build F] [--folder F] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
@@ -30,7 +30,7 @@ from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
 from nodes import Nodes, kept_folder
-from released import RELEASED, released_build
+from released import PREVIOUS, RELEASES, released_build
 from under_test import ROOT, Place
 from xmpp import OUT, ended, line, say, tap, version
 
@@ -64,12 +64,14 @@ class Bench:
 
     def released(self):
         given = self.arguments.baseline
-        return released_build(is_optimized=True) if given is True else Path(given)
+        return (released_build(self.arguments.release, is_optimized=True) if given is True
+                else Path(given))
 
     def accounts(self, clients):
         """(count, folder) of the accounts for that many clients, made if they are missing."""
         users = sum(parts(clients)) + ACTIVE
-        kept = kept_folder(self.arguments.accounts or self.folder, users, self.arguments.baseline)
+        kept = kept_folder(self.arguments.accounts or self.folder, users,
+                           self.arguments.baseline and self.arguments.release)
         if not kept.exists():
             self.nodes(1, users, has_rosters=True, kept=kept,
                        build=self.arguments.baseline and self.released()).close()
@@ -131,7 +133,7 @@ class Bench:
     def side(self, side):
         """One crowd on a new cluster; see baseline.py for the sides."""
         clients = self.arguments.clients // (10 if side == "tenth" else 1)
-        baseline.path(self.arguments.clients, side).unlink(missing_ok=True)
+        baseline.path(self.arguments.clients, side, self.arguments.release).unlink(missing_ok=True)
         users, kept = self.accounts(clients)
         say(f"scale, {side}")
         nodes = self.nodes(NODES, users, has_rosters=True, kept=kept,
@@ -141,11 +143,12 @@ class Bench:
                 is_presence_only=side == "tenth")
         finally:
             nodes.close()
-        baseline.save(self.arguments.clients, side, {"crowd": crowd, **worked})
+        baseline.save(self.arguments.clients, side, self.arguments.release,
+                      {"crowd": crowd, **worked})
 
     def read_sides(self):
         """The saved sides, whether this run or an earlier one measured them."""
-        sides = baseline.load(self.arguments.clients)
+        sides = baseline.load(self.arguments.clients, self.arguments.release)
         self.sides = sides if self.arguments.baseline else {}
         current = sides.get("current", {})
         self.figures.crowd = current.get("crowd")
@@ -179,7 +182,9 @@ def parse():
     parser.add_argument("--rounds", type=int, default=0)
     parser.add_argument("--accounts", help="keeps accounts and rosters there for the next run")
     parser.add_argument("--baseline", nargs="?", const=True, metavar="FOLDER",
-                        help=f"compares scale with {RELEASED}, built from the history or in FOLDER")
+                        help="compares scale with a release, built from the history or in FOLDER")
+    parser.add_argument("--release", choices=RELEASES, default=PREVIOUS,
+                        help="of --baseline; by default %(default)s")
     parser.add_argument("--sides", help="measures only these of baseline,current,tenth, or none; "
                                         "the report takes the others from earlier runs")
     parser.add_argument("--tls-group", default=Load.tls_group, help="the one that clients offer")
@@ -218,7 +223,7 @@ def main():
         shutil.rmtree(folder, ignore_errors=True)
     about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
                  tls_groups=sorted(GROUPS))
-    text = markdown(bench.figures, about, arguments.quick, bench.sides)
+    text = markdown(bench.figures, about, arguments.quick, bench.sides, arguments.release)
     OUT.mkdir(parents=True, exist_ok=True)
     (OUT / "cluster.md").write_text(f"# {TITLE}\n\n{text}")
     (OUT / "cluster.json").write_text(json.dumps(
@@ -226,7 +231,8 @@ def main():
          "rows": [{"path": path, "row": row, "results": servers.get("presenced"),
                    "peers": {k: v for k, v in servers.items() if k != "presenced"}}
                   for (path, row), servers in bench.figures.rows.items()]}, indent=1))
-    return 1 if tap(bench.figures, TARGETS + baseline.targets(bench.sides)) else 0
+    targets = TARGETS + baseline.targets(bench.sides, arguments.release)
+    return 1 if tap(bench.figures, targets) else 0
 
 
 if __name__ == "__main__":

@@ -1,20 +1,28 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of the released version is upgraded node by node while users write."""
+"""Clusters of earlier releases are upgraded node by node while users write."""
+import contextlib
+import functools
 import json
 import pathlib
 import re
+import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import epas
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, Writer, says
-from released import released_build
+from jobs import document, ended
+from provisioning import findings
+from released import FIRST, PREVIOUS, released_build
 from server import DOMAIN, Cluster, Server
-from wire import CLIENT, signed_in
+from upgrade_site import UpgradeSite, admin_call
+from wire import CLIENT, show, signed_in
 
 MESSAGES = 150  # of each writer
+RELEASED_VERSION = "0.1.0"  # what the programs of both releases report
 STORE_DAMAGED = 3  # exit status of presenced
 
 
@@ -44,25 +52,55 @@ def restored(cluster, name, arguments):
         node.close()
 
 
-@case
-def node_by_node_under_load():
-    old = released_build()
-    cluster = Cluster(0)
-    try:
+@contextlib.contextmanager
+def cluster_of(release):
+    """Three nodes of that release, its build and this tree's."""
+    old = released_build(release)
+    with contextlib.closing(Cluster(0)) as cluster:
         for _ in range(3):
             node = cluster.fresh()
             new, node.build = node.build, old
             node.join(cluster.nodes[0]) if node is not cluster.nodes[0] else node.start()
-        upgrade(cluster, old, new)
-    finally:
-        cluster.close()
+        cluster.nodes[0].add_users("alice", "bob", "carol", "dave")
+        cluster.nodes[0].ctl("user", "link", "alice", "carol")
+        cluster.wait_well()
+        yield cluster, old, new
 
 
-def upgrade(cluster, old, new):
+@functools.cache
+def version_of(build):
+    return subprocess.run([build / "presenced", "--version"], capture_output=True, text=True,
+                          check=True).stdout.split()[1]
+
+
+def check_versions(cluster):
+    """Every node shows each node's version, and warns exactly while they differ."""
+    wanted = {node.name: version_of(node.build) for node in cluster.nodes}
+    is_mixed = len({node.build for node in cluster.nodes}) > 1
+    for node in cluster.nodes:
+        wait_for(f"status with {wanted} at {node.name}", lambda node=node: wanted == {
+            n["name"]: n["version"] for n in cluster.status(node)["nodes"]}, 60)
+        warning = findings(node, "node").get("node.versions", "")
+        expect(bool(warning) == is_mixed, node.name, wanted, warning)
+        if is_mixed and wanted[node.name] != RELEASED_VERSION:  # a release may name one twice
+            expect(all(version in warning for version in wanted.values()), warning)
+        metrics = admin_call(node, "/metrics").text
+        expect(f'presenced_build_info{{version="{wanted[node.name]}"}} 1' in metrics, node.name)
+
+
+def check_clients_get_no_commit(node):
+    release = version_of(node.build).partition("+")[0]
+    alice = signed_in(node, "alice", has_presence=False)
+    answer = alice.ask("<query xmlns='jabber:iq:version'/>", to=DOMAIN)
+    alice.leave()
+    expect(answer.findtext("*/{jabber:iq:version}version") == release, show(answer))
+    answer = epas.post(node, epas.envelope("login", "<username>nobody</username>"))
+    expect(answer.get("cup-version") == release, show(answer))
+
+
+def upgrade(cluster, old, new, after_restart):
+    """Upgrades the nodes under load. Returns a backup from before."""
     n1, n2, n3 = cluster.nodes
-    n1.add_users("alice", "bob", "carol", "dave")
-    n1.ctl("user", "link", "alice", "carol")
-    cluster.wait_well()
     old_backup = backup(n1, "old.backup")
 
     # Each step has a writer on a node that stays up. n1 goes back once: that works until the end.
@@ -70,18 +108,15 @@ def upgrade(cluster, old, new):
              (n2, new, n1, "alice"), (n3, new, n2, "bob")]
     for number, (node, build, other, user) in enumerate(steps):
         if node is n3:
-            says(n1.ctl("domain", "add", "corp.test", may_fail=True), REFUSED,
-                 "not upgraded yet: n3")
             says(n3.ctl("cluster", "verify", *backup(n1, "mixed.backup"), may_fail=True), OK)
             expect(json.loads(n1.ctl("enduser", "show", "bob", "-o", "json").stdout)["imEnabled"],
                    "an existing user is not enabled for IM")
         writer = Writer(other, user, MESSAGES, padding=f" step {number}")
         restart(cluster, node, build)
         writer.finish(120)
+        check_versions(cluster)
+        after_restart(node)
 
-    n1.insist("domain", "add", "corp.test")
-    n2.insist("enduser", "update", "alice", "--title", "Engineer")
-    cluster.wait_well()
     carol = signed_in(n3, "carol", has_presence=False)
     carol.enable(is_resumable=False)
     carol.send("<presence/>")
@@ -91,23 +126,72 @@ def upgrade(cluster, old, new):
                       for n in range(1, MESSAGES + 1)], "messages are missing or out of order")
     expect(f"alice@{DOMAIN}" in n3.ctl("user", "roster", "carol").stdout, "the roster is gone")
     carol.leave()
+    check_clients_get_no_commit(n1)
+    return old_backup
 
+
+def change_and_restore(cluster, old_backup):
+    """Changes objects with the new version, and restores both versions' backups. Returns the new
+    backup."""
+    n1, n2, _ = cluster.nodes
+    n1.insist("domain", "add", "corp.test")
+    n2.insist("enduser", "update", "alice", "--title", "Engineer")
+    cluster.wait_well()
     for options in (n1.folder / "data").rglob("OPTIONS-*"):
         expect(set(re.findall(r"format_version=(\d+)", options.read_text())) == {"5"}, options)
     new_backup = backup(n2, "new.backup")
     expect(restored(cluster, "r1", old_backup)["imEnabled"], "the old backup")
     expect(restored(cluster, "r2", new_backup)["title"] == "Engineer", "the new backup")
+    return new_backup
 
-    # From here on the release refuses the data, and says why.
-    n3.stop()
-    n3.build = old
-    says(n3.ctl("cluster", "verify", *new_backup, may_fail=True), REFUSED, "later version")
-    n3.spawn()
-    wait_for("end of the old program", lambda: n3.process.poll() is not None, 60)
-    expect(n3.process.returncode == STORE_DAMAGED and "later version" in n3.tail(), n3.tail())
-    n3.build = new
-    n3.start()
-    cluster.wait_well()
+
+@case
+def from_the_previous_release():
+    with cluster_of(PREVIOUS) as (cluster, old, new):
+        n1, _, n3 = cluster.nodes
+        with UpgradeSite(cluster) as site:
+            site.populate()
+            site.check_central(n1)
+            site.check_telephony()
+            restart(cluster, site.t1, new)  # a new hub, with an old spoke and central cluster
+            site.check_telephony()
+            old_backup = upgrade(cluster, old, new, site.check_central)
+            site.check_telephony()
+            for node in (site.p1, site.t2):
+                restart(cluster, node, new)
+            site.check_peer(n1)
+            site.check_telephony()
+            site.check_every_kind_has_a_sample()
+            ended(document(n1, "ldap", "sync", "corp"), unchanged=1)
+        new_backup = change_and_restore(cluster, old_backup)
+
+        # Both have the same command level, so the release still opens the data.
+        restart(cluster, n3, old)
+        says(n3.ctl("cluster", "verify", *new_backup, may_fail=True), OK)
+        expect(document(n3, "enduser", "show", "alice")["title"] == "Engineer", "downgrade")
+
+
+@case
+def from_the_first_release():
+    with cluster_of(FIRST) as (cluster, old, new):
+        n1, n2, n3 = cluster.nodes
+
+        def after_restart(node):
+            if node is n2:
+                says(n1.ctl("domain", "add", "corp.test", may_fail=True), REFUSED,
+                     "not upgraded yet: n3")
+        new_backup = change_and_restore(cluster, upgrade(cluster, old, new, after_restart))
+
+        # From here on the release refuses the data, and says why.
+        n3.stop()
+        n3.build = old
+        says(n3.ctl("cluster", "verify", *new_backup, may_fail=True), REFUSED, "later version")
+        n3.spawn()
+        wait_for("end of the old program", lambda: n3.process.poll() is not None, 60)
+        expect(n3.process.returncode == STORE_DAMAGED and "later version" in n3.tail(), n3.tail())
+        n3.build = new
+        n3.start()
+        cluster.wait_well()
 
 
 if __name__ == "__main__":

@@ -1,27 +1,43 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The programs of the last release, built once from the repository's history."""
+"""The programs of earlier releases, built once from the repository's history.
+
+As a script, it builds the previous release ahead of the tests that need it.
+"""
+import fcntl
 import subprocess
+from pathlib import Path
 
 from cases import Skip, expect
 from server import ROOT
 
-RELEASED = "a33fadf"
+FIRST = "a33fadf"  # 0.1.0
+PREVIOUS = "346ed9f4"  # 0.2.0, whose programs also report 0.1.0
+RELEASES = (FIRST, PREVIOUS)
 
 
-def released_build(is_optimized=False):
-    """Returns the folder with presenced and presencectl. Optimized means the release preset."""
-    folder = ROOT / "build" / f"released-{RELEASED}"
-    programs, preset = ("release", ["--preset", "release"]) if is_optimized else ("bin", [])
-    if not (folder / programs / "done").exists():
-        archive = subprocess.run(["git", "archive", RELEASED], cwd=ROOT, capture_output=True,
+def released_build(commit: str, is_optimized: bool = False) -> Path:
+    """Returns the folder with presenced and presencectl. Optimized means the release preset.
+    Otherwise the build is the quickest: no optimization, debug information or console."""
+    folder = ROOT / "build" / f"released-{commit}"
+    programs, options = (("release", ["--preset", "release"]) if is_optimized
+                         else ("bin", ["-DPRESENCED_CONSOLE=OFF"]))
+    folder.mkdir(parents=True, exist_ok=True)
+    with open(folder / "lock", "wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if (folder / programs / "done").exists():
+            return folder / programs
+        archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True,
                                  check=False)
         if archive.returncode:
-            raise Skip(f"needs a clone with commit {RELEASED}: git fetch --unshallow")
-        folder.mkdir(parents=True, exist_ok=True)
+            raise Skip(f"needs a clone with commit {commit}: git fetch --unshallow")
         subprocess.run(["tar", "-xC", folder], input=archive.stdout, check=True)
-        for command in (["cmake", *preset, "-GNinja", "-B", programs, "-DBUILD_TESTING=OFF"],
+        for command in (["cmake", *options, "-GNinja", "-B", programs, "-DBUILD_TESTING=OFF"],
                         ["cmake", "--build", programs, "--target", "presenced", "presencectl"]):
             done = subprocess.run(command, cwd=folder, text=True, capture_output=True, check=False)
             expect(done.returncode == 0, done.stdout[-2000:], done.stderr[-2000:])
         (folder / programs / "done").touch()
     return folder / programs
+
+
+if __name__ == "__main__":
+    released_build(PREVIOUS)
