@@ -126,7 +126,7 @@ class Baresip(Client):
 class Linphone(Client):
     def configure(self, user, outbound, transport):
         if not cases.is_long or not shutil.which("linphonec"):
-            raise Skip("./tests/run interop sip_clients")
+            raise Skip(f"{cases.BY_NAME}: ./tests/run interop sip_clients")
         (self.folder / ".local/share/linphone").mkdir(parents=True)
         (self.folder / "rc").write_text(f"""[sip]
 bind_address={self.address}

@@ -84,7 +84,8 @@ def search(name, file, defined, level):
     return broken.group(1) if broken else None
 
 
-def add_case(name, file, defined, is_mutant=False, level="-O0"):  # most compile longer than they run
+def add_case(name, file, defined, is_mutant=False, level="-O0",  # most compile longer than they run
+             left_out=None):
     def one():
         broken = search(name, file, defined, level)
         if is_mutant:
@@ -92,20 +93,20 @@ def add_case(name, file, defined, is_mutant=False, level="-O0"):  # most compile
         else:
             expect(not broken, broken)
     one.__name__ = name
-    cases.case(one)
+    cases.case(one, left_out)
 
 
 def main():
-    names = [a for a in sys.argv[1:] if not a.startswith("--")]
-    is_long = "--long" in sys.argv or names
     for rule in RULES:
         add_case(*rule)
-    for rule in RULES_LONG if is_long else ():
-        add_case(*rule, level="-O2")
+    for rule in RULES_LONG:
+        add_case(*rule, level="-O2", left_out=f"{cases.BY_NAME}: ./tests/run sim model")
     for name, file, defined in RULES:
-        for mutant in list(MUTANTS[name])[:1 if "--quick" in sys.argv else None]:
+        for number, mutant in enumerate(MUTANTS[name]):
+            is_left_out = number > 0 and "--quick" in sys.argv
             add_case(f"{file}_{mutant}", file, f"{defined} {mutant.upper()}",
-                     is_mutant=True)
+                     is_mutant=True,
+                     left_out=is_left_out and f"{cases.NEEDS_ALL}: each rule's first mutant stays")
     return cases.main()
 
 

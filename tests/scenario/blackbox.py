@@ -156,8 +156,7 @@ def many_runs():
     expect(len(good) == len(rows), "not all were good")
 
 
-if {"--long", "--list"} & set(sys.argv):
-    case(many_runs)
+case(many_runs, f"{cases.BY_NAME}: ./tests/run scenario blackbox")
 
 
 if __name__ == "__main__":

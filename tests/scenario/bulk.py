@@ -230,7 +230,7 @@ def an_ldap_sync_continues_after_a_leader_change():
 @case
 def a_job_continues_in_a_cluster_with_a_witness():
     if not cases.is_long:
-        raise Skip("./tests/run scenario bulk")
+        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario bulk")
     with contextlib.closing(Cluster(2)) as cluster:
         witness = cluster.add(role="witness")
         cluster.wait_well()

@@ -333,8 +333,7 @@ def five_nodes():
     live_through(5, FAULTS_LONG if cases.is_long else FAULTS)
 
 
-if {"--long", "--list", "five_nodes"} & set(sys.argv):
-    case(five_nodes)
+case(five_nodes, f"{cases.BY_NAME}: ./tests/run scenario faults")
 
 
 if __name__ == "__main__":

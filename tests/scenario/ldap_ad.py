@@ -24,7 +24,7 @@ def sync(node):
 @case
 def the_active_directory_preset_works():
     if not cases.is_long:
-        raise Skip("./tests/run scenario ldap_ad")
+        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario ldap_ad")
     with contextlib.ExitStack() as stack:
         node = stack.enter_context(contextlib.closing(Server())).start()
         dc = stack.enter_context(contextlib.closing(SambaDc(node.pki))).start()

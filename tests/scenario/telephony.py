@@ -278,7 +278,7 @@ def unknown_keys_cause_few_syncs():
 @case
 def the_leader_syncs_periodically():
     if not cases.is_long:
-        raise Skip("takes a minute: run with --long")
+        raise Skip(f"{cases.BY_NAME}: ./tests/run scenario telephony")
     remote = site()[1]
     with entry_for(remote.address):
         for flag, status in (("false", "Not synchronized"), ("true", "Synchronized")):

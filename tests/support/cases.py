@@ -7,13 +7,16 @@ A case is a function or a coroutine function; it fails by raising, skips by Skip
 """
 import asyncio
 import inspect
+import json
 import os
 import sys
 import time
 import traceback
 from pathlib import Path
 
+NEEDS_ALL, BY_NAME = "only with --all", "only by name"  # how a left-out case's reason begins
 cases = []
+left_out = {}  # reasons by name: cases that are skipped unless they are named or --long is given
 is_long = False
 
 
@@ -21,8 +24,10 @@ class Skip(Exception):
     """Only for what this machine cannot give; says the line that would enable it."""
 
 
-def case(function):
+def case(function, left_out_reason=None):
     cases.append(function)
+    if left_out_reason:
+        left_out[function.__name__] = left_out_reason
     return function
 
 
@@ -60,15 +65,19 @@ def main(done=None):
     if "--list" in arguments:
         print("\n".join(c.__name__ for c in cases))
         return 0
-    omitted = os.environ.get("PRESENCED_OMIT", "").split()  # by the default run of tests/run
-    chosen = [c for c in choose(names) if c.__name__ not in omitted]
-    if done and chosen:
+    left_out.update(json.loads(os.environ.pop("PRESENCED_OMIT", "{}")))  # tests/long_only.txt
+    skipped = {} if names or is_long else left_out
+    chosen = choose(names)
+    if done and any(c.__name__ not in skipped for c in chosen):
         def clean_end():
             done()
         chosen.append(clean_end)
     failed = 0
     print(f"1..{len(chosen)}", flush=True)
     for number, one in enumerate(chosen, 1):
+        if one.__name__ in skipped:
+            print(f"ok {number} - {one.__name__} # SKIP {skipped[one.__name__]}", flush=True)
+            continue
         begun = time.monotonic()
         try:
             if inspect.iscoroutinefunction(one):

@@ -5,6 +5,7 @@ A part is a function below that yields Result objects. Units and style checks ar
 scenarios and interop are scripts that speak TAP (`ok 1 - name`); fuzzers are libFuzzer
 programs. Logs are kept in build/tests/.
 """
+import json
 import os
 import re
 import signal
@@ -14,6 +15,8 @@ import time
 import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+import cases as tap_cases
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build" / "tests"
@@ -40,6 +43,7 @@ CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
 EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
 LONG_ONLY = ROOT / "tests" / "long_only.txt"
 is_all = False  # --all
+is_every_part = False  # no part was named, and no --fast
 background = ThreadPoolExecutor(1)
 started = {}  # what runs there: futures by name
 
@@ -52,10 +56,15 @@ def seed_ranges(name, counts, is_named):
             for i in range(jobs)]
 
 
-def long_only(script):
-    """The cases of a script that the default run leaves out."""
-    names = [line.split()[0] for line in LONG_ONLY.read_text().splitlines() if line[:1].isalpha()]
-    return [name.partition(".")[2] for name in names if name.startswith(script.stem + ".")]
+def long_only():
+    """{script: {case: reason}} of the cases that the default run leaves out."""
+    found = {}
+    for line in LONG_ONLY.read_text().splitlines():
+        if line.strip() and not line.startswith("#"):
+            name, _, why = line.strip().partition(" ")
+            stem, _, case = name.partition(".")
+            found.setdefault(stem, {})[case] = f"{tap_cases.NEEDS_ALL}: {why}"
+    return found
 
 
 class Result:
@@ -63,6 +72,18 @@ class Result:
 
     def __init__(self, name, state, why="", log=None, again=""):
         self.name, self.state, self.why, self.log, self.again = name, state, why, log, again
+
+
+def needs_all(name, why):
+    return Result(name, "skipped", f"{tap_cases.NEEDS_ALL}: {why}")
+
+
+def by_name(name, arguments):
+    return Result(name, "skipped", f"{tap_cases.BY_NAME}: ./tests/run {arguments}")
+
+
+def no_such_case(name):
+    return Result(f"long_only.{name}", "failed", f"{LONG_ONLY.relative_to(ROOT)} names no case")
 
 
 def run(command, log, limit_s, env=None):
@@ -160,6 +181,12 @@ def ctest(preset, label, names, targets=()):
                                  f"--output-on-failure -R '^{case.get('name')}$'")
 
 
+def ctest_names(preset, label):
+    listed = subprocess.run(["ctest", "--preset", preset, "-L", f"^{label}$", "-N"], cwd=ROOT,
+                            capture_output=True, text=True, check=False).stdout
+    return re.findall(r"^ *Test +#\d+: (\S+)", listed, re.M)
+
+
 def starts_threads(test):
     """Whether a unit test's program can start a thread: its linker took in what does. Commands and
     reads of the store are plain functions, beside threads of RocksDB's alone."""
@@ -179,6 +206,7 @@ def part_unit(names, is_fast):
         return
     yield from ctest("asan", "unit", names)
     if not names and not is_all:
+        yield needs_all("unit.tsan", "the unit tests with threads, under ThreadSanitizer")
         return
     failure = build("tsan")
     if failure:
@@ -244,6 +272,12 @@ def simulated(names):
         for preset in ("dev", "asan") if names or is_all else ("asan",):
             # Only --all repeats the store's unit tests over the simulated RocksDB.
             yield from ctest(preset, "sim", [] if is_all and not names else own)
+    if not names:
+        yield from (by_name(f"sim.{n}.mutants", f"sim {n}") for n in ("services", "crash"))
+    if not names and not is_all:
+        yield needs_all("sim.mutants", f"up to {MUTANT_LIVES} lives for each mutant")
+        yield from (needs_all(f"{n}.asan", "repeats other tests in the simulated world")
+                    for n in ctest_names("asan", "sim") if n.removeprefix("sim.") not in own)
     failure = build("release", ("sim_lives", "sim_services", "sim_crash")) if whole else None
     if failure:
         yield failure
@@ -276,9 +310,13 @@ def lint(is_whole, prefix=()):
 
 
 def start_background():
-    """Lint and the fuzzers' build use the processor time that waiting tests leave."""
+    """Lint and two builds use the processor time that waiting tests leave."""
     # With autogrouping (sched(7)), a session's share follows the group's nice value.
     prefix = ("sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', "sh")
+    # If this build fails, the scenario upgrade repeats it and reports why.
+    (LOGS / "build.released.log").unlink(missing_ok=True)
+    background.submit(run, [*prefix, sys.executable, "-B", "tests/support/released.py"],
+                      LOGS / "build.released.log", 2 * BUILD_LIMIT_S)
     if not build("dev", GENERATED):
         started["lint"] = background.submit(lint, is_all, prefix)
     started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
@@ -293,32 +331,48 @@ def part_tidy(names, is_fast):
         yield started["lint"].result()
     elif not is_fast and (not names or "lint" in names):
         yield build("dev", GENERATED) or lint(is_all or bool(names))
+    if not (is_fast or names or is_all):
+        yield needs_all("tidy.analyzer", "clang-tidy's path analyzer")
 
 
-def tap(part, script, cases, limit_s, arguments, again, omitted=()):
-    """Runs one script that speaks TAP; yields one Result a line."""
+def tap(part, script, cases, limit_s, arguments, again, omitted=None):
+    """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
     stem = f"{part}.{script.stem}" + ".".join(["", *cases])
     log = LOGS / f"{stem}.log"
     log.unlink(missing_ok=True)
     code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
-               {"PRESENCED_OMIT": " ".join(omitted)})
-    count = failed = 0
+               {"PRESENCED_OMIT": json.dumps(omitted or {})})
+    seen, failed = set(), 0
     for line in log.read_text(errors="replace").splitlines():
         found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
         if not found:
             continue
-        count += 1
+        seen.add(found.group(2))
         name = f"{script.stem}.{found.group(2)}"
         state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
         failed += state == "failed"
         yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
-    if (count == 0 and not omitted) or (code != 0 and not failed):
+    if not seen or (code != 0 and not failed):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
                      f"{again} {script.stem}")
+    else:
+        yield from (no_such_case(f"{script.stem}.{c}") for c in omitted or () if c not in seen)
 
 
 def scripts(part):
     return sorted(p for p in (ROOT / "tests" / part).glob("*.py") if os.access(p, os.X_OK))
+
+
+def left_out_scripts(part):
+    """Skips each case of the scripts that run only by name."""
+    for script in (s for s in scripts(part) if s.stem in BY_NAME):
+        listed = subprocess.run([sys.executable, "-B", script, "--list"], capture_output=True,
+                                text=True, check=False)
+        if listed.returncode:
+            yield Result(f"{part}.{script.stem}", "failed", listed.stderr[-500:],
+                         again=f"{script.relative_to(ROOT)} --list")
+        for case in listed.stdout.split():
+            yield by_name(f"{part}.{script.stem}.{case}", f"{part} {script.stem}")
 
 
 def script_programs(preset):
@@ -332,6 +386,8 @@ def part_scripts(part, names, presets):
         if failure:
             yield failure
             return
+    if not names:
+        yield from left_out_scripts(part)
     chosen = {}
     for name in names or [s.stem for s in scripts(part) if s.stem not in BY_NAME]:
         stem, _, case = name.partition(".")
@@ -342,7 +398,7 @@ def part_scripts(part, names, presets):
         return list(tap(part, script, chosen[script.stem],
                         SCRIPT_LONG_LIMIT_S if is_long else SCRIPT_LIMIT_S,
                         ["--long"] if is_long else [], f"./tests/run {part}",
-                        () if names or is_all else long_only(script)))
+                        None if names or is_all else long_only().get(script.stem)))
 
     # Each has addresses of its own, and mostly waits.
     with ThreadPoolExecutor(CORES + 1) as pool:
@@ -352,6 +408,10 @@ def part_scripts(part, names, presets):
 
 def part_scenario(names, is_fast):
     """Real processes on loopback: crashes, hostile clients, leaks, races."""
+    if not names:  # tap() finds the wrong cases of scripts that exist
+        stems = {s.stem for part in ("scenario", "interop") for s in scripts(part)} - set(BY_NAME)
+        yield from (no_such_case(f"{stem}.{case}") for stem, listed in long_only().items()
+                    for case in listed if stem not in stems)
     has_races = is_all or any(name.startswith("leak") for name in names)
     yield from part_scripts("scenario", names, ("release", "asan", *["tsan"] * has_races))
 
@@ -414,6 +474,9 @@ def part_fuzz(names, is_fast):
 
 def part_bench(names):
     """What the release build can do, beside its peers; its report is in build/bench."""
+    if is_every_part:
+        yield from (by_name(f"bench.{n}", f"bench {n}") for n in names_of("bench"))
+        return
     failure = build("release", ("presenced", "presencectl", "xmpp_load", "sync_bench"))
     if failure:
         yield failure
@@ -468,8 +531,12 @@ def run_part(part, names, is_fast):
             explain(result)
     count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
     text = ", ".join(f"{count[s]} {s}" for s in count if count[s] or s == "passed")
-    for why in sorted({r.why for r in results if r.state == "skipped" and r.why}):
-        text += f" ({why})"
+    kinds = (tap_cases.NEEDS_ALL, tap_cases.BY_NAME)  # junit.xml has each one's full reason
+    reasons = [next((kind for kind in kinds if r.why.startswith(kind)), r.why)
+               for r in results if r.state == "skipped" and r.why]
+    if reasons:
+        text += " (" + "; ".join(f"{reasons.count(why)} {why}" if why in kinds else why
+                                 for why in sorted(set(reasons))) + ")"
     print(f"{part:10} {text:50} {time.monotonic() - begun:5.0f} s", flush=True)
     return results
 
@@ -503,11 +570,11 @@ def parse(arguments):
             sys.exit(2)
     if ("fuzz", []) in chosen:  # by itself it is asked for in its long form
         chosen[chosen.index(("fuzz", []))] = ("fuzz", fuzzers())
-    return chosen or [(p, []) for p in there if p != "bench"]
+    return chosen or [(p, []) for p in there]
 
 
 def main():
-    global is_all
+    global is_all, is_every_part
     arguments = sys.argv[1:]
     if {"-h", "--help"} & set(arguments):
         print((ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1])
@@ -524,7 +591,8 @@ def main():
     if is_fast:
         chosen = [c for c in chosen if c[0] in ("unit", "tidy")]
     LOGS.mkdir(parents=True, exist_ok=True)
-    if not words and not is_fast:
+    is_every_part = not words and not is_fast
+    if is_every_part:
         start_background()
     results = []
     for part, names in chosen:
