@@ -120,6 +120,11 @@ def a_second_backup_waits_for_its_checkpoint():
     for name in ("first", "second"):
         node().add_users(name)
         node().ctl("cluster", "backup", node().folder / name, "--passphrase-file", phrase)
+    with contextlib.closing(Server(name="restored").start_blank()) as restored:
+        restored.ctl("cluster", "restore", node().folder / "second", "--passphrase-file", phrase)
+        restored.wait_clients()
+        for name in ("first", "second"):
+            restored.ctl("user", "show", name)
 
 
 if __name__ == "__main__":

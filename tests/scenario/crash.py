@@ -277,7 +277,9 @@ def users():
     server.start()
     done = []
     for turn in range(40 if cases.is_long else 6):
-        killer = threading.Timer(chance.uniform(0.05, 0.4), server.kill)
+        done.append(f"u{turn}")  # this one must succeed, or the kill would test nothing
+        server.ctl("user", "add", done[-1], "--password-stdin", stdin="secret\n")
+        killer = threading.Timer(chance.uniform(0, 0.4), server.kill)
         killer.start()
         for name in (f"u{turn}x{i}" for i in range(5)):
             if server.ctl("user", "add", name, "--password-stdin", stdin="secret\n",

@@ -11,12 +11,12 @@ import xml.etree.ElementTree as ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from attack import DOORS, close, goes_on, healthy, refused, server
+from attack import DOORS, close, healthy, refused, server
 from cases import case, expect
 from occupant import MUC, SERVICE, administrate, create, enter, entered, listed
 from people import condition, sync
 from server import DOMAIN
-from wire import CLIENT, SM_NS, Ended, show, signed_in
+from wire import CLIENT, SM_NS, show, signed_in
 
 BOB = f"bob@{DOMAIN}"
 INFO = "http://jabber.org/protocol/disco#info"
@@ -337,31 +337,47 @@ def s16_every_request_a_little_wrong():
     healthy()
 
 
+ODD = (("<iq type='get'><ping xmlns='urn:xmpp:ping'/></iq>", "bad-request"),
+       ("<iq type='get' id='1'/>", "bad-request"),
+       ("<iq id='2'><ping xmlns='urn:xmpp:ping'/></iq>", "bad-request"),
+       ("<iq type='nonsense' id='3'><a xmlns='b'/></iq>", "bad-request"),
+       ("<iq type='get' id='4'><a xmlns='b'/><c xmlns='d'/></iq>", "bad-request"),
+       ("<iq type='result' id='5'/>", None),
+       ("<iq type='error' id='6'/>", None),
+       ("<presence type='subscribe'/>", "bad-request"),
+       (f"<presence type='nonsense' to='{BOB}'/>", "bad-request"),
+       ("<presence><priority>9999999999</priority></presence>", "bad-request"),
+       ("<message/>", "message None"),  # RFC 6120, 10.3.1: delivered to the sender's account
+       ("<message to='' type='chat'/>", "jid-malformed"),
+       ("<message to='a@@b'><body>x</body></message>", "jid-malformed"),
+       (f"<message type='error' to='{BOB}'><body>x</body></message>", None),
+       (f"<message to='nobody@{DOMAIN}' type='chat'><body>x</body></message>",
+        "service-unavailable"),
+       (f"<iq type='get' id='12' to='{BOB}/none'><a xmlns='b'/></iq>", "service-unavailable"),
+       (f"<r xmlns='{SM_NS}'/>", None),  # stream management is not enabled yet
+       (f"<a xmlns='{SM_NS}' h='99'/>", None),
+       ("<inactive xmlns='urn:xmpp:csi:0'/>", None),
+       ("<active xmlns='urn:xmpp:csi:0'/>", None),
+       (f"<enable xmlns='{SM_NS}' max='-1'/>", "enabled None"))
+FATAL = (("<message<", "not-well-formed"),
+         (f"<resume xmlns='{SM_NS}' previd='&lt;' h='-1'/>", "bad-format"))
+
+
 @case
 def s16_odd_stanzas():
-    """Missing and doubled parts: an error or nothing, the stream and the node stand."""
-    wire = signed_in(server(), "eve")
-    odd = ["<iq type='get'><ping xmlns='urn:xmpp:ping'/></iq>", "<iq type='get' id='1'/>",
-           "<iq id='2'><ping xmlns='urn:xmpp:ping'/></iq>",
-           "<iq type='nonsense' id='3'><a xmlns='b'/></iq>",
-           "<iq type='get' id='4'><a xmlns='b'/><c xmlns='d'/></iq>",
-           "<iq type='result' id='5'/>", "<iq type='error' id='6'/>",
-           "<presence type='subscribe'/>", f"<presence type='nonsense' to='{BOB}'/>",
-           "<presence><priority>9999999999</priority></presence>",
-           "<message/>", "<message to='' type='chat'/>", "<message to='a@@b'><body>x</body></message>",
-           f"<message type='error' to='{BOB}'><body>x</body></message>",
-           f"<message to='nobody@{DOMAIN}' type='chat'><body>x</body></message>",
-           f"<iq type='get' id='12' to='{BOB}/none'><a xmlns='b'/></iq>",
-           f"<r xmlns='{SM_NS}'/>", "<active xmlns='urn:xmpp:csi:0'/>",
-           f"<a xmlns='{SM_NS}' h='99'/>", "<inactive xmlns='urn:xmpp:csi:0'/>", "<message",
-           f"<resume xmlns='{SM_NS}' previd='&lt;' h='-1'/>", f"<enable xmlns='{SM_NS}' max='-1'/>"]
-    for text in odd:
-        try:
-            wire.send(text)
-            goes_on(wire)
-        except (Ended, OSError, AssertionError):
-            wire = signed_in(server(), "eve")  # a stream error is an answer too
-    healthy()
+    """Missing and doubled parts get their answer, or none, and the stream survives."""
+    server().add_users("odd")  # nobody else sends it anything
+    wire = signed_in(server(), "odd")
+    for text, wanted in ODD:
+        wire.send(text)
+        came = ([wire.next()] if wanted else []) + sync(wire)
+        expect([condition(e) for e in came] == ([wanted] if wanted else []), text, "got",
+               [show(e) for e in came])
+    wire.leave()
+    for text, wanted in FATAL:
+        wire = signed_in(server(), "odd")
+        wire.send(text)
+        refused(wire, wanted)
 
 
 @case
@@ -369,7 +385,7 @@ def s16_stream_management_abuse():
     wire = signed_in(server(), "eve")
     wire.enable()
     wire.send(f"<a xmlns='{SM_NS}' h='77'/>")
-    refused(wire, "undefined-condition", "policy-violation")
+    refused(wire, "undefined-condition")
 
 
 # ---- S18: who is in a room, and who may be

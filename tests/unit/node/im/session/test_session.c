@@ -462,6 +462,17 @@ static void after_a_kill_the_count_is_exact_and_nothing_comes_twice(void **state
     teardown(state);
 }
 
+/* Whether the store has the session, and it has not ended. */
+static bool has_session(const struct imworld *w, struct span id)
+{
+    Store__SessionRow *row = NULL;
+    const int rc = read_session(im_view(w->im), id, &row);
+    assert_true(rc >= 0);
+    const bool is_active = rc == 1 && row->ended_us == 0;
+    store__session_row__free_unpacked(row, NULL);
+    return is_active;
+}
+
 static void orphans_end_when_their_window_has_passed(void **state)
 {
     struct test *t = *state;
@@ -480,16 +491,9 @@ static void orphans_end_when_their_window_has_passed(void **state)
     command.body_case = STORE__COMMAND__BODY_SESSION_CLAIM;
     command.session_claim = &claim;
     imworld_commit(&t->w, &command);
-    Store__SessionRow *row = NULL;
-    bool is_gone = false;
-    while (!is_gone) {
-        imworld_turn(&t->w);
-        is_gone = read_session(im_view(t->w.im), SPAN("fedcba9876543210"), &row) != 1 ||
-                  row->ended_us;
-        if (row)
-            store__session_row__free_unpacked(row, NULL);
-        row = NULL;
-    }
+    assert_int_equal(t->w.outcome, STORE__RESULT__OUTCOME__DONE);
+    assert_true(has_session(&t->w, SPAN("fedcba9876543210")));
+    IMWORLD_UNTIL(&t->w, !has_session(&t->w, SPAN("fedcba9876543210")));
 }
 
 int main(int argc, char **argv)
