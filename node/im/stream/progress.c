@@ -170,7 +170,8 @@ static void progress_applied(struct im_worker *w, const struct progress_part *pa
 }
 
 /* Settles one session's part. If the session was fenced or has ended, another session of the
- * user resubmits its unmarked rows. */
+ * user resubmits its rows. That includes the marked ones: the store drops the marks of a
+ * replaced session, and the rows would be delivered again. */
 static void progress_settle(struct progress_part *part, bool is_applied)
 {
     struct user *u = part->user;
@@ -178,10 +179,10 @@ static void progress_settle(struct progress_part *part, bool is_applied)
         progress_applied(u->worker, part);
     struct session *other = u->sessions;
     for (size_t i = 0; i < part->count; i++) {
-        if (is_applied || i >= part->unmarked_count)
-            user_row_forget(u, part->rows[i]);
-        else if (other)
+        if (!is_applied && other)
             progress_confirm(other, part->rows[i], false);
+        else if (is_applied || i >= part->unmarked_count)
+            user_row_forget(u, part->rows[i]);
     }
 }
 

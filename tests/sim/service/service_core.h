@@ -276,7 +276,7 @@ void service_judge_acknowledged(struct service_device *d, const struct service_s
 void service_judge_lost_count(struct service_device *d);
 /* It ends its session of itself, and does not wait for the log to hear of it. */
 void service_judge_signed_out(struct service_device *d);
-/* Its initial presence fetches the inbox, which may still hold what it has seen. */
+/* Its initial presence fetches the inbox, which may hold what it has seen as a carbon. */
 void service_judge_available(struct service_device *d);
 /* A stanza has come to the device. */
 void service_judge_got(struct service_device *d, struct span text);

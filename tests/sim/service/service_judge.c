@@ -57,13 +57,8 @@ void service_judge_signed_out(struct service_device *d)
 void service_judge_available(struct service_device *d)
 {
     struct service *s = d->service;
-    for (size_t i = 1; i <= s->message_count; i++) {
-        struct service_message *m = &s->messages[i];
-        bool may_return = m->had_carbon[d->number];
-        for (size_t k = 0; k < SERVICE_DEVICES; k++) /* another has signed out with it */
-            may_return = may_return || (m->may_return[k] && m->got[d->number] > 0);
-        m->may_return[d->number] = may_return;
-    }
+    for (size_t i = 1; i <= s->message_count; i++)
+        s->messages[i].may_return[d->number] |= s->messages[i].had_carbon[d->number];
 }
 
 /* Whether a device was to be sent a message when that was sent. */

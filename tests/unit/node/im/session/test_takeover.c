@@ -7,6 +7,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/session/session.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/stream/progress.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/im_peer.h"
 #include "replication/replica.h"
@@ -59,6 +60,27 @@ static void a_session_goes_on_when_its_node_dies(void **state)
     imclient_await(&t->a, "P " BOB "/y available 7");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x 2"), 0);
+}
+
+/* The store refuses the Progress of a session that was replaced on another node. */
+static void an_acknowledgement_outlives_its_replaced_session(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    imcluster_sign_in(&t->c, &t->b2, N2, "bob", "z");
+    imclient_say(&t->a, BOB "/y", "m");
+    imclient_await(&t->b, "M " ALICE "/x m");
+
+    imcluster_kill(&t->c, N2); /* it lags */
+    imclient_bind(&t->b3, &t->c.nodes[N3], "bob", "y");
+    assert_int_equal(session_acked(t->b.session, (uint32_t)session_sent(t->b.session)), 0);
+    progress_flush_session(t->b.session);
+    assert_int_equal(inbox_count(t, BOB), 1);
+    imcluster_heal(&t->c, N2);
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 0);
+    assert_true(t->b.is_ended);
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m [late]"), 0);
 }
 
 static void a_client_moves_while_its_node_lives(void **state)
@@ -354,6 +376,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_session_goes_on_when_its_node_dies, imcluster_setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_acknowledgement_outlives_its_replaced_session,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_client_moves_while_its_node_lives, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_resumed_client_learns_what_it_missed, imcluster_setup,
