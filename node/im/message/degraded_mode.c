@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/message/degraded_mode.h"
 
+#include <stdlib.h>
+
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/message/degraded_send.h"
@@ -18,8 +21,14 @@ static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct 
         next = s->leaving_next;
         each(s);
     }
+    /* each() may follow the feed and so remove sessions from the map (feed.h). */
+    struct session **sessions = mem_zeroed(hashmap_count(&w->sessions) + 1, sizeof(void *));
+    size_t count = 0;
     for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);)
-        each(value);
+        sessions[count++] = value;
+    for (size_t i = 0; i < count; i++)
+        each(sessions[i]);
+    free((void *)sessions);
 }
 
 static void degraded_mode_continue(struct session *s)

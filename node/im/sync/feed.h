@@ -32,5 +32,18 @@ void feed_close(struct feed *f);
 /* Whether every applied entry wakes the worker, because it waits for one. */
 void feed_want_all(struct feed *f, bool wants_all);
 
-/* Synchronously processes all applied rows up to index. */
+/* Synchronously processes all applied rows up to index, after the stanzas from other nodes that
+ * must precede them. Does nothing while the worker is already processing rows.
+ *
+ * It re-enters the IM core: it delivers stanzas, calls front ends, and may end any session of
+ * the worker, including the caller's.
+ *
+ * - It frees no session and no user; that happens in a later callback of the loop. An ended
+ *   session has is_ending set and has left w->sessions and its user's lists. Its front end has
+ *   had ended(), and may have freed its own state there.
+ * - It may free a session's pending operations, outbound items, room occupancies and resume
+ *   request; mirrors of other nodes' sessions; a user's cached roster and block list; rooms and
+ *   spool backlog items. Look these up again afterwards.
+ * - Do not call it, even indirectly, while iterating over any of these, w->sessions or
+ *   w->users. */
 void feed_follow(struct im_worker *w, uint64_t index);

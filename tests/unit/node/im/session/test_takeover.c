@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
 #include "node/im/session/session.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/stream/progress.h"
@@ -81,6 +82,24 @@ static void an_acknowledgement_outlives_its_replaced_session(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 0);
     assert_true(t->b.is_ended);
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m [late]"), 0);
+}
+
+/* The contract in feed.h, on which the callers of feed_follow() rely. */
+static void following_the_feed_ends_a_session_but_does_not_free_it(void **state)
+{
+    struct test *t = *state;
+    imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
+    const struct session *s = t->b.session;
+    struct im_worker *w = s->worker;
+    imcluster_kill(&t->c, N2); /* it lags */
+    imclient_bind(&t->b2, &t->c.nodes[N3], "bob", "y");
+
+    feed_follow(w, UINT64_MAX);
+    assert_true(t->b.is_ended);
+    assert_null(hashmap_find(&w->sessions, span_of(t->b.id, SESSION_ID_SIZE)));
+    assert_ptr_equal(w->leaving, s);
+    assert_true(s->is_ending);
+    assert_ptr_equal(user_find(w, SPAN(BOB)), s->user);
 }
 
 static void a_client_moves_while_its_node_lives(void **state)
@@ -377,6 +396,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_session_goes_on_when_its_node_dies, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_acknowledgement_outlives_its_replaced_session,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(following_the_feed_ends_a_session_but_does_not_free_it,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_client_moves_while_its_node_lives, imcluster_setup,
                                         imcluster_teardown),
