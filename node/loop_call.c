@@ -5,7 +5,7 @@
 #include "base/util/mem.h"
 
 struct loop_call {
-    struct message message; /* must stay first */
+    struct message message; /* must be first */
     void (*fn)(void *arg);
     void *arg;
 };

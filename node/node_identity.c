@@ -41,7 +41,7 @@ static int identity_read(const char *path, uint64_t *ret_node_id, struct strbuf 
     return 0;
 }
 
-/* Written beside, synced and renamed: it is there whole or not at all. */
+/* Writes the file atomically: to a temporary file, which is synced and renamed. */
 static int identity_write(const char *data_dir, const char *path, uint64_t id,
                           struct strbuf *why)
 {

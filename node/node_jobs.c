@@ -10,7 +10,7 @@
 #include "node/ticketkeys.h"
 #include "node/upload_expiry.h"
 
-enum { JOBS_RETENTION_MS = 60000 }; /* from the start to the first look at what is old */
+enum { JOBS_RETENTION_MS = 60000 }; /* delay before the first retention run */
 
 struct node_jobs {
     struct node_monitor *watch;

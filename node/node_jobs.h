@@ -10,7 +10,7 @@ struct node_jobs;
 struct node_monitor;
 struct replica;
 
-/* All borrowed for the life of the jobs. */
+/* All borrowed for the lifetime of the jobs. */
 struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                  struct node_monitor *watch, const char *data_dir);
 

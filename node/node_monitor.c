@@ -14,9 +14,10 @@
 
 enum {
     WATCH_TURN_MS = 1000,
-    WATCH_STUCK_TURNS = 5,         /* a loop that stands still so long is reported, unfed */
-    WATCH_CERTIFICATE_TURNS = 5,   /* between looks at the files */
-    WATCH_TICKET_TURNS = 12 * 3600 /* keys serve for twice that: one term new, one old */
+    /* Seconds until a stalled loop is logged and the watchdog is no longer fed. */
+    WATCH_STUCK_TURNS = 5,
+    WATCH_CERTIFICATE_TURNS = 5,   /* seconds between checks of the files */
+    WATCH_TICKET_TURNS = 12 * 3600 /* a key is current this long, then valid as long again */
 };
 
 static const struct {
@@ -46,8 +47,8 @@ struct node_monitor {
     struct tlsctx *contexts[NODE_MONITOR_CONTEXTS_MAX];
     size_t context_count;
     struct tlsctx_ticket_key current, previous;
-    bool has_shared_tickets; /* with the other nodes: not for us to renew */
-    bool is_watched;         /* the service manager waits for our beats */
+    bool has_shared_tickets; /* the keys come from the cluster: do not rotate them here */
+    bool is_watched;         /* systemd expects watchdog pings */
 };
 
 static void watch_signalled(uv_signal_t *handle, int number)
@@ -58,7 +59,7 @@ static void watch_signalled(uv_signal_t *handle, int number)
             watch->events.signalled(watch_signals[i].means, watch->events.arg);
 }
 
-/* Whether every loop has turned lately. */
+/* Whether every loop has made progress recently. */
 static bool watch_loops_turn(struct node_monitor *watch)
 {
     unsigned stillest = 0;
@@ -95,7 +96,8 @@ void node_monitor_set_tickets(struct node_monitor *watch,
                               const struct tlsctx_ticket_key *current,
                               const struct tlsctx_ticket_key *previous)
 {
-    /* Without a former one of the cluster's, those that this process has given out are good. */
+    /* If the cluster has no previous key, the tickets that this process has issued stay
+     * valid. */
     watch->previous = previous ? *previous : watch->current;
     watch->current = *current;
     watch->has_shared_tickets = true;

@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "node/xmpp/c2s/c2s.h"
 
-/* SO_REUSEPORT would let two servers share a port in silence. */
+/* Probe first: with SO_REUSEPORT, two servers could share a port without an error. */
 int node_ports_probe(const struct node_config *config, struct strbuf *why)
 {
     const struct node_config_listener *listeners[] = {

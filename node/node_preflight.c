@@ -32,7 +32,8 @@ bool node_preflight_files(const struct node_config *config, struct strbuf *out)
     return rc == 0;
 }
 
-/* The node creates a missing directory, and its service manager the default ones. */
+/* A missing directory is not an error if the node can create it; systemd creates the default
+ * ones. */
 static bool preflight_directory(const struct node_config *config, const char *key,
                                 const char *path, const char *managed, struct strbuf *out)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds what would keep a node with a valid node file from starting. Changes nothing.
- *
+/* Finds problems that would keep a node with a valid node file from starting. Changes nothing.
  * The functions append complete lines to out, and return false if one of them is an error.
+ *
  * Threads: blocking; the main thread, before the node starts. */
 #pragma once
 
@@ -11,8 +11,9 @@
 
 struct node_config;
 
-/* Certificates, keys and CA files. A restart does not mend these. */
+/* Certificates, keys and CA files. A restart does not fix these errors. */
 bool node_preflight_files(const struct node_config *config, struct strbuf *out);
 
-/* Directories, addresses and ports. The ports of the running node itself are no error. */
+/* Directories, addresses and ports. Ports in use by the running node itself are not an
+ * error. */
 bool node_preflight_machine(const struct node_config *config, struct strbuf *out);

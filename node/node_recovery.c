@@ -62,7 +62,8 @@ static void recovery_print(const struct node_config *config,
         time);
 }
 
-/* Whether the domain was given, or typed; else says what is missing. */
+/* Whether the operator confirmed with the domain, as an argument or at the prompt. If not,
+ * prints a hint. */
 static bool recovery_is_confirmed(const char *domain, const char *given)
 {
     char typed[DOMAIN_SIZE] = "";

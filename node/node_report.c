@@ -42,7 +42,8 @@ void node_report_status(struct node_report *report, struct replica *replica, con
 void node_report_configure_log(const struct node_config *config, struct replica *replica)
 {
     const bool is_terminal = isatty(STDERR_FILENO) == 1;
-    enum log_level level = (enum log_level)config->log.level; /* the same order */
+    /* Both enums have the same order. */
+    enum log_level level = (enum log_level)config->log.level;
     if (replica)
         level = cluster_settings_log_level(replica_view(replica), level);
     (void)log_set_level(NULL, level);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a node reports on itself: to systemd, and in its log. Threads: the main thread. */
+/* Reports the node's status to systemd and to the log.
+ *
+ * Threads: the main thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,14 +11,14 @@
 struct worker_set;
 struct replica;
 
-/* The status that systemd was last given. Ready when zeroed. */
+/* The status last sent to systemd. A zeroed struct is valid. */
 struct node_report {
     char status[NODE_CONFIG_DOMAIN_SIZE + 64];
 };
 
 /* Sends READY=1 and a STATUS, if that has changed. For systemd a node is ready once it can be
- * administered, because a cluster or a quorum may need an administrator first.
- * domain: what the node serves, or NULL. is_voting: it has started as a witness. */
+ * administered, because a cluster or a quorum may need an administrator first. domain: the
+ * domain that the node serves, or NULL. is_voting: it has started as a witness. */
 void node_report_status(struct node_report *report, struct replica *replica, const char *domain,
                         bool is_voting);
 

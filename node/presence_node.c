@@ -41,16 +41,17 @@
 
 enum {
     NODE_MAILBOX_MAX = 4096,     /* messages to the main thread */
-    NODE_POOL_QUEUE_MAX = 65536, /* sign-ins with PLAIN that wait for a thread */
-    NODE_STOP_MS = 30000,        /* for an orderly stop; then the process just ends */
-    NODE_LEADERLESS_MS = 3000, /* of it, for a leader that takes the farewells; two elections */
-    NODE_QUORUM_WAIT_MS = 4000, /* at the start, before serving from local state */
-    NODE_DEBUG_MS = 600000,     /* of debug level after USR1 */
+    NODE_POOL_QUEUE_MAX = 65536, /* PLAIN logins waiting for a thread */
+    NODE_STOP_MS = 30000,        /* limit for a graceful shutdown; then the process exits */
+    /* Shutdown waits this long, two elections, for a leader to record session ends. */
+    NODE_LEADERLESS_MS = 3000,
+    NODE_QUORUM_WAIT_MS = 4000, /* at startup, before serving from local state */
+    NODE_DEBUG_MS = 600000,     /* duration of debug logging after USR1 */
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
 
-/* ---- Serving ----------------------------------------------------------------------------- */
+/* ---- Serving ---------------------------------------------------------------------------- */
 
 static void node_notify(struct presence_node *node)
 {
@@ -94,8 +95,8 @@ static bool node_may_serve_alone(const struct presence_node *node,
     return is_member;
 }
 
-/* Serves as soon as the cluster has a domain and the replica takes proposals, or has waited for
- * a quorum in vain. */
+/* Starts serving once the cluster has a domain, and the replica accepts proposals or the wait
+ * for a quorum has timed out. */
 static void node_try_serving(void *arg)
 {
     struct presence_node *node = arg;
@@ -148,7 +149,7 @@ static void node_quorum_overdue(struct wheel_timer *timer, void *arg)
                   loop_now_ms(node->main) + NODE_QUORUM_WAIT_MS / 8);
 }
 
-/* ---- What others tell the node ----------------------------------------------------------- */
+/* ---- Callbacks from other components ---------------------------------------------------- */
 
 static void node_replica_changed(void *arg)
 {
@@ -156,8 +157,8 @@ static void node_replica_changed(void *arg)
     loop_call_send(node->main, node_try_serving, node);
 }
 
-/* On the replication thread: nothing may be acknowledged any more, and nothing that could
- * be done in order is worth the risk. */
+/* Runs on the replication thread. Exits at once: nothing may be acknowledged any more, and a
+ * graceful shutdown is not worth that risk. */
 static void node_replica_failed(int rc, const char *why, void *arg)
 {
     (void)arg;
@@ -172,7 +173,7 @@ static void node_cluster_initialised(const char *domain, void *arg)
     node_replica_changed(arg);
 }
 
-/* ---- Signals and certificates ------------------------------------------------------------ */
+/* ---- Signals and certificates ----------------------------------------------------------- */
 
 static void node_reload_certificates(void *arg)
 {
@@ -222,7 +223,7 @@ static void node_signalled(enum node_monitor_signal signal, void *arg)
     switch (signal) {
     case NODE_MONITOR_STOP:
         if (node_phase_of(node) == NODE_STOPPING)
-            _exit(PRESENCE_NODE_EXIT_STOPPED); /* asked twice: whoever asks is in a hurry */
+            _exit(PRESENCE_NODE_EXIT_STOPPED); /* second signal: exit immediately */
         node_stop(node, PRESENCE_NODE_EXIT_STOPPED);
         break;
     case NODE_MONITOR_RELOAD:
@@ -239,14 +240,14 @@ static void node_signalled(enum node_monitor_signal signal, void *arg)
     }
 }
 
-/* ---- Stopping: front ends, admin server, cluster, replica, main loop, in this order ------ */
+/* ---- Shutdown, in order: front ends, admin server, cluster, replica, main loop ---------- */
 
 static void node_replica_closed(void *arg)
 {
     struct presence_node *node = arg;
     node->is_replica_closed = true;
     if (!node->is_cluster_closed)
-        return; /* it was closed before its turn: node_teardown_overdue() */
+        return; /* it was closed early, by node_teardown_overdue() */
     stop_watchdog_step(node->watchdog, "main loop");
     wheel_cancel(loop_wheel(node->main), &node->debug_end);
     wheel_cancel(loop_wheel(node->main), &node->quorum_wait);
@@ -319,8 +320,8 @@ static void node_hub_closed(void *arg)
         worker_set_close(node->workers);
 }
 
-/* Sessions wait until the store knows of their end. Nobody can tell it without a leader: their
- * rows stay as after a crash, and the next start puts them right. */
+/* Ended sessions wait until their end is committed, which needs a leader. Without one, close
+ * the replica: their rows stay as after a crash, and are cleaned up after the next start. */
 static void node_teardown_overdue(struct wheel_timer *timer, void *arg)
 {
     struct presence_node *node = arg;
@@ -354,7 +355,7 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
     pws_server_close(node->pws, node->main, node_hub_closed, node);
 }
 
-/* ---- Starting: from the ground up -------------------------------------------------------- */
+/* ---- Startup, from the lowest layer up -------------------------------------------------- */
 
 static void node_send(uint64_t to, struct span message, void *arg)
 {
@@ -514,7 +515,7 @@ static int node_open(struct presence_node *node, struct strbuf *why)
     return rc;
 }
 
-/* Everything that is left, after the main loop has ended or has never run. */
+/* Frees everything that is left, after the main loop has ended or if it never ran. */
 static void node_done(struct presence_node *node)
 {
     stop_watchdog_step(node->watchdog, "service threads");

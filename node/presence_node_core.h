@@ -10,19 +10,19 @@
 
 enum node_phase {
     NODE_WAITING, /* for the replica, or for `cluster init` */
-    NODE_OPENING, /* workers start */
+    NODE_OPENING, /* the workers are starting */
     NODE_SERVING,
-    NODE_VOTING, /* a witness is all it will be */
+    NODE_VOTING, /* the running state of a witness */
     NODE_STOPPING,
 };
 
 struct presence_node {
     const struct node_config *config;
     const char *version;
-    struct atomic_cell phase; /* enum node_phase; set on the main thread, read by the admin's */
-    struct atomic_cell still_ms; /* the watch's, read by the cluster's */
+    struct atomic_cell phase;    /* enum node_phase; set by the main thread, read by admin */
+    struct atomic_cell still_ms; /* set by the monitor, read by the cluster thread */
     enum presence_node_exit exit;
-    bool is_waiting_told; /* that `cluster init` is missing */
+    bool is_waiting_told; /* the wait for `cluster init` was logged */
     struct node_report report;
     uint64_t started_ms;
 
@@ -39,16 +39,16 @@ struct presence_node {
     struct admin_server *admin;
 
     struct credentials *credentials;
-    struct auth_service *admin_auth; /* the admin loop's, from its first login on */
+    struct auth_service *admin_auth; /* for the admin loop; created at its first login */
     struct worker_set *workers;
     struct web_server *web;
     struct sip_server *sip;
     struct calendar_thread *calendar;
     struct pws_server *pws;
-    unsigned hub_count;             /* of sip and pws, those that are still closing */
-    struct strbuf listener_warning; /* of web, pws and sip; unchanged once they are open */
-    unsigned front_end_count;       /* of crew and web, those that are still closing */
-    struct node_jobs *jobs;         /* while it serves */
+    unsigned hub_count;             /* services on a hub that are still closing */
+    struct strbuf listener_warning; /* from web, pws and sip; constant once they are open */
+    unsigned front_end_count;       /* worker set and web server, while closing */
+    struct node_jobs *jobs;         /* NULL unless serving */
 };
 
 static inline enum node_phase node_phase_of(const struct presence_node *node)

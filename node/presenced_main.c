@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presenced: the daemon. Reads its command line and node.yaml, runs the node, and ends with
- * a status that tells the supervisor what to do (presenced(8)). */
+/* presenced: the daemon. Reads its command line and node.yaml, runs the node, and exits with a
+ * status from which the supervisor decides whether to restart it (presenced(8)). */
 #include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ static const char usage[] =
     "exit status: 0 stopped, 1 cannot start (port, permission), 2 configuration,\n"
     "3 store damaged or of another node (do not restart), 4 store write failed (restart)\n";
 
-/* Each connection takes a descriptor: use all that we may. */
+/* Each connection takes a file descriptor, so raise the soft limit to the hard limit. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
@@ -47,7 +47,7 @@ static void free_config(struct node_config **config)
     node_config_free(*config);
 }
 
-/* Tests say in the environment what is to fail (base/sys/faults.h). */
+/* Tests inject faults through an environment variable (base/sys/faults.h). */
 static int arm_faults(void)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -103,7 +103,7 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
         return PRESENCE_NODE_EXIT_CONFIG;
     raise_file_limit();
     (void)allocator_tune();
-    (void)signal(SIGPIPE, SIG_IGN); /* a log reader that goes away is no reason to die */
+    (void)signal(SIGPIPE, SIG_IGN); /* survive a closed log pipe */
     log_output_start();
     const int status = presence_node_run(config, build_version);
     log_output_stop();

@@ -14,19 +14,20 @@
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
     RETENTION_STEP_MS = 50,       /* between steps of a round */
-    RETENTION_STEP_ROWS = 1000,   /* archive rows a step: a few milliseconds to apply */
-    RETENTION_STEP_USERS = 100,   /* whose archives have nothing to lose */
+    RETENTION_STEP_ROWS = 1000,   /* archive rows per step: a few milliseconds to apply */
+    RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
 };
 #define RETENTION_DAY_US (UINT64_C(86400) * 1000000)
 
-/* A round: first everybody's archive, then those of users for whom something else holds. */
+/* A round trims the archives under the default policy first, then those of users with their own
+ * policy. */
 struct retention {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct retention_config config;
     struct wheel_timer timer;
-    struct strbuf user; /* whose turn it is; empty: everybody's */
-    bool has_more;      /* that archive is not done with */
-    bool is_under_way;  /* a round */
+    struct strbuf user; /* the current user; empty: the default policy */
+    bool has_more;      /* the current archive needs another step */
+    bool is_under_way;  /* a round is in progress */
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
@@ -60,7 +61,7 @@ static void retention_answered(struct proposal *proposal, void *owner)
     retention_set_timer(r, RETENTION_STEP_MS);
 }
 
-/* ---- A round ---------------------------------------------------------------------------- */
+/* ---- Rounds ----------------------------------------------------------------------------- */
 
 static bool retention_user(struct span user, void *arg)
 {
@@ -70,7 +71,7 @@ static bool retention_user(struct span user, void *arg)
     return false;
 }
 
-/* Goes on to the next archive. False: the round is over. */
+/* Advances to the next user with a policy. Returns false when the round is over. */
 static bool retention_next(struct retention *r)
 {
     CLEANUP(strbuf_done) struct strbuf former = r->user;
@@ -81,7 +82,7 @@ static bool retention_next(struct retention *r)
     return r->user.size > 0;
 }
 
-/* Days that the archive goes back; 0: for ever. */
+/* The retention period of the current archive in days; 0: forever. */
 static uint64_t retention_days(const struct retention *r,
                                const struct cluster_settings *settings)
 {
@@ -100,8 +101,8 @@ static uint64_t retention_days(const struct retention *r,
     }
 }
 
-/* Whether something may have to leave the archive whose turn it is. Of one user that is read,
- * for an entry of the log costs all nodes more. */
+/* Whether the current archive may have expired messages. A single user's archive is checked
+ * first, because a local read is cheaper than a log entry on all nodes. */
 static bool retention_has_work(const struct retention *r, uint64_t days, uint64_t now_us)
 {
     if (days == 0 || now_us <= days * RETENTION_DAY_US)

@@ -15,7 +15,7 @@ struct retention;
 
 struct retention_config {
     struct loop *loop;
-    struct replica *replica;  /* borrowed for the job's life */
+    struct replica *replica;  /* borrowed for the job's lifetime */
     uint64_t first_ms;        /* delay before the first run, to let logins go first */
     uint64_t (*now_us)(void); /* wall clock */
 };

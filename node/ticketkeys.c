@@ -22,10 +22,10 @@ enum {
 };
 
 struct ticketkeys {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct ticketkeys_config config;
     struct wheel_timer timer;
-    uint64_t index; /* of the secret whose keys are in force; 0: none */
+    uint64_t index; /* log index of the current secret; 0: none */
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
@@ -50,9 +50,10 @@ static void ticketkeys_derive(ProtobufCBinaryData secret, struct tlsctx_ticket_k
         OSSL_PARAM_construct_end()};
     EVP_KDF *kdf = EVP_KDF_fetch(NULL, OSSL_KDF_NAME_HKDF, NULL);
     EVP_KDF_CTX *context = kdf ? EVP_KDF_CTX_new(kdf) : NULL;
+    /* If the derivation fails, use a random key: tickets then work only on this node. */
     if (!context ||
         EVP_KDF_derive(context, ret_key->bytes, sizeof(ret_key->bytes), params) != 1)
-        entropy_fill(ret_key->bytes, sizeof(ret_key->bytes)); /* tickets then work only here */
+        entropy_fill(ret_key->bytes, sizeof(ret_key->bytes));
     EVP_KDF_CTX_free(context);
     EVP_KDF_free(kdf);
 }
@@ -69,7 +70,7 @@ static void ticketkeys_take(struct ticketkeys *t, const Store__TicketKeyRow *row
     OPENSSL_cleanse(&previous, sizeof(previous));
 }
 
-/* ---- A new secret ----------------------------------------------------------------------- */
+/* ---- Rotation --------------------------------------------------------------------------- */
 
 static void ticketkeys_finish(struct ticketkeys *t)
 {
@@ -103,7 +104,8 @@ static void ticketkeys_propose(struct ticketkeys *t, uint64_t replaces)
     t->is_proposed = replica_propose(t->config.replica, &t->proposal) == 0;
 }
 
-/* Any node may replace it; the leader's comes first, so that they do not all try at once. */
+/* Any node may replace the secret. The leader is due first, so that the nodes do not all
+ * propose at once. */
 static bool ticketkeys_is_due(const struct ticketkeys *t, const Store__TicketKeyRow *row)
 {
     struct replica_status status;
@@ -134,7 +136,7 @@ static void ticketkeys_look(struct wheel_timer *timer, void *arg)
     ticketkeys_set_timer(t, TICKETKEYS_LOOK_MS);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle -------------------------------------------------------------------------- */
 
 struct ticketkeys *ticketkeys_open(const struct ticketkeys_config *config)
 {

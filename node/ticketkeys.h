@@ -23,7 +23,7 @@ enum {
 
 struct ticketkeys_config {
     struct loop *loop;
-    struct replica *replica;  /* borrowed for the job's life */
+    struct replica *replica;  /* borrowed for the job's lifetime */
     uint64_t (*now_us)(void); /* wall clock */
     /* Delivers the new keys, borrowed for the call. previous may be NULL. */
     void (*changed)(const struct tlsctx_ticket_key *current,

@@ -15,12 +15,12 @@ enum { UPLOAD_EXPIRY_ROUND_MS = 3600000 };
 #define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
 
 struct upload_expiry {
-    uv_work_t work; /* must stay first */
+    uv_work_t work; /* must be first */
     struct upload_expiry_config config;
     struct wheel_timer timer;
     uint64_t before_us, drafts_before_us, count;
     bool is_working;
-    void (*closed)(void *arg); /* set: it closes */
+    void (*closed)(void *arg); /* set while closing */
     void *arg;
 };
 

@@ -13,7 +13,7 @@ struct replica;
 
 struct upload_expiry_config {
     struct loop *loop;
-    struct replica *replica; /* this and data_dir are borrowed for the job's life */
+    struct replica *replica; /* this and data_dir are borrowed for the job's lifetime */
     const char *data_dir;
     uint64_t first_ms;        /* delay before the first run */
     uint64_t (*now_us)(void); /* wall clock */

@@ -51,16 +51,16 @@ struct worker {
     struct push_service *push;
     struct redirect redirect;
     struct proxy_reader proxy_headers;
-    struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last: of components */
+    struct worker_port ports[C2S_LISTENER_COUNT + 1]; /* the last is for components */
     struct hashmap admissions; /* address bytes -> struct worker_admission */
-    enum log_level level;      /* the cluster's, as last seen */
-    unsigned parts;            /* still to close: connections, IM core */
+    enum log_level level;      /* the cluster's log level, as last read */
+    unsigned parts;            /* parts that are still closing */
 };
 
-/* Connections of one peer address. */
+/* One admitted client, or the counter for all clients of one IP address. */
 struct worker_admission {
-    struct worker *worker;    /* this and the next two where it is one client's */
-    struct worker_port *port; /* NULL: it has no connection of its own */
+    struct worker *worker;    /* this and the next two are set for a client */
+    struct worker_port *port; /* NULL: it shares another client's connection */
     struct worker_admission *crowd;
     uint32_t count;
     uint8_t address[CIDR_ADDRESS_SIZE];
@@ -68,7 +68,7 @@ struct worker_admission {
 
 /* ---- Connections ------------------------------------------------------------------------ */
 
-/* The count of an address, made when it is the first connection from there. */
+/* Finds the counter of an IP address, or creates it for the first connection. */
 static struct worker_admission *worker_crowd(struct worker *w,
                                              const struct sockaddr_storage *peer)
 {
@@ -101,8 +101,8 @@ static void worker_admission_left(void *arg)
     free(admission);
 }
 
-/* Counts a client of that address. port: that it came through; NULL: through another client's
- * connection. Returns NULL when there are too many. */
+/* Counts a client of that IP address. port: the port that it connected to; NULL if it shares
+ * another client's connection. Returns NULL if the address is over its limit. */
 static void *worker_admit(struct worker *w, const struct sockaddr_storage *peer,
                           struct worker_port *port)
 {
@@ -149,7 +149,8 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         return;
     }
     c2s_open(w->c2s, fd, peer, port->listener_kind, worker_admission_left, admission);
-    /* Who begins with STARTTLS is told to come again; to the others nothing can be said. */
+    /* When full, a STARTTLS client can still be sent an error that asks it to retry. On the
+     * other ports that would need a TLS handshake, so accepting pauses. */
     if (port->listener_kind != C2S_LISTENER_STARTTLS && c2s_service_is_full(w->c2s))
         listener_pause(port->listener);
 }
@@ -168,7 +169,7 @@ static void worker_accepted(int fd, const struct sockaddr_storage *peer, void *a
         worker_connected(fd, &client, port);
 }
 
-/* ---- Settings ---------------------------------------------------------------------------- */
+/* ---- Settings --------------------------------------------------------------------------- */
 
 static struct c2s_limits worker_limits(const struct worker *w,
                                        const struct cluster_settings *settings)
@@ -190,7 +191,8 @@ static struct c2s_limits worker_limits(const struct worker *w,
     return limits;
 }
 
-/* A change of the cluster's level undoes `log set`; a change of another setting does not. */
+/* A change of the cluster's log level overrides `log set`; a change of another setting does
+ * not. */
 static void worker_follow_level(struct worker *w)
 {
     const enum log_level level = cluster_settings_log_level(
@@ -209,7 +211,7 @@ static void worker_trust(struct worker *w, const char *networks)
                  LOG_RC(rc));
 }
 
-/* Where clients are sent; on an error it stays as it was. */
+/* Reloads the redirect targets. On an error they stay unchanged. */
 static void worker_look_around(struct worker *w)
 {
     struct replica_status status;
@@ -357,7 +359,7 @@ static void worker_closing(void *arg)
 {
     struct worker *w = arg;
     if (w->parts || !w->c2s)
-        return; /* told before */
+        return; /* already closing */
     w->parts = 3 + (w->peering ? 1U : 0) + (w->federation ? 1U : 0);
     if (w->push)
         push_service_close(w->push);

@@ -27,7 +27,7 @@ struct upload_config;
 struct worker;
 struct xmpp_metrics;
 
-struct worker_config {     /* everything borrowed for the worker's life */
+struct worker_config {     /* all borrowed for the worker's lifetime */
     unsigned index, count; /* count: the number of workers */
     struct loop *loop;
     struct im *im;

@@ -27,7 +27,7 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { WORKER_SET_MAILBOX_MAX = 65536 }; /* messages of a worker: a storm of presence fits */
+enum { WORKER_SET_MAILBOX_MAX = 65536 }; /* per worker; enough for a presence storm */
 
 struct worker_set {
     struct worker_set_config config;
@@ -72,7 +72,7 @@ int worker_set_new(const struct worker_set_config *config, struct worker_set **r
 /* ---- Opening --------------------------------------------------------------------------------
  */
 
-/* One worker's report, on its way to the main thread. */
+/* A worker's startup result, posted to the main thread. */
 struct worker_set_report {
     struct worker_set *workers;
     int rc;
@@ -117,8 +117,8 @@ static void worker_set_worker_closed(struct worker *worker, void *arg)
     loop_call_send(workers->config.main, worker_set_counted_out, workers);
 }
 
-/* The IM core asks for its settings, on a worker, at the start and when one has changed;
- * that worker's connections then want theirs as well. */
+/* The IM core calls this on a worker, at startup and when a setting has changed. It also
+ * refreshes the settings of that worker's connections. */
 static void worker_set_load_settings(struct im_settings *ret_settings, void *arg)
 {
     const struct worker_set *workers = arg;
@@ -160,7 +160,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
         worker_refresh(here);
 }
 
-/* So do they when the nodes have changed. */
+/* Refreshes the calling worker's connections after the node table has changed. */
 static void worker_set_nodes_changed(void *arg)
 {
     struct worker *here = loop_owner(loop_current());
@@ -195,8 +195,7 @@ static int worker_set_start_worker(struct worker_set *workers, unsigned index)
     return worker_start(&config, &workers->workers[index]);
 }
 
-/* ---- The other nodes ------------------------------------------------------------------------
- */
+/* ---- Other nodes ------------------------------------------------------------------------ */
 
 static void worker_set_peer_opened(uint64_t to, uint64_t epoch, void *arg)
 {
@@ -205,7 +204,7 @@ static void worker_set_peer_opened(uint64_t to, uint64_t epoch, void *arg)
 
 static void worker_set_peer_began(uint64_t from, uint64_t epoch, void *arg)
 {
-    (void)from; /* what it does not say again the log ends */
+    (void)from; /* the log ends the sessions that the node does not report again */
     (void)epoch;
     (void)arg;
 }
@@ -238,7 +237,7 @@ static void worker_set_listen(const struct worker_set *workers)
         cluster_set_live(workers->config.cluster, &live);
 }
 
-/* The epoch that the node will ask for when there is a quorum, as in livelink_life(). */
+/* The epoch that the node will propose once there is a quorum, as in livelink_life(). */
 static uint64_t worker_set_next_epoch(const struct worker_set *workers, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
@@ -327,8 +326,7 @@ void worker_set_free(struct worker_set *workers)
     free(workers);
 }
 
-/* ---- Questions ------------------------------------------------------------------------------
- */
+/* ---- Queries ---------------------------------------------------------------------------- */
 
 struct im *worker_set_im(const struct worker_set *workers)
 {

@@ -24,7 +24,7 @@ struct tlsctx;
 
 enum { WORKER_SET_WORKERS_MAX = 64 };
 
-struct worker_set_config { /* borrowed for the life of the worker set */
+struct worker_set_config { /* borrowed for the lifetime of the worker set */
     struct loop *main;
     const struct node_config *node;
     struct tlsctx *const *tls; /* enum c2s_listener_kind */

@@ -40,7 +40,8 @@ static int account_of_user(const struct statedb_view *view,
     return 1;
 }
 
-/* An object with one packed verifier. Its random salt stands in for the credentials index. */
+/* The account of an object with one packed verifier. Its random salt serves as the credentials
+ * index. */
 static struct auth_account account_of_object(const char *name, ProtobufCBinaryData packed)
 {
     enum { INDEX_BYTES = 6 }; /* exact as a JSON number */

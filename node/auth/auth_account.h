@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What authentication needs to know about an end user, an application user or an OAuth client.
+/* The account data that authentication needs for an end user, an application user or an OAuth
+ * client.
  *
- * The functions return 1 and an account whose texts live in the arena, 0 if there is none, or a
- * store error. Threads: any, with a view of that thread. */
+ * The functions return 1 and an account whose strings are in the arena, 0 if there is none, or
+ * a store error.
+ *
+ * Threads: any, with a view of that thread. */
 #pragma once
 
 #include "admin/ldap/ldapauth.h"

@@ -16,10 +16,10 @@ enum {
     BEARER_SYNC_WAIT_MS = 4000,
     BEARER_REPLICATION_WAIT_MS =
         300,                   /* for a key that another node of this cluster just used */
-    BEARER_WAITING_MAX = 1000, /* checks of one loop */
+    BEARER_WAITING_MAX = 1000, /* waiting checks per loop */
 };
 
-/* Returns how long the key is worth waiting for. */
+/* Requests the unknown key. Returns how many milliseconds to wait for it. */
 static uint64_t bearer_request_key(struct auth_check *check)
 {
     struct auth_service *s = check->service;
@@ -32,8 +32,8 @@ static uint64_t bearer_request_key(struct auth_check *check)
         return BEARER_REPLICATION_WAIT_MS;
     if (!s->admin || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
         return 0;
-    /* An unknown issuer syncs all clusters. It is likely to be one only if that has no keys
-     * yet, because OAuth was just enabled there. */
+    /* An unknown issuer triggers a sync of all telephony clusters. Wait for it only if one of
+     * them has no keys yet, because OAuth may just have been enabled there. */
     telephony_sync_request(s->admin, span_text(known.cluster));
     return known.cluster[0] || oauth_keys_has_empty_source(view) ? BEARER_SYNC_WAIT_MS : 0;
 }

@@ -14,9 +14,9 @@
 enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */
 
 struct password_job {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     struct auth_service *service;
-    uint64_t number; /* of the check */
+    uint64_t number; /* identifies the check */
     struct scram_verifier verifier;
     struct strbuf password;
     bool is_right;

@@ -13,13 +13,13 @@
 
 enum { ADDRESS_SIZE = CIDR_ADDRESS_SIZE };
 
-/* What is known of a pair or of an address. In a list from the last touched to the first. */
+/* The state of an (account, address) pair or of an address. Entries are in an LRU list. */
 struct guess_entry {
     struct guess_entry *newer, *older;
-    uint64_t next_ms;      /* no try before */
+    uint64_t next_ms;      /* earliest time of the next attempt */
     uint64_t touched_ms;   /* last failure or success */
     uint64_t succeeded_ms; /* 0: never */
-    unsigned failures;     /* of a pair: since its last success */
+    unsigned failures;     /* for a pair: since its last success */
     size_t key_size;
     char key[];
 };
@@ -102,7 +102,7 @@ static bool is_forgotten(const struct guess_entry *e, uint64_t now_ms)
     return now_ms >= e->touched_ms + AUTH_PENALTY_FORGET_MS && !is_known;
 }
 
-/* The entry of a key; NULL when there is none, or none that still counts. */
+/* The entry of a key; NULL if there is none or it has expired. */
 static struct guess_entry *guess_find(struct auth_penalty *g, struct span key, uint64_t now_ms)
 {
     struct guess_entry *e = hashmap_find(&g->entries, key);
@@ -111,7 +111,7 @@ static struct guess_entry *guess_find(struct auth_penalty *g, struct span key, u
         return NULL;
     }
     if (e && now_ms >= e->touched_ms + AUTH_PENALTY_FORGET_MS)
-        e->failures = 0; /* long ago, and since then known as one who can */
+        e->failures = 0; /* the failures have expired; only the success is remembered */
     return e;
 }
 
@@ -133,7 +133,7 @@ static struct guess_entry *guess_touch(struct auth_penalty *g, struct span key, 
     return e;
 }
 
-/* What one more try costs after so many failures. */
+/* The delay of the next attempt after this many failures. */
 static uint64_t guess_delay(unsigned failures, unsigned free_count)
 {
     if (failures < free_count)
@@ -147,16 +147,16 @@ static uint64_t guess_wait(const struct guess_entry *e, uint64_t now_ms)
     return e && e->next_ms > now_ms ? e->next_ms - now_ms : 0;
 }
 
-/* The next try after this one queues behind it. */
+/* Makes the next attempt queue behind this one. */
 static void guess_queue(struct guess_entry *e, uint64_t wait_ms, unsigned free_count,
                         uint64_t now_ms)
 {
     const uint64_t delay_ms = e ? guess_delay(e->failures, free_count) : 0;
-    if (delay_ms) /* what holds back the pair is no delay of its whole address */
+    if (delay_ms) /* a delay of the pair alone must not delay its whole address */
         e->next_ms = now_ms + wait_ms + delay_ms;
 }
 
-/* Keys: the address by what is dealt out to one customer, then the account. */
+/* Builds the key: the address, cut to one customer's prefix, then the account. */
 static void guess_keys(const struct auth_penalty *g, struct span account,
                        const struct sockaddr_storage *peer, struct strbuf *key,
                        bool *ret_is_trusted)
@@ -203,7 +203,7 @@ int auth_penalty_ask(struct auth_penalty *g, struct span account,
                                    ret_delay_ms);
 }
 
-/* One more failure; the next try waits from now on. */
+/* Counts a failure. The delay of the next attempt starts now. */
 static void guess_count(struct guess_entry *e, unsigned free_count, uint64_t now_ms)
 {
     if (e->failures < UINT32_MAX)

@@ -147,8 +147,8 @@ static struct auth_check *auth_check_new(struct auth_service *s,
     return check;
 }
 
-/* Why remote access forbids the request, or NULL. The secret is not looked at, so the refusal
- * tells nothing about it. */
+/* Why the remote access policy forbids the request, or NULL. The secret is not checked, so the
+ * refusal reveals nothing about it. */
 static const char *auth_edge_refusal(const struct auth_request *request)
 {
     const struct sockaddr_storage *peer = request->peer;

@@ -95,8 +95,8 @@ struct auth_check *auth_service_check(struct auth_service *service,
                                       const struct auth_request *request,
                                       auth_service_done_fn done, void *arg);
 
-/* The same for the value of an HTTP Authorization header. request->method says whose Basic
- * credentials are expected: AUTH_PASSWORD also accepts Bearer, AUTH_APPLICATION does not. The
+/* The same for the value of an HTTP Authorization header. request->method selects the kind of
+ * Basic credentials: AUTH_PASSWORD also accepts Bearer, AUTH_APPLICATION does not. The
  * request's name and secret are ignored. A missing or malformed header is AUTH_REFUSED. */
 struct auth_check *auth_service_check_header(struct auth_service *service,
                                              const struct auth_request *request,

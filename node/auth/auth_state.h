@@ -34,7 +34,7 @@ struct auth_service {
 /* Work that cannot be cancelled refers to its check by number, as the check may be gone when
  * that work ends. */
 struct auth_check {
-    struct message answer; /* must stay first */
+    struct message answer; /* must be first */
     struct auth_service *service;
     uint64_t number;
     auth_service_done_fn done; /* NULL: cancelled */
@@ -47,7 +47,7 @@ struct auth_check {
     bool has_account;
     struct span key; /* of the account, for the throttle and the caches */
     struct ldapauth_request *bind;
-    uint64_t key_deadline_ms; /* 0: it does not wait for a key */
+    uint64_t key_deadline_ms; /* 0: not waiting for a key */
     bool is_pinned;           /* a queued callback points to it, so cancelling cannot free it */
     struct auth_result result;
 };

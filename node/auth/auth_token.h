@@ -25,7 +25,7 @@ struct auth_token {
 };
 
 /* Checks signature, type, lifetime and revocations, and that the subject exists, is not
- * disabled and has the same password as when the token was issued. Texts live in the arena. */
+ * disabled and has the same password as when the token was issued. Strings are in the arena. */
 enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token_type type,
                                     struct span text, struct arena *arena,
                                     struct auth_token *ret_token);

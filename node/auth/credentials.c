@@ -26,7 +26,7 @@ struct credentials_context {
     uint64_t number;
 };
 
-/* One request of a SASL exchange; lives on the loop until answered or cancelled. */
+/* One request of a SASL exchange; owned by the loop until answered or cancelled. */
 struct credentials_check {
     struct credentials_context *context;
     struct sasl_exchange *exchange; /* borrowed */
@@ -41,9 +41,10 @@ struct credentials_check {
     struct span user; /* bare; empty if a token came without a name */
 };
 
-/* Defers the start of a check, which it names by number because the check may be cancelled. */
+/* Defers the start of a check. It refers to the check by number, because that may be
+ * cancelled. */
 struct credentials_start {
-    struct message message; /* must stay first */
+    struct message message; /* must be first */
     struct credentials_context *context;
     uint64_t number;
 };
@@ -195,8 +196,8 @@ static void check_secret(struct credentials_check *check)
         auth_service_check(check->context->auth, &request, check_authenticated, check);
 }
 
-/* SCRAM and EXTERNAL need only the account. The fake verifier is made for everybody, so that an
- * unknown user costs the same time. */
+/* SCRAM and EXTERNAL need only the account. The fake verifier is computed for every user, so
+ * that an unknown user takes the same time. */
 static enum sasl_exchange_action check_account(const struct credentials_check *check)
 {
     const struct statedb_view *view = replica_view(check->context->shared->replica);

@@ -17,7 +17,7 @@ static void fake_verifier_hash(struct span key, struct span text,
          NULL);
 }
 
-/* The key of all decoys: the same on every node, known to none but them. */
+/* The key for all fake verifiers: the same on every node, and known only to the cluster. */
 static int fake_verifier_key(const struct statedb_view *view,
                              uint8_t key[FAKE_VERIFIER_KEY_SIZE])
 {
@@ -46,15 +46,15 @@ static bool fake_verifier_share(uint64_t iterations, uint64_t users, void *arg)
     return shares->count < FAKE_VERIFIER_SHARES_MAX;
 }
 
-/* Of as many decoys as there are users about as many have each number. Where users move on to
- * another one, decoys follow, each once. */
+/* Picks an iteration count, so that the counts of fake verifiers are distributed like those of
+ * real users. As users move to a new count, fakes follow, and each changes only once. */
 static int fake_verifier_iterations(const struct statedb_view *view, uint32_t dice,
                                     uint32_t *ret_iterations)
 {
     struct fake_verifier_shares shares = {.count = 0};
     const int rc = read_iterations(view, fake_verifier_share, &shares);
     uint64_t left = dice * shares.sum >> 32;
-    *ret_iterations = SCRAM_VERIFIER_ITERATIONS; /* there is nobody at all */
+    *ret_iterations = SCRAM_VERIFIER_ITERATIONS; /* if there are no users */
     for (size_t i = 0; i < shares.count; i++) {
         *ret_iterations = (uint32_t)shares.iterations[i];
         if (left < shares.users[i])

@@ -19,25 +19,25 @@
 
 #define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
 #define TOKEN_LDAP_US (UINT64_C(1000000) * FAST_TOKEN_LDAP_LIFETIME_S)
-#define TOKEN_DAYS    30 /* unless the setting says otherwise */
-#define TOKEN_CLIENTS 20 /* of a user that have one */
+#define TOKEN_DAYS    30 /* default of auth.token_days */
+#define TOKEN_CLIENTS 20 /* clients with a token, per user */
 
-/* The steps of a check; an issue is a proposal and its answer.
+/* The steps of a check. Issuing a token is just a proposal and its answer.
  *
- *     check -> look -> finish                       by what the store has here
+ *     check -> look -> finish                       decided by the local store
  *                   -> used -> finish               after a TokenUse
- *                   -> caught_up -> look            once, for a proof that fits nothing
+ *                   -> caught_up -> look            once, if the proof matches no token
  */
 struct token_call {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct readindex_read read;
-    struct message later; /* a verdict that needs nothing else */
+    struct message later; /* delivers a verdict that needs no proposal or read */
     struct fast_token *tokens;
     struct token_call *next, *former;
     void *arg;
     bool is_cancelled;
 
-    fast_token_checked_fn checked; /* of a check */
+    fast_token_checked_fn checked; /* for a check */
     struct sasl_exchange *exchange;
     uint64_t question;
     char *user;
@@ -47,17 +47,17 @@ struct token_call {
     enum sasl_exchange_verdict verdict;
     uint8_t key[HASHED_TOKEN_KEY_SIZE];
 
-    fast_token_issued_fn issued; /* of an issue */
+    fast_token_issued_fn issued; /* for issuing */
     struct fast_token_grant grant;
 };
 
 struct fast_token {
     struct replica *replica;
     struct loop *loop;
-    struct token_call *first; /* that are not answered */
+    struct token_call *first; /* unanswered calls */
 };
 
-/* ---- Desk and calls --------------------------------------------------------------------- */
+/* ---- Context and calls ------------------------------------------------------------------ */
 
 struct fast_token *fast_token_new(struct replica *replica, struct loop *loop)
 {
@@ -115,7 +115,7 @@ static struct token_call *token_call_new(struct fast_token *tokens, struct span 
 void fast_token_cancel(struct token_call *call)
 {
     if (call)
-        call->is_cancelled = true; /* what is under way brings it back */
+        call->is_cancelled = true; /* freed when the operation in flight returns */
 }
 
 static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
@@ -123,7 +123,7 @@ static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
     return (ProtobufCBinaryData){.len = size, .data = (uint8_t *)(uintptr_t)bytes};
 }
 
-/* ---- What the store says ---------------------------------------------------------------- */
+/* ---- Reading the store ------------------------------------------------------------------ */
 
 static uint64_t fast_token_days(const struct fast_token *tokens)
 {
@@ -185,10 +185,10 @@ static void token_later_ran(struct message *message, void *owner)
 
 static void token_later_dropped(struct message *message)
 {
-    (void)message; /* fast_token_free() has it */
+    (void)message; /* fast_token_free() frees it */
 }
 
-/* Ends the check, from inside a call of the owner's perhaps. */
+/* Ends the check asynchronously, because this may run inside a call from its owner. */
 static void token_decide(struct token_call *call, enum sasl_exchange_verdict verdict)
 {
     call->verdict = verdict;
@@ -196,8 +196,9 @@ static void token_decide(struct token_call *call, enum sasl_exchange_verdict ver
     loop_later(call->tokens->loop, &call->later);
 }
 
-/* The store takes no note of the use, for want of a leader perhaps. That a new token was used
- * can be noted the next time; a count and a last use are worth nothing without it. */
+/* The verdict if the use cannot be committed, for example without a leader. The first use of a
+ * new token can be recorded next time, but a counter or an invalidation has no effect unless it
+ * is committed. */
 static enum sasl_exchange_verdict token_unnoted(const struct token_call *call)
 {
     return call->count || call->is_invalidated ? SASL_EXCHANGE_UNAVAILABLE
@@ -213,7 +214,7 @@ static void token_used(struct proposal *proposal, void *owner)
     else if (proposal->result->outcome == STORE__RESULT__OUTCOME__DONE)
         call->verdict = SASL_EXCHANGE_RIGHT;
     else
-        call->verdict = SASL_EXCHANGE_WRONG; /* replayed, or gone meanwhile */
+        call->verdict = SASL_EXCHANGE_WRONG; /* replayed, or deleted meanwhile */
     token_finish(call);
 }
 
@@ -247,7 +248,7 @@ bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us
            now_us > created_us / 2 + expires_us / 2;
 }
 
-/* Takes the proof for that of this token. */
+/* Decides the check for the token that the proof matches. */
 static void token_judge(struct token_call *call, const Store__Token *t, bool is_fresh)
 {
     const uint64_t now_us = monoclock_wall_us();
@@ -285,7 +286,7 @@ static void token_catch_up(struct token_call *call)
         token_decide(call, SASL_EXCHANGE_UNAVAILABLE);
 }
 
-/* M22: the account first. */
+/* Checks the account, which comes before the token (M22). */
 static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};

@@ -23,13 +23,14 @@ struct fast_token;
 
 enum {
     FAST_TOKEN_RENEW_DAYS = 3,
-    /* The server does not learn when a password changes in an LDAP directory. So the tokens of
-     * such users last this long at most, and only the password gets them a new one. */
+    /* The server is not notified when a password changes in an LDAP directory. The tokens of
+     * such users therefore last at most this long, and only a password login issues a new
+     * one. */
     FAST_TOKEN_LDAP_LIFETIME_S = 3600,
 };
 
 /* Whether to replace a token on use: it is older than FAST_TOKEN_RENEW_DAYS or half its
- * life. */
+ * lifetime. */
 bool fast_token_is_old(uint64_t created_us, uint64_t expires_us, uint64_t now_us);
 
 struct fast_token *fast_token_new(struct replica *replica, struct loop *loop);

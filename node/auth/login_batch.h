@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Batching of binds and resumptions during a login storm. Each needs a commit and messages to
- * all nodes, and most of that cost is per packet, sync and wake-up. So while logins follow each
- * other closely and more are under way, they wait and go on together.
+/* Batching of binds and resumptions during a login storm.
  *
- * A batch ends at the next multiple of LOGIN_BATCH_MS on the wall clock, so that all workers
- * and nodes share commits. It ends earlier when it is full or no other login can join it. A
- * single login never waits.
+ * Each needs a commit and messages to all nodes, and most of that cost is per packet, sync and
+ * wake-up. So while logins follow each other closely and more are in progress, they wait and
+ * continue together. A batch ends at the next multiple of LOGIN_BATCH_MS on the wall clock, so
+ * that all workers and nodes share commits. It ends earlier when it is full or no other login
+ * can join it. A single login never waits.
  *
- * Pure: plain data of one worker; zeroed is ready. Times are wall clock times. */
+ * Pure: plain data of one worker; a zeroed struct is valid. Times are wall clock times. */
 #pragma once
 
 #include <stdbool.h>

@@ -45,7 +45,7 @@ void login_limit_measure(struct login_limit *p, uint64_t turn_us, size_t job_cou
     if (passed_ms < LOGIN_LIMIT_LOOK_MS)
         return;
     p->is_strained = p->is_strained || p->worked_us > passed_ms * 10 * LOGIN_LIMIT_BUSY;
-    if (p->is_strained && p->taken > 0) /* else it is not their fault */
+    if (p->is_strained && p->taken > 0) /* otherwise logins did not cause the load */
         p->rate -= p->rate / 4;
     else if (!p->is_strained && p->has_waited)
         p->rate += p->rate / 8;
@@ -59,16 +59,18 @@ void login_limit_measure(struct login_limit *p, uint64_t turn_us, size_t job_cou
     p->has_waited = !login_limit_is_idle(p);
 }
 
-/* ---- Turns ------------------------------------------------------------------------------ */
+/* ---- Round-robin queues ----------------------------------------------------------------- */
 
-/* One more than the address had last, so that it gets one in each round. */
+/* The round of a new entry: one after the address's last, so that it is served once per
+ * round. */
 static uint64_t queue_turn(const struct login_limit_queue *q, uint64_t address)
 {
     const uint64_t last = q->turns[address % LOGIN_LIMIT_SLOTS];
     return (last > q->turn ? last : q->turn) + 1;
 }
 
-/* Who is the last to go before that turn; NULL: nobody. */
+/* The last entry that is served before a new one in that round, or NULL. *ret_count: the number
+ * of entries ahead. */
 static struct login_limit_place *queue_before(const struct login_limit_queue *q, uint64_t turn,
                                               size_t *ret_count)
 {
@@ -139,7 +141,7 @@ uint64_t login_limit_wait_ms(const struct login_limit *p, uint64_t address)
     const struct login_limit_queue *q = &p->queues[LOGIN_LIMIT_HANDSHAKE];
     size_t ahead = 0;
     (void)queue_before(q, queue_turn(q, address), &ahead);
-    /* Each of them needs a token for its password, too. */
+    /* Each waiting handshake also needs a token for its password check. */
     return (p->queues[LOGIN_LIMIT_PASSWORD].count + 2 * ahead) * 1000 / p->rate;
 }
 

@@ -17,7 +17,7 @@
 
 enum {
     LOGIN_LIMIT_RATE = 400,       /* initial tokens per second */
-    LOGIN_LIMIT_RATE_MIN = 50,    /* floor, since the load may have other causes */
+    LOGIN_LIMIT_RATE_MIN = 50,    /* minimum, since the load may have other causes */
     LOGIN_LIMIT_RATE_MAX = 50000, /* effectively unlimited */
     LOGIN_LIMIT_BURST_MS = 20,    /* bucket size, as time at the current rate */
     LOGIN_LIMIT_LOOK_MS = 100,    /* interval between rate changes */
@@ -32,7 +32,7 @@ enum login_limit_step { LOGIN_LIMIT_PASSWORD, LOGIN_LIMIT_HANDSHAKE, LOGIN_LIMIT
 
 /* A queue entry; embed it. A zeroed entry is not queued. */
 struct login_limit_place {
-    struct login_limit_place *next, *former; /* ordered by turn */
+    struct login_limit_place *next, *former; /* ordered by `turn`, the round-robin round */
     uint64_t turn;
     enum login_limit_step step;
     bool is_waiting;
@@ -42,7 +42,7 @@ struct login_limit_queue {
     struct login_limit_place *first, *last;
     size_t count;
     uint64_t turn;                     /* of the entry served last */
-    uint64_t turns[LOGIN_LIMIT_SLOTS]; /* last turn assigned, by address hash */
+    uint64_t turns[LOGIN_LIMIT_SLOTS]; /* last round assigned, by address hash */
 };
 
 struct login_limit {

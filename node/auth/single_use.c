@@ -12,8 +12,8 @@
 #include "replication/replica.h"
 
 enum {
-    USE_KEEP_S = SINGLE_USE_LIFETIME_MAX_S + 240, /* allows for clocks that differ */
-    USE_ENTRIES_MAX = 200000, /* of one generation; then it is replaced early */
+    USE_KEEP_S = SINGLE_USE_LIFETIME_MAX_S + 240, /* allows for clock skew */
+    USE_ENTRIES_MAX = 200000, /* per generation; a full one is replaced early */
 };
 
 /* Two generations: an ID stays for at least USE_KEEP_S. */
@@ -27,11 +27,11 @@ struct single_use {
     struct single_use_table *table;
     struct replica *replica;
     struct loop *loop;
-    struct hashmap calls; /* the unfinished ones, by their address */
+    struct hashmap calls; /* unfinished calls, keyed by pointer */
 };
 
 struct use_call {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct wheel_timer timer;
     struct single_use *owner;
     single_use_done_fn done; /* NULL once it was called */
@@ -55,7 +55,7 @@ void single_use_table_free(struct single_use_table *table)
     free(table);
 }
 
-/* Whether the ID is new. */
+/* Adds the ID, and returns whether it is new. */
 static bool use_table_add(struct single_use_table *table, struct span id, uint64_t now_ms)
 {
     rwlock_write(&table->lock);

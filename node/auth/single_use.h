@@ -20,7 +20,7 @@ struct single_use_table;
 enum {
     SINGLE_USE_WAIT_MS = 2000,
     SINGLE_USE_LIFETIME_S = 60,      /* of codes and one-time passwords */
-    SINGLE_USE_LIFETIME_MAX_S = 600, /* of anything that is spent here */
+    SINGLE_USE_LIFETIME_MAX_S = 600, /* of any single-use item */
 };
 
 struct single_use_table *single_use_table_new(void);

@@ -9,10 +9,10 @@
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
-enum { UPGRADE_PROPOSALS_MAX = 1024 }; /* of one service */
+enum { UPGRADE_PROPOSALS_MAX = 1024 }; /* per service */
 
 struct upgrade_job {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     struct auth_service *service;
     struct strbuf user, password;
     uint64_t credentials_index;
@@ -41,7 +41,7 @@ static void upgrade_derive(struct pool_job *pool_job)
 }
 
 struct upgrade_proposal {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct auth_service *service;
 };
 

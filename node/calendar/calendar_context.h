@@ -44,9 +44,9 @@ struct calendar_user {
     struct calendar_source *source; /* NULL: freed once the publication is withdrawn */
     struct calendar_user *next;     /* in the source's queue */
     struct wheel_timer timer;
-    struct metric *gauge; /* that counts the user, or NULL */
+    struct metric *gauge; /* the gauge that counts the user, or NULL */
     char *mailbox, *user_id;
-    int64_t published_until_s; /* by this node or, at the latest, by another */
+    int64_t published_until_s; /* end of the publication; an upper bound if by another node */
     bool is_published_here;    /* this node has set published_until_s */
     bool is_own, is_queued, is_polling, is_publishing;
     char address[];

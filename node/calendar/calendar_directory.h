@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the calendar servers and their users in step with the local replica.
+/* Keeps the calendar servers and their users in sync with the local replica.
  *
  * A user's mailbox is the mail address, else the directory URI, else the IM address. Its server
  * is the one that lists its domain, else the one that lists none. */

@@ -20,7 +20,7 @@ enum {
     POLLER_WINDOW_S = 8 * 3600, /* more than the largest stale_seconds */
     POLLER_PAST_S = 60,         /* for nodes whose clocks are behind */
     POLLER_TIMEOUT_MS = 20000,
-    POLLER_BURST_MS = 200, /* of the rate limit */
+    POLLER_BURST_MS = 200, /* burst size of the rate limit */
     POLLER_BACK_OFF_MIN_MS = 1000,
     POLLER_BACK_OFF_MAX_MS = 60000,
     POLLER_UNAUTHORIZED_MS = 300000, /* repeated wrong passwords lock the account */

@@ -18,7 +18,7 @@ void calendar_thread_serve(struct calendar_thread *thread, struct im *im);
 /* Takes the query and returns 0, or returns a negative error. Any thread. */
 int calendar_thread_ask(struct calendar_thread *thread, struct calendar_admin_query *query);
 
-/* closed() runs on home when the thread no longer uses the workers. */
+/* closed() runs on the loop `home` when the thread no longer uses the workers. */
 void calendar_thread_close(struct calendar_thread *thread, struct loop *home,
                            void (*closed)(void *arg), void *arg);
 void calendar_thread_halt(struct calendar_thread *thread);

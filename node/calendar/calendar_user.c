@@ -160,14 +160,14 @@ static void calendar_user_published(void *arg, int rc, struct span etag)
     (void)etag;
     user->is_publishing = false;
     user->context->publishing_count--;
-    if (rc < 0 && rc != ERR_NOT_FOUND) { /* what was published before may still be there */
+    if (rc < 0 && rc != ERR_NOT_FOUND) { /* the earlier publication may still exist */
         user->is_published_here = false;
         user->published_until_s = calendar_user_now_s() + CALENDAR_SLEEP_MAX_S;
     }
     calendar_user_wait(user, rc < 0 ? CALENDAR_PUBLISH_RETRY_MS : 0);
 }
 
-/* until_s: 0 outside a meeting. Returns false if it has to be repeated. */
+/* until_s: 0 outside a meeting. Returns false if the call must be retried. */
 static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, int64_t now_s)
 {
     struct calendar_context *context = user->context;
@@ -197,7 +197,7 @@ static bool calendar_user_publish(struct calendar_user *user, int64_t until_s, i
     return true;
 }
 
-/* The earlier of the two, if the candidate is still to come. */
+/* The earlier of the two times; a candidate that is not in the future is ignored. */
 static int64_t calendar_user_sooner(int64_t time_s, int64_t candidate_s, int64_t now_s)
 {
     return candidate_s > now_s && candidate_s < time_s ? candidate_s : time_s;

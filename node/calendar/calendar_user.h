@@ -9,11 +9,11 @@
 #include "presenced/live/v1/calendar_record.pb-c.h"
 
 struct calendar_user_status {
-    Live__CalendarRecord *record; /* NULL if none is of the user's server and mailbox */
+    Live__CalendarRecord *record; /* NULL if none matches the user's server and mailbox */
     enum calendar_state state;
     int64_t until_s; /* the end of the meeting, or the start of the next one; or 0 */
-    int64_t stale_s; /* from when the record does not count */
-    int64_t due_s;   /* of the next poll */
+    int64_t stale_s; /* when the record becomes stale */
+    int64_t due_s;   /* time of the next poll */
 };
 
 extern const char *const calendar_user_state_names[CALENDAR_STATES];

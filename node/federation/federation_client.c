@@ -26,9 +26,9 @@ enum s2s_step {
 };
 
 struct federation_client {
-    struct federation_stream stream; /* must stay first */
+    struct federation_stream stream; /* must be first */
     struct federation_context *context;
-    struct federation_client_config config; /* its texts are in the arena */
+    struct federation_client_config config; /* its strings are in the arena */
     struct arena arena;
     struct federation_lookup *lookup;
     struct dial *dial;
@@ -240,7 +240,7 @@ static void s2s_connected(int fd, void *arg)
 
     c->dial = NULL;
     if (rc < 0) {
-        if (!c->has_negotiated) /* that failure says more */
+        if (!c->has_negotiated) /* keep the more informative negotiation error */
             s2s_note_failure(c, err_name(rc));
         s2s_try_next(c);
         return;

@@ -26,16 +26,17 @@ struct federation_client_config {
     void (*ready)(const char *authentication, void *arg);
     /* The server has ended a ready stream; federation_client_unsent() is still valid. */
     void (*ending)(void *arg);
-    /* The last event. The client is gone. */
+    /* The last event. The client is invalid afterwards. */
     void (*ended)(enum federation_client_outcome outcome, const char *why, void *arg);
     void *arg;
 };
 
-/* NULL: too many lookups are running. No event is called from inside these functions. */
+/* NULL: too many lookups are running. These functions never call an event handler
+ * synchronously. */
 struct federation_client *
 federation_client_start(struct federation_context *c,
                         const struct federation_client_config *config);
-/* No event follows. NULL is fine. */
+/* No event follows. Accepts NULL. */
 void federation_client_close(struct federation_client *client);
 
 void federation_client_write(struct federation_client *client, struct span stanzas);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the parts of the federation service share (federation_service.h).
+/* State shared by the parts of the federation service (federation_service.h).
  *
  * Threads: the service's worker. */
 #pragma once
@@ -40,7 +40,7 @@ struct federation_context {
 void federation_context_hold(struct federation_context *c);
 void federation_context_release(struct federation_context *c);
 
-/* Whether this cluster speaks for a domain: one with users, or that of its rooms. */
+/* Whether this cluster serves a domain: a user domain or the MUC service. */
 bool federation_context_serves(const struct federation_context *c, struct span domain);
 
 /* Whether federation is on, the domain is remote, and the allow and deny lists permit it. */
@@ -49,6 +49,6 @@ bool federation_context_permits(const struct federation_context *c, struct span 
 /* The cluster's dialback secret, in the arena; empty until federation was first enabled. */
 struct span federation_context_secret(const struct federation_context *c, struct arena *arena);
 
-/* done is called exactly once, later. */
+/* done is called exactly once, asynchronously. */
 void federation_context_propose(struct federation_context *c, Store__PeerChange *change,
                                 remote_command_fn done, void *arg);

@@ -110,7 +110,7 @@ static void receipt_propose(struct federation_op *op)
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
 
     peering_context_limits(c->worker, op->item, secret, &limits);
-    limits.is_approved = limits.may_create = false; /* these are for the enterprise's users */
+    limits.is_approved = limits.may_create = false; /* only for local users */
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
     change.item = op->item;
     change.limits = &limits;
@@ -131,9 +131,9 @@ static void receipt_retry(struct wheel_timer *timer, void *arg)
     federation_inbox_flush(inbox);
 }
 
-/* ---- Order ------------------------------------------------------------------------------ */
+/* ---- Ordering --------------------------------------------------------------------------- */
 
-/* Returns false if the work has to wait. */
+/* Returns false if the item has to wait. */
 static bool receipt_start(struct federation_inbox *inbox, struct federation_op *op)
 {
     if (op->is_durable && (inbox->deferred[op->slot] || wheel_is_set(&inbox->retry)))

@@ -13,24 +13,24 @@
 
 enum {
     FEDERATION_INBOX_SLOTS =
-        1024, /* senders are told apart by a hash; a collision only delays */
+        1024, /* senders are hashed to slots; a collision only causes a delay */
     FEDERATION_INBOX_COUNT_MAX = 2048,
     FEDERATION_INBOX_SIZE_MAX = 16 << 20,
 };
 
 struct federation_op;
 
-/* Ready when context, resumed and arg are set. */
+/* Initialize context, resumed and arg; zero the rest. */
 struct federation_inbox {
     struct federation_context *context;
-    void (*resumed)(void *arg); /* it was full, and is half empty now */
+    void (*resumed)(void *arg); /* the full inbox has drained to half */
     void *arg;
     struct federation_op *first, *last;
-    struct federation_op *next; /* the first that is new */
+    struct federation_op *next; /* the first that is not started */
     size_t count, size;
     uint32_t busy[FEDERATION_INBOX_SLOTS], deferred[FEDERATION_INBOX_SLOTS];
-    uint64_t last_index;  /* of the log entry that was answered last */
-    struct strbuf spread; /* packed frames for all nodes, which concatenate */
+    uint64_t last_index;  /* log index of the last answered proposal */
+    struct strbuf spread; /* concatenated packed frames for all nodes */
     struct wheel_timer retry;
     bool was_full;
 };
@@ -44,5 +44,5 @@ void federation_inbox_flush(struct federation_inbox *inbox);
 
 bool federation_inbox_is_full(struct federation_inbox *inbox);
 
-/* The service is closing: failed proposals are given up. */
+/* The service is closing: failed proposals are no longer retried. */
 void federation_inbox_stop(struct federation_inbox *inbox);

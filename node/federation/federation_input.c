@@ -22,7 +22,7 @@
 #include "proto/xmpp/im/presence_stanza.h"
 #include "replication/read/read_item.h"
 
-enum { FOREIGN_PEP_NODES_MAX = 64 }; /* whose last items answer a probe */
+enum { FOREIGN_PEP_NODES_MAX = 64 }; /* PEP nodes whose last items are sent after a probe */
 
 char *federation_input_text(const struct federation_input *in, struct span text)
 {
@@ -59,7 +59,7 @@ Peering__Stanza federation_input_stanza(const struct federation_input *in, struc
     return stanza;
 }
 
-/* ---- Answers ---------------------------------------------------------------------------- */
+/* ---- Replies ---------------------------------------------------------------------------- */
 
 static struct xmpp_iq foreign_request(const struct federation_input *in)
 {
@@ -103,7 +103,8 @@ void federation_input_refuse(const struct federation_input *in,
     actor_msg_send(iq.worker, n);
 }
 
-/* The server tells other domains only what it is and which services it has. */
+/* Handles a stanza to the server itself. Other domains may only use ping and service
+ * discovery. */
 static void foreign_to_server(const struct federation_input *in)
 {
     const struct xml_node *payload =
@@ -180,7 +181,7 @@ static bool foreign_add_node(struct span node, const Store__ItemNodeRow *row, vo
     return nodes->count < FOREIGN_PEP_NODES_MAX;
 }
 
-/* A probe says that a contact has come online (XEP-0163, 4.3.4). */
+/* A probe means that a contact has come online (XEP-0163, 4.3.4). */
 static void foreign_ask_last_items(const struct federation_input *in)
 {
     Peering__LastItemsRequest request = PEERING__LAST_ITEMS_REQUEST__INIT;
@@ -249,7 +250,7 @@ void federation_input_take(struct federation_input *in)
     (void)delay_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)stanza_id_strip(in->stanza.node, foreign_is_our_domain, c);
     (void)carbons_strip(in->stanza.node);
-    /* A peer cluster takes stanzas only from the users that this cluster is home to. */
+    /* A peer cluster accepts stanzas only from this cluster's own users. */
     if (im_peer_of(c->im, in->stanza.to) ||
         im_peer_of(c->im, in->stanza.from) != ROUTING_FEDERATION)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);

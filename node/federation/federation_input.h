@@ -21,7 +21,7 @@ struct federation_input {
 
 void federation_input_take(struct federation_input *in);
 
-/* Answers with an error, unless the stanza is itself an answer. */
+/* Replies with an error, unless the stanza is itself a reply or an error. */
 void federation_input_refuse(const struct federation_input *in,
                              enum stanza_error_condition condition);
 

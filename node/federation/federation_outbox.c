@@ -107,7 +107,7 @@ static void sender_flush(struct wheel_timer *timer, void *arg)
 
 /* ---- Distributing ----------------------------------------------------------------------- */
 
-/* NULL and the error condition if there can be none. */
+/* Returns NULL and the error condition if no route is possible. */
 static struct federation_route *
 sender_route(struct federation_outbox *o, struct federation_pair pair, const char **ret_error)
 {
@@ -189,7 +189,7 @@ static void sender_add_transient(struct federation_outbox *o, struct federation_
 
     if (stanza->bytes.size == 0)
         return;
-    sender_read_queue(o); /* what was committed earlier goes first */
+    sender_read_queue(o); /* items committed earlier go first */
     struct federation_route *route = sender_route(o, pair, &error);
     if (route)
         federation_route_add_transient(route, stanza);
@@ -236,7 +236,7 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
     uint8_t secret[SENDER_SECRET_SIZE];
     void *value = NULL;
 
-    entropy_fill(secret, sizeof(secret)); /* only the first one is kept */
+    entropy_fill(secret, sizeof(secret)); /* only the first secret is stored */
     row.secret = (ProtobufCBinaryData){sizeof(secret), secret};
     row.routes = arena_zeroed(arena, FEDERATION_OUTBOX_REPORTED_MAX * sizeof(void *));
     for (size_t at = 0; row.n_routes < FEDERATION_OUTBOX_REPORTED_MAX &&

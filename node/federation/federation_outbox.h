@@ -11,13 +11,13 @@
 
 enum { FEDERATION_OUTBOX_ROUTES_MAX = 4096, FEDERATION_OUTBOX_REPORTED_MAX = 1000 };
 
-/* Ready when owner.context is set. */
+/* Initialize owner.context; zero the rest. */
 struct federation_outbox {
-    struct federation_route_owner owner; /* must stay first */
+    struct federation_route_owner owner; /* must be first */
     struct gate *gate;                   /* NULL while it is stopped */
     struct wakeup *wakeup;
-    struct hashmap routes;      /* "local remote" */
-    uint64_t position, read_at; /* the last item read, and the log index then */
+    struct hashmap routes;      /* keyed by "local remote" */
+    uint64_t position, read_at; /* the last item read, and the log index at that time */
     struct strbuf delivered;    /* positions that have not been proposed yet */
     struct strbuf failed;       /* the same with their errors */
     struct wheel_timer flush;

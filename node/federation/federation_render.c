@@ -16,7 +16,7 @@
 #include "proto/xmpp/ext/avatar.h"
 #include "replication/read/read_room.h"
 
-enum { EXPORT_LATE_US = 5 * 1000 * 1000 }; /* a message that waited longer says so */
+enum { EXPORT_LATE_US = 5 * 1000 * 1000 }; /* a message that waited longer gets a delay stamp */
 
 static struct federation_pair export_pair(struct span from, struct span to)
 {
@@ -35,7 +35,8 @@ static struct span export_bytes(ProtobufCBinaryData bytes)
 
 /* ---- Transient stanzas ------------------------------------------------------------------ */
 
-/* Events are not filtered by the remote client's capabilities, so image data stays here. */
+/* Events are not filtered by the remote client's capabilities, so avatar image data is not
+ * sent. */
 static bool export_is_wanted(const struct xml_node *message)
 {
     const struct xml_node *event = xml_node_child(message, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes what goes to other servers as stanzas. They declare no default namespace, so they take
- * that of the stream.
+/* Renders outgoing items as stanzas for other servers. They declare no default namespace, so
+ * they inherit that of the stream.
  *
  * Threads: any. */
 #pragma once
@@ -12,12 +12,12 @@
 
 struct statedb_view;
 
-/* The domains of a stream. They borrow from what was rendered. */
+/* The domains of a stream. They borrow from the rendered item. */
 struct federation_pair {
     struct span local, remote;
 };
 
-/* Of an item in the replicated queue. Empty domains: there is nothing to send. */
+/* The domains of an item in the replicated queue. Empty: there is nothing to send. */
 struct federation_pair federation_render_pair(const Peering__Item *item);
 void federation_render_item(const struct statedb_view *view, const Peering__Item *item,
                             struct strbuf *out);

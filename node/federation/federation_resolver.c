@@ -14,7 +14,7 @@
 enum { RESOLVER_THREADS = 4, RESOLVER_QUEUE_MAX = 4096, RESOLVER_DEFAULT_PORT = 5269 };
 
 struct federation_lookup {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     char servers[CLUSTER_SETTINGS_URL_SIZE];
     char domain[DNS_LOOKUP_NAME_SIZE];
     struct federation_targets targets;

@@ -17,14 +17,15 @@ struct federation_targets {
         bool is_direct_tls;
     } list[FEDERATION_RESOLVER_TARGETS_MAX]; /* in the order to try */
     size_t count;
-    bool is_unanswered; /* a DNS server was silent, so an empty list is not final */
+    bool is_unanswered; /* a DNS query timed out, so an empty list is not final */
 };
 
 struct federation_lookup; /* opaque */
 typedef void (*federation_resolver_fn)(const struct federation_targets *targets, void *arg);
 
-/* done is called once, later, unless the lookup is cancelled. NULL: too many are running. */
+/* done is called once, asynchronously, unless the lookup is cancelled. NULL: too many lookups
+ * are running. */
 struct federation_lookup *federation_resolver_start(struct federation_context *c,
                                                     struct span domain,
                                                     federation_resolver_fn done, void *arg);
-void federation_resolver_cancel(struct federation_lookup *lookup); /* NULL is fine */
+void federation_resolver_cancel(struct federation_lookup *lookup); /* accepts NULL */

@@ -19,7 +19,7 @@ static struct span remote_occupant_id(const struct federation_input *in)
     return span_of(hash, PACKET_SENDER_SIZE);
 }
 
-/* The sender's nick in the room; SPAN_NONE if it is no occupant. */
+/* The sender's nick in the room; SPAN_NONE if it is not an occupant. */
 static struct span remote_occupant_nick(const struct federation_input *in)
 {
     Store__RoomOccupantRow *row = NULL;
@@ -48,7 +48,7 @@ static void remote_occupant_submit(const struct federation_input *in,
     federation_inbox_add(in->inbox, &item, address_bare(&in->from), true);
 }
 
-/* The payload without what only a room may say. */
+/* The payload without the elements that only the room may add. */
 static ProtobufCBinaryData remote_occupant_content(const struct federation_input *in)
 {
     (void)muc_presence_strip(in->stanza.node);
@@ -197,7 +197,8 @@ static void remote_occupant_to_room(const struct federation_input *in)
         struct xml_node *n = xml_node_new(in->arena, "message", XMPP_NS_CLIENT);
         muc_message_add_voice(in->arena, n, remote_occupant_nick(in), in->stanza.from);
         remote_occupant_relay(in, n, address_bare(&in->to), STORE__ROOM_ROLE__ROLE_MODERATOR);
-    } else if (m.kind == MUC_MESSAGE_GRANT_VOICE) { /* muc#admin works */
+    } else if (m.kind == MUC_MESSAGE_GRANT_VOICE) {
+        /* Not supported; muc#admin can grant voice. */
         federation_input_refuse(in, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     }
 }

@@ -15,19 +15,19 @@
 
 enum {
     EGRESS_WINDOW = 1 << 20, /* unacknowledged bytes */
-    EGRESS_POLL_MS = 10,     /* for acknowledgements */
+    EGRESS_POLL_MS = 10,     /* interval of checks for acknowledgements */
     EGRESS_BACKOFF_MIN_MS = 250,
     EGRESS_BACKOFF_MAX_MS = 30000,
     EGRESS_IDLE_MS = 10 * 60 * 1000,
     EGRESS_TRANSIENT_MAX = 64 << 20, /* bytes, in all routes */
-    EGRESS_QUEUE_SHARE = 10,         /* an unreachable domain gets this part of the queue */
+    EGRESS_QUEUE_SHARE = 10,         /* an unreachable domain may use 1/n of the queue */
 };
 
 struct federation_entry {
     struct federation_entry *next;
     uint64_t position; /* in the replicated queue; 0: transient */
     uint64_t queued_us;
-    uint64_t end; /* the route's `written` after it */
+    uint64_t end; /* the route's `written` after this entry */
     struct packet *packet;
     struct presence *presence;
     size_t size;
@@ -124,7 +124,8 @@ static void egress_append(struct federation_route *r, struct federation_entry *e
     r->unsent = r->unsent ? r->unsent : e;
 }
 
-/* Without a stream. Somebody waits for the answer to a request or to the joining of a room. */
+/* Bounces entries while there is no stream: all of them, or only the transient ones whose
+ * sender waits for a reply, such as requests and room joins. */
 static void egress_fail(struct federation_route *r, const char *error, bool is_all)
 {
     struct federation_entry *next = STEAL(r->first);

@@ -14,14 +14,14 @@
 
 struct federation_entry;
 
-/* What the routes report to. */
+/* The owner that routes report to. */
 struct federation_route_owner {
     struct federation_context *context;
     /* An item can leave the replicated queue. error: NULL, or why it was not delivered. */
     void (*finished)(struct federation_route_owner *owner, uint64_t position,
                      const char *error);
     size_t transient_size; /* bytes, in all routes */
-    bool has_changed;      /* the status of a route */
+    bool has_changed;      /* the status of a route has changed */
 };
 
 struct federation_route {
@@ -32,7 +32,7 @@ struct federation_route {
     struct strbuf error;        /* of the last attempt */
     uint64_t changed_us;
     struct federation_entry *first, *last;
-    struct federation_entry *unsent; /* those before it await their acknowledgement */
+    struct federation_entry *unsent; /* earlier entries await their acknowledgement */
     size_t count;
     uint64_t written; /* bytes */
     uint64_t used_ms, retry_ms, backoff_ms;
@@ -55,7 +55,8 @@ void federation_route_add_item(struct federation_route *route, const Peering__It
 void federation_route_add_transient(struct federation_route *route,
                                     const struct federation_transient *stanza);
 
-/* Tells the local sender that a stanza cannot be sent. reason: a static error condition. */
+/* Bounces a stanza that cannot be sent to its local sender. reason: a static error
+ * condition. */
 void federation_route_bounce(struct federation_context *c,
                              const struct federation_transient *stanza, const char *reason);
 

@@ -33,11 +33,11 @@ struct incoming_claim {
 };
 
 struct federation_peer {
-    struct federation_stream stream; /* must stay first */
+    struct federation_stream stream; /* must be first */
     struct federation_server *server;
     struct federation_peer *next, **link;
     struct arena arena;
-    struct span from; /* of the header; empty if it has none */
+    struct span from; /* from the stream header; empty if absent */
     char id[2 * INCOMING_ID_SIZE];
     struct incoming_claim claims[FEDERATION_SERVER_DOMAINS_MAX];
     size_t claim_count, request_count;
@@ -67,7 +67,7 @@ static bool incoming_has_proved(const struct federation_peer *p, struct span dom
     return false;
 }
 
-/* NULL after the stream was ended. */
+/* Returns NULL after ending the stream. */
 static struct incoming_claim *incoming_add_claim(struct federation_peer *p, struct span remote,
                                                  struct span local)
 {
@@ -171,11 +171,11 @@ static void incoming_dialback(struct federation_peer *p, const struct server_str
                                                .stream_id = span_of(p->id, sizeof(p->id)),
                                                .ended = incoming_verified,
                                                .arg = claim});
-    if (!claim->verifier) /* XEP-0344: a valid certificate needs no call back */
+    if (!claim->verifier) /* XEP-0344: a valid certificate needs no dialback connection */
         incoming_answer_claim(claim, fault);
 }
 
-/* We are the authoritative server. */
+/* Verifies a dialback key as the authoritative server (XEP-0220). */
 static void incoming_verify(struct federation_peer *p, const struct server_stream_element *e)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};

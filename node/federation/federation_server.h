@@ -18,7 +18,7 @@ enum {
     FEDERATION_SERVER_DOMAINS_MAX = 32, /* per stream */
 };
 
-/* Ready when context and inbox are set. */
+/* Initialize context and inbox; zero the rest. */
 struct federation_server {
     struct federation_context *context;
     struct federation_inbox *inbox;

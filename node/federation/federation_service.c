@@ -27,7 +27,7 @@ struct federation_service {
     bool is_used; /* federation is on, or has been */
 };
 
-/* The ports open once the replicated switch is on, because routing follows that. */
+/* The ports open once the replicated switch is on, because routing depends on that switch. */
 static void federation_follow_settings(struct federation_service *s)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -56,7 +56,7 @@ static void federation_ticked(struct wheel_timer *timer, void *arg)
     if (is_slow_tick || !s->server.ports[0].listener)
         federation_follow_settings(s);
     if (!s->is_used)
-        return; /* until the settings change */
+        return; /* no tick until the settings change */
     wheel_set(loop_wheel(c->loop), timer, loop_now_ms(c->loop) + FEDERATION_TICK_MS);
     replica_status(im_replica(c->im), &status);
     if (status.is_leader && read_node_has_level(c->view, 1))

@@ -21,4 +21,4 @@ void federation_service_refresh(struct federation_service *s,
                                 const struct cluster_settings *settings);
 void federation_service_close(struct federation_service *s, void (*closed)(void *arg),
                               void *arg);
-void federation_service_free(struct federation_service *s); /* NULL is fine */
+void federation_service_free(struct federation_service *s); /* accepts NULL */

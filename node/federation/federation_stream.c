@@ -13,8 +13,8 @@
 enum {
     FEDERATION_BURST_S = 4,
     FEDERATION_KEEPALIVE_S = 60,
-    FEDERATION_UNACKNOWLEDGED_MS = 60000, /* then TCP gives the connection up */
-    FEDERATION_ENVELOPE_SIZE = 16 << 10,  /* what a server may add to a client's stanza */
+    FEDERATION_UNACKNOWLEDGED_MS = 60000, /* then TCP drops the connection */
+    FEDERATION_ENVELOPE_SIZE = 16 << 10,  /* bytes that a server may add to a stanza */
     FEDERATION_OUTPUT_MAX = 64 << 20,     /* a room message is written once per occupant */
     FEDERATION_REASON_MAX = 200,
 };

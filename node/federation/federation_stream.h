@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One server-to-server XML stream over one TCP connection, in either direction: parsing,
- * restarts, rate limit, deadline and the ways to end.
+ * restarts, rate limit, deadline and closing.
  *
  * Threads: the service's worker. */
 #pragma once
@@ -22,7 +22,7 @@ struct federation_stream_events {
     void (*idle)(struct federation_stream *s);
     /* The other side has ended the stream; the connection is still open. May be NULL. */
     void (*ending)(struct federation_stream *s);
-    /* Exactly once, never from inside another call. Call federation_stream_done() then. */
+    /* Called exactly once, asynchronously. Call federation_stream_done() then. */
     void (*closed)(struct federation_stream *s);
 };
 
@@ -38,7 +38,7 @@ struct federation_stream {
     bool has_sent_header, is_restarting, is_held;
 };
 
-/* Takes fd over and starts the negotiation's deadline. On an error no event follows. */
+/* Takes ownership of fd and starts the negotiation's deadline. On an error no event follows. */
 int federation_stream_open(struct federation_stream *s, struct federation_context *context,
                            const struct federation_stream_events *events, int fd);
 void federation_stream_done(struct federation_stream *s);
@@ -52,7 +52,7 @@ void federation_stream_send_header(struct federation_stream *s,
 void federation_stream_send_dialback(struct federation_stream *s,
                                      const struct server_stream_element *e);
 
-/* From the element event: a new stream follows, and input received so far is dropped. */
+/* Call from the element event: a new stream follows, and input received so far is dropped. */
 void federation_stream_restart(struct federation_stream *s);
 
 /* Cancels the deadline and raises the size limit to that of stanzas. */
@@ -61,7 +61,7 @@ void federation_stream_established(struct federation_stream *s);
 /* Stops or resumes reading. */
 void federation_stream_hold(struct federation_stream *s, bool is_held);
 
-/* Ends it in order, or with a stream error. text: for the other side and for `why`. */
+/* End the stream gracefully, or with a stream error. text: for the other side and for `why`. */
 void federation_stream_close(struct federation_stream *s);
 void federation_stream_fail(struct federation_stream *s, enum stream_error_condition condition,
                             const char *text);

@@ -34,7 +34,7 @@ static void federation_tls_load(struct federation_tls *t, const struct node_conf
     t->has_warned = rc < 0;
 }
 
-/* A CA file that cannot be read trusts nobody. */
+/* Reloads the trusted CAs if the file has changed. If it cannot be read, no CA is trusted. */
 static void federation_tls_trust(struct federation_tls *t, const char *ca_file)
 {
     CLEANUP(strbuf_done) struct strbuf state = {0};

@@ -15,7 +15,7 @@ struct bytestream;
 struct node_config;
 struct tlsctx;
 
-/* Ready when zeroed. */
+/* A zeroed struct is valid. */
 struct federation_tls {
     struct tlsctx *server, *client; /* NULL until they could be loaded */
     X509_STORE *authorities;

@@ -83,7 +83,8 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
         log_error("peering: cannot sign a certificate", LOG_STR("why", strbuf_span(&why).ptr),
                   LOG_RC(rc));
     }
-    strbuf_add_text(&c->certificate, identity->certificate); /* a token names the CA */
+    /* Send the CA too: a peering token identifies it. */
+    strbuf_add_text(&c->certificate, identity->certificate);
     return rc == 0;
 }
 

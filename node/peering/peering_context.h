@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the parts of one worker's peering service share (peering_service.h).
+/* State shared by the parts of one worker's peering service (peering_service.h).
  *
  * Threads: that worker. */
 #pragma once
@@ -20,7 +20,7 @@ struct tlsctx;
 
 enum {
     PEERING_CONTEXT_FRAME_MAX = 2 << 20, /* bytes */
-    /* What a sender may have unacknowledged. A receiver allows twice as much. */
+    /* Limits on a sender's unacknowledged data. A receiver allows twice as much. */
     PEERING_CONTEXT_WINDOW_ITEMS = 8192,
     PEERING_CONTEXT_WINDOW_SIZE = 4 << 20,
 };
@@ -49,7 +49,7 @@ struct peering_context {
 void peering_context_hold(struct peering_context *c);
 void peering_context_release(struct peering_context *c);
 
-/* done is called exactly once, later. */
+/* done is called exactly once, asynchronously. */
 void peering_context_propose(struct peering_context *c, Store__PeerChange *change,
                              remote_command_fn done, void *arg);
 
@@ -58,7 +58,7 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
                             uint8_t secret[APPLY_ROOM_SECRET_SIZE],
                             Store__PeerLimits *ret_limits);
 
-/* Signs this node a certificate with the cluster's peering CA if it has none or it is due for
+/* Issues this node a certificate from the cluster's peering CA if it has none or it is due for
  * renewal. Returns whether there is a new one. */
 bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity);
 

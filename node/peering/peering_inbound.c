@@ -21,7 +21,7 @@
 
 enum {
     INBOUND_PROPOSALS_MAX = 1024,
-    INBOUND_SLOTS = 1024, /* senders are told apart by a hash; a collision only delays */
+    INBOUND_SLOTS = 1024, /* senders are hashed to slots; a collision only causes a delay */
     INBOUND_SPREAD_SIZE = 64 << 10,
     INBOUND_UNREAD_MAX = 1 << 20, /* bytes of acknowledgements */
 };
@@ -33,7 +33,7 @@ struct inbound_op {
     struct inbound_op *next;
     struct peering_inbound *stream;
     Peering__Item *item;         /* NULL: the end of a frame */
-    struct inbound_frame *frame; /* of an end */
+    struct inbound_frame *frame; /* set for the end of a frame */
     bool is_valid;
     size_t slot;
     enum inbound_state state;
@@ -50,13 +50,13 @@ struct peering_inbound {
     struct rpc_call *call; /* NULL: the stream has ended */
     uint64_t peer;
     struct inbound_op *first, *last;
-    struct inbound_op *next; /* the first that is new */
+    struct inbound_op *next; /* the first that is not started */
     size_t count, size;      /* not acknowledged */
     size_t proposals;
-    uint64_t proposed, last_index; /* a position; the log index of the last answer */
+    uint64_t proposed, last_index; /* last proposed position; log index of the last answer */
     uint64_t snapshot;
     uint32_t busy[INBOUND_SLOTS], deferred[INBOUND_SLOTS];
-    struct strbuf spread; /* packed frames with presence and events, which concatenate */
+    struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
     bool has_version, is_input_over;
 };
@@ -79,7 +79,8 @@ static void inbound_refuse(struct peering_inbound *s, const char *why)
 
 /* ---- Transient items -------------------------------------------------------------------- */
 
-/* beat: the frame whose flags go along, or NULL. */
+/* Passes the collected items to all workers. beat: the frame whose flags are included, or
+ * NULL. */
 static void inbound_spread(struct peering_inbound *s, const Peering__Frame *beat)
 {
     Peering__Frame frame = PEERING__FRAME__INIT;
@@ -164,9 +165,9 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
     peering_context_propose(s->context, &change, inbound_answered, op);
 }
 
-/* ---- Order ------------------------------------------------------------------------------ */
+/* ---- Ordering --------------------------------------------------------------------------- */
 
-/* Returns false if the work has to wait. */
+/* Returns false if the item has to wait. */
 static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
 {
     if (op->item && op->item->position) {
@@ -189,7 +190,7 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
     return true;
 }
 
-/* Everything before the first work has taken effect. */
+/* Completes the first entry; all earlier ones have taken effect. */
 static void inbound_complete(struct peering_inbound *s)
 {
     const struct inbound_op *op = s->first;
@@ -300,7 +301,7 @@ static void inbound_describe(struct peering_inbound *s, Peering__ClusterInfo *in
     peering_context_propose(s->context, &change, inbound_described, s);
 }
 
-/* Ends the stream and returns NULL if the frame cannot be taken. */
+/* Ends the stream and returns NULL if the frame is rejected. */
 static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct span packed,
                                             struct arena *arena)
 {
@@ -368,7 +369,7 @@ static void inbound_gone(struct rpc_call *call)
 void peering_inbound_ended(struct rpc_call *call)
 {
     struct peering_inbound *s = call->user;
-    if (s->call) { /* by the gRPC layer, for a bad frame */
+    if (s->call) { /* ended by the gRPC layer, for a bad frame */
         s->call = NULL;
         inbound_advance(s);
     }

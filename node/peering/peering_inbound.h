@@ -11,11 +11,11 @@
 #include "node/peering/peering_context.h"
 #include "proto/rpc/rpc_call.h"
 
-/* Takes the call over. */
+/* Takes ownership of the call. */
 void peering_inbound_open(struct peering_context *context, struct rpc_call *call,
                           uint64_t peer);
 
 /* rpc_method.received. */
 void peering_inbound_received(struct rpc_call *call, struct span packed);
-/* rpc_host.ended, for a call that was taken over. */
+/* rpc_host.ended, for a call passed to peering_inbound_open(). */
 void peering_inbound_ended(struct rpc_call *call);

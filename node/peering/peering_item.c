@@ -10,7 +10,7 @@
 
 enum item_content { ITEM_PLAIN, ITEM_ADDRESS, ITEM_XML };
 
-/* A field's name says what it holds, in whichever message. */
+/* Validation rules by field name. A name has the same meaning in every message. */
 static const struct item_rule {
     const char *name;
     enum item_content content;

@@ -15,7 +15,7 @@ struct xml_node;
 
 enum { PEERING_ITEM_SIZE_MAX = 1000 << 10 }; /* bytes of a durable item */
 
-/* What is wrong with it (static), or NULL. */
+/* Why the item is invalid (a static string), or NULL. */
 const char *peering_item_fault(Peering__Item *item);
 
 /* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */

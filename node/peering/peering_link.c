@@ -26,7 +26,7 @@ enum {
     LINK_FRAMES_MAX = 4096, /* unacknowledged */
     LINK_RETRY_MAX_MS = 2000,
     LINK_PAGES_PER_TICK = 8,
-    LINK_SCAN_QUEUE_SIZE = 2 << 20, /* the directory sync waits above so many queued bytes */
+    LINK_SCAN_QUEUE_SIZE = 2 << 20, /* the directory sync pauses above this many queued bytes */
     LINK_ACK_MAX = 4096,
     LINK_ERROR_SIZE = 240,
 };
@@ -36,18 +36,18 @@ struct link_totals {
 };
 
 struct peering_link {
-    struct message flush; /* must stay first */
+    struct message flush; /* must be first */
     struct peering_context *context;
     struct peering_outbound outbound;
-    size_t holds; /* the owner, the connection, the flush and proposals */
+    size_t holds; /* references: the owner, the connection, the flush and proposals */
     struct tlsctx *tls;
     struct nodeclient *client;
     struct rpc_client *stream;
     struct gate *gate;  /* set once the stream has been acknowledged */
     struct strbuf info; /* as last sent */
     uint64_t frames_sent, frames_acked;
-    struct link_totals totals[LINK_FRAMES_MAX]; /* up to each frame */
-    uint64_t acked;                             /* position */
+    struct link_totals totals[LINK_FRAMES_MAX]; /* cumulative, per frame */
+    uint64_t acked;                             /* last acknowledged position */
     uint64_t snapshot, refused;
     uint64_t progress_ms, beat_ms, retry_ms, worked_ms;
     unsigned failures, endpoint, pages;
@@ -72,7 +72,7 @@ static void peering_link_release(struct peering_link *l)
     peering_context_release(context);
 }
 
-/* The connection closes later; closed() cleans up. */
+/* Closes the connection asynchronously; closed() cleans up. */
 static void peering_link_fail(struct peering_link *l, struct span why)
 {
     if (!l->client || l->is_ending)
@@ -101,7 +101,7 @@ static void peering_link_send(struct peering_link *l, Peering__Frame *frame)
     rpc_client_send(l->stream, &frame->base);
 }
 
-/* Half of the frames are left to heartbeats. */
+/* Half of the frame window is reserved for heartbeats. */
 static bool peering_link_has_window(const struct peering_link *l)
 {
     const struct link_totals *sent = &l->totals[l->frames_sent % LINK_FRAMES_MAX];
@@ -353,7 +353,8 @@ static bool peering_link_note_first(Peering__Item *item, size_t size, void *arg)
     return false;
 }
 
-/* Messages expire only while there is no stream that could deliver them as well. */
+/* Trims the queue. Messages expire only while there is no stream, which might also deliver
+ * them. */
 static void peering_link_trim(struct peering_link *l)
 {
     CLEANUP(arena_done) struct arena arena = {0};

@@ -21,5 +21,5 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row);
 /* The store has changed. */
 void peering_link_wake(struct peering_link *l);
 
-/* It frees itself later. */
+/* The link is freed asynchronously. */
 void peering_link_close(struct peering_link *l);

@@ -14,13 +14,13 @@
 
 enum {
     OUTBOUND_FRAME_ITEMS = 512,
-    OUTBOUND_FRAME_SIZE = 128 << 10, /* bytes, and one more item */
+    OUTBOUND_FRAME_SIZE = 128 << 10, /* bytes; the last item may exceed it */
     OUTBOUND_RECIPIENTS_SIZE = 64 << 10,
 };
 
 struct outbound_transient {
     struct outbound_transient *next;
-    uint64_t after; /* position */
+    uint64_t after; /* position of the durable item that it follows */
     struct packet *packet;
     struct presence *presence;
     const char *reason;
@@ -86,7 +86,7 @@ bool peering_outbound_presence(struct peering_outbound *o, const struct presence
                          span_equal(last->from, p->from) && span_equal(last->id, p->id) &&
                          span_equal(last->body, p->body) && last->reason == p->reason;
 
-    if (presence_is_subscription(p)) /* those that count are in the durable queue */
+    if (presence_is_subscription(p)) /* subscription changes use the durable queue */
         return true;
     struct outbound_transient *t = outbound_add(o, p->to, sizeof(*p) + p->body.size, is_same);
     if (!t->presence)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is to be sent to one peer, in order: the durable queue in the store, merged with
- * transient items in memory. A transient item follows the durable items that were queued before
- * it. Presence and events for several watchers become one item.
+/* The ordered output to one peer: the durable queue in the store, merged with transient items
+ * in memory. A transient item follows the durable items that were queued before it. Presence
+ * and events for several watchers become one item.
  *
  * Threads: the link's worker. */
 #pragma once
@@ -14,17 +14,18 @@ struct presence;
 
 enum { PEERING_OUTBOUND_SIZE_MAX = 64 << 20 }; /* bytes of transient items */
 
-/* Set context and peer; the rest is ready when zeroed. */
+/* Initialize context and peer; zero the rest. */
 struct peering_outbound {
     struct peering_context *context;
     uint64_t peer;
-    uint64_t sent;            /* position of the last durable item in a frame */
-    uint64_t queued, read_at; /* that of the newest in the store, and the log index then */
+    uint64_t sent; /* position of the last durable item in a frame */
+    /* Newest position in the store, and the log index when it was read. */
+    uint64_t queued, read_at;
     struct outbound_transient *first, *last;
     size_t size;
 };
 
-/* Return false if too much waits. reason: NULL, or why the packet bounces. */
+/* Return false if the queue is over its limit. reason: NULL, or why the packet bounces. */
 bool peering_outbound_packet(struct peering_outbound *o, const struct packet *p,
                              const char *reason);
 bool peering_outbound_presence(struct peering_outbound *o, const struct presence *p);

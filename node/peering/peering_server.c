@@ -22,7 +22,7 @@ struct peering_server {
     struct peering_context *context;
     struct listener *listener;
     struct tlsctx *tls;
-    struct strbuf trusted; /* the CAs in it */
+    struct strbuf trusted; /* the CAs that `tls` trusts */
     struct rpc_host host;
     struct peering_conn *first; /* the newest */
 };
@@ -213,7 +213,7 @@ static void peering_on_output(void *arg)
     httpio_flush(&((struct peering_conn *)arg)->io);
 }
 
-/* Ends the oldest connections of a peer, or of guests, beyond max. */
+/* Closes a peer's oldest connections beyond max. Peer 0: the unauthenticated connections. */
 static void peering_limit_conns(const struct peering_server *s, uint64_t peer, size_t max)
 {
     size_t count = 0;

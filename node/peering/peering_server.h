@@ -12,15 +12,16 @@
 struct peering_server;
 
 enum {
-    PEERING_SERVER_UNAUTHENTICATED_MAX = 64, /* connections; the oldest makes room */
-    PEERING_SERVER_PER_PEER_MAX = 8,         /* likewise; each carries one Deliver stream */
+    /* Unauthenticated connections; the oldest is closed. */
+    PEERING_SERVER_UNAUTHENTICATED_MAX = 64,
+    PEERING_SERVER_PER_PEER_MAX = 8, /* likewise; each carries one Deliver stream */
     PEERING_SERVER_SILENT_MS = 30000,
 };
 
 /* Returns 0, or the error of the listener. */
 int peering_server_open(struct peering_context *context, struct peering_server **ret_server);
 
-/* Follows the list of peers, and takes a renewed certificate. */
+/* Applies changes to the list of peers, and loads a renewed certificate. */
 void peering_server_refresh(struct peering_server *s, bool is_renewed);
 
 /* Ends all connections. Free it once the context has closed. Both accept NULL. */

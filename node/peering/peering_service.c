@@ -32,7 +32,7 @@ struct peering_service {
     size_t link_count;
     struct wakeup *wakeup; /* while there are links */
     struct wheel_timer tick;
-    struct hashmap gauges; /* of the peers that have been shown, by name */
+    struct hashmap gauges; /* names of the peers that have gauges */
     unsigned ticks;
     int listen_rc;
     bool is_listener, is_announcing;
@@ -69,7 +69,7 @@ static struct peering_link *service_take_link(struct peering_service *s, uint64_
     return peering_link_new(&s->context, peer);
 }
 
-/* Keeps the links to exactly those of the peers that this worker serves. */
+/* Opens and closes links so that there is one for each peer that this worker serves. */
 static void service_run_links(struct peering_service *s, const struct read_peer_list *peers)
 {
     struct peering_link *links[READ_PEER_COUNT_MAX] = {NULL};

@@ -19,7 +19,7 @@ struct peering_service;
 struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
                                              const struct node_config *node);
 
-/* Call before that part closes. closed may be called from inside. */
+/* Call before that part closes. closed() may be called synchronously. */
 void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg);
 
 void peering_service_free(struct peering_service *s); /* accepts NULL */

@@ -13,6 +13,6 @@ struct im_worker;
  * effect first. */
 void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_t after_index);
 
-/* Tells a remote user why a room has refused the entry. */
+/* Sends a remote user the error for a refused room join. */
 void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
                                  const Store__Result *result);

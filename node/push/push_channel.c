@@ -103,7 +103,7 @@ static void push_channel_keep_bearer(struct push_channel *c, const char *bearer,
 
 static void push_channel_logged_in(const struct webclient_response *response, void *arg)
 {
-    enum { USED_MS_PER_S = 900 }; /* renewed after nine tenths of its life */
+    enum { USED_MS_PER_S = 900 }; /* renewed after 90% of its lifetime */
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct push_channel *c = arg;
 
@@ -155,7 +155,7 @@ const char *push_channel_acquire(struct push_channel *c,
     c->version = app->version;
     if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
         push_channel_log_in(c, app);
-    if (now_ms < c->blocked_ms) { /* looks every second, for a change of the app */
+    if (now_ms < c->blocked_ms) { /* poll every second, in case the app is changed */
         c->timer.expired = push_channel_unblocked;
         c->timer.arg = c;
         wheel_set(loop_wheel(c->worker->loop), &c->timer,

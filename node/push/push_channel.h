@@ -14,13 +14,13 @@ struct push_target;
 
 enum { PUSH_CHANNEL_REQUESTS_MAX = 100 };
 
-/* Ready when worker, client and changed are set. */
+/* Initialize worker, client and changed; zero the rest. */
 struct push_channel {
     struct im_worker *worker;
     struct webclient *client;
     void (*changed)(struct push_channel *channel); /* it may be able to send again */
     struct strbuf name;                            /* of the app */
-    struct push_target *first, *last;              /* that wait to send */
+    struct push_target *first, *last;              /* targets waiting to send */
     size_t requests;
     uint64_t version; /* of the app that the bearer token belongs to */
     struct strbuf bearer;
@@ -34,7 +34,7 @@ struct push_channel {
 const char *push_channel_acquire(struct push_channel *channel,
                                  const Presenced__Admin__V1__PushApp *app);
 
-/* Learns from the response to a request that was sent at sent_ms. */
+/* Updates the channel's state from the response to a request that was sent at sent_ms. */
 void push_channel_note(struct push_channel *channel, const struct push_provider_result *result,
                        uint64_t sent_ms);
 

@@ -27,7 +27,7 @@ struct notify_entry {
     char *sender, *text; /* NULL: not included */
 };
 
-/* A device with notifications. The first is being sent, or waits for that. */
+/* A device with queued notifications. The first one is being sent, or is next. */
 struct push_target {
     struct push_target *next; /* in its channel's queue */
     struct push_service *service;
@@ -44,7 +44,7 @@ struct push_service {
     struct im_worker *worker;
     struct webclient *client;
     struct hashmap targets, channels; /* by the names of registrations and apps */
-    struct arena arena;               /* of the settings */
+    struct arena arena;               /* holds the settings */
     const Presenced__Admin__V1__PushSettings *settings;
     uint64_t settings_version;
     struct metric *sent, *failed, *retried, *removed;
@@ -104,7 +104,8 @@ static void notify_recorded(int rc, const Store__Result *result, void *arg)
     notify_advance(arg);
 }
 
-/* Ends the first notification, and records that or removes the registration. */
+/* Completes the first notification. Records it in the registration, or removes a registration
+ * whose token is invalid. */
 static void notify_finish(struct push_target *t, enum push_provider_verdict verdict)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -131,8 +132,8 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     remote_command_propose(s->worker, object_batch_command(&batch), notify_recorded, t);
 }
 
-/* Drops what is no longer to be sent. Returns the registration; or NULL, and the target is
- * gone. */
+/* Drops expired and already sent notifications. Returns the registration, or NULL after freeing
+ * the target. */
 static Presenced__Admin__V1__PushDevice *notify_prepare(struct push_target *t,
                                                         struct arena *arena)
 {
@@ -304,7 +305,7 @@ static void notify_queue(struct push_service *s, const char *name, uint64_t inde
         .queued_ms = im_worker_now_ms(s->worker),
         .sender = notify_copy(s->settings->include_sender, sender, NOTIFY_SENDER_MAX),
         .text = notify_copy(s->settings->include_text, text, NOTIFY_TEXT_MAX)};
-    if (is_new) /* not from inside the change feed */
+    if (is_new) /* defer: this runs inside the change feed */
         wheel_set(loop_wheel(s->worker->loop), &t->timer, im_worker_now_ms(s->worker));
 }
 

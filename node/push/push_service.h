@@ -19,4 +19,4 @@ enum {
 
 struct push_service *push_service_open(struct im *im, unsigned worker_index);
 void push_service_close(struct push_service *s);
-void push_service_free(struct push_service *s); /* NULL is fine */
+void push_service_free(struct push_service *s); /* accepts NULL */

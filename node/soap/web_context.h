@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the web services of a node (OAuth, EPASSoap, AXL, UDS, service profiles) work with.
+/* The context of a node's web services (OAuth, EPASSoap, AXL, UDS, service profiles).
  *
- * All services of port 8443 run on one loop, the profile service on another. Handlers run
- * once the node belongs to a cluster, and also without a quorum.
+ * All services of port 8443 run on one loop, the profile service on another. Handlers run once
+ * the node belongs to a cluster, and also without a quorum.
  *
  * Threads: the context's loop. */
 #pragma once
@@ -22,14 +22,14 @@ struct pool;
 struct replica;
 struct sso_service;
 
-/* All borrowed for the life of the service. */
+/* All borrowed for the lifetime of the service. */
 struct web_context {
     struct loop *loop;
     const struct node_config *node;
     struct replica *replica;
     struct cluster *cluster;    /* NULL: a node without links */
     struct admin_server *admin; /* for admin_local_call_ask() */
-    struct pool *pool;          /* for work that would hold up the loop */
+    struct pool *pool;          /* for work that would block the loop */
     struct credentials *credentials;
     struct auth_service *auth;
     struct sso_service *sso; /* on port 8443 */

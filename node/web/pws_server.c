@@ -78,7 +78,8 @@ static void pws_server_close_service(void *arg)
     pws_service_close(&server->service, pws_server_service_closed, server);
 }
 
-/* The service closes on a later turn: this may run inside the last handler's reply. */
+/* The service closes in a later loop iteration: this may run inside the last handler's
+ * reply. */
 static void pws_server_port_closed(void *arg)
 {
     struct pws_server *server = arg;

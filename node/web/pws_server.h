@@ -14,24 +14,25 @@ struct pws_admin_query;
 struct pws_server;
 
 /* Opens the listeners and starts the thread. context is copied; its loop and auth are ignored.
- * A default port that is taken adds a sentence to warning. On failure one is added to why, and
- * *ret_server must still be halted and freed. */
+ * If a default port is in use, a message is appended to `warning`. On failure one is appended
+ * to `why`, and *ret_server must still be halted and freed. */
 int pws_server_open(const struct web_context *context, struct pws_server **ret_server,
                     struct strbuf *warning, struct strbuf *why);
 
-/* The workers are running. Until now, requests got 503. */
+/* Call once the workers are running; until then requests get 503. */
 void pws_server_serve(struct pws_server *server, struct im *im);
 
 /* Registers the loop and the TLS context for supervision. */
 void pws_server_watch(struct pws_server *server, struct node_monitor *watch);
 
-/* Reads the certificate again. On failure the old one stays in force. */
+/* Reloads the certificate. On failure the old one stays in use. */
 int pws_server_reload(struct pws_server *server, struct strbuf *why);
 
 /* Takes a query of the admin API (admin_hooks.h). Any thread, after pws_server_serve(). */
 int pws_server_ask(struct pws_server *server, struct pws_admin_query *query);
 
-/* Stops serving, and then calls closed on the loop home. The workers must run until then. */
+/* Stops serving, and then calls closed() on the loop `home`. The workers must run until
+ * then. */
 void pws_server_close(struct pws_server *server, struct loop *home, void (*closed)(void *arg),
                       void *arg);
 

@@ -6,15 +6,15 @@
 
 struct node_config_listener;
 
-/* What the ports of one thread share. */
+/* The configuration that the ports of one thread share. */
 struct web_listener {
     struct web_context *context;
     const struct httpd_mount *mounts;
     size_t mount_count;
     const char *(*unavailable)(void *arg); /* see httpd_config */
     void *arg;
-    struct strbuf *warning; /* gets a sentence if an optional port is taken */
-    struct strbuf *why;     /* gets a sentence on failure */
+    struct strbuf *warning; /* gets a message if an optional port is in use */
+    struct strbuf *why;     /* gets a message on failure */
 };
 
 int web_listener_new_tls(const struct node_config *node, struct tlsctx **ret_tls,

@@ -23,10 +23,10 @@
 
 enum {
     WEB_MAILBOX_MAX = 16384,
-    WEB_LEADER_WAIT_MS = 10000, /* after the start; then the local store is served as it is */
+    WEB_LEADER_WAIT_MS = 10000, /* after startup; then serve from the local store */
     WEB_THREADS = 2,
-    WEB_SERVICES_MAX = 12, /* of one thread */
-    WEB_PORTS_MAX = 2,     /* of one thread */
+    WEB_SERVICES_MAX = 12, /* per thread */
+    WEB_PORTS_MAX = 2,     /* per thread */
 };
 
 /* Both end with NULL. */
@@ -185,7 +185,7 @@ const char *web_server_warning(const struct web_server *server)
 
 /* ---- Closing ---------------------------------------------------------------------------- */
 
-/* On the home loop. */
+/* Runs on the originating loop. */
 static void web_thread_closed(void *arg)
 {
     struct web_server *server = arg;
@@ -204,7 +204,8 @@ static void web_close_services(void *arg)
         loop_call_send(thread->server->home, web_thread_closed, thread->server);
 }
 
-/* The services close on a later turn: this may run inside the last handler's reply. */
+/* The services close in a later loop iteration: this may run inside the last handler's
+ * reply. */
 static void web_port_closed(void *arg)
 {
     struct web_thread *thread = arg;

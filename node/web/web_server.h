@@ -11,8 +11,8 @@ struct node_monitor;
 struct web_server;
 
 /* Opens the listeners and starts the threads. context is copied; its loop and auth are ignored.
- * An optional listener whose port is taken is left out with a warning. On failure a sentence is
- * added to why, and *ret_server must still be halted and freed. */
+ * An optional listener whose port is in use is skipped with a warning. On failure a message is
+ * appended to `why`, and *ret_server must still be halted and freed. */
 int web_server_open(const struct web_context *context, struct web_server **ret_server,
                     struct strbuf *why);
 
@@ -22,13 +22,13 @@ void web_server_set_available(struct web_server *server);
 /* Registers the loops and the TLS context for supervision. */
 void web_server_watch(struct web_server *server, struct node_monitor *watch);
 
-/* Reads the certificate again. On failure the old one stays in force. */
+/* Reloads the certificate. On failure the old one stays in use. */
 int web_server_reload(struct web_server *server, struct strbuf *why);
 
-/* The listeners that were left out, as a sentence; "" if there are none. Any thread. */
+/* A warning about the skipped listeners; "" if there are none. Any thread. */
 const char *web_server_warning(const struct web_server *server);
 
-/* Closes the listeners and waits for open requests; then calls closed on the loop home. */
+/* Closes the listeners and waits for open requests; then calls closed() on the loop `home`. */
 void web_server_close(struct web_server *server, struct loop *home, void (*closed)(void *arg),
                       void *arg);
 

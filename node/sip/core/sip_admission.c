@@ -29,8 +29,8 @@
 
 enum {
     ADMISSION_NONCE_S = 300,
-    ADMISSION_SKEW_S = 60,         /* between the clocks of two nodes */
-    ADMISSION_NONCES_MAX = 250000, /* of one generation */
+    ADMISSION_SKEW_S = 60,         /* allowed clock skew between nodes */
+    ADMISSION_NONCES_MAX = 250000, /* per generation */
     ADMISSION_WINDOW = 32,         /* nonce counts that may arrive out of order */
     ADMISSION_LOG_MS = 10000,
 };
@@ -127,7 +127,8 @@ static bool admission_serves(const struct sip_admission *a, struct span domain)
            directory_domain_is_served(replica_view(a->context->replica), domain);
 }
 
-/* The domain of From if it is ours, so that the challenge does not tell who exists. */
+/* The realm is the domain of From if that is ours, so the challenge does not reveal which users
+ * exist. */
 static struct span admission_realm(const struct sip_admission *a, struct sip_incoming *request)
 {
     struct address_part part;
@@ -138,7 +139,7 @@ static struct span admission_realm(const struct sip_admission *a, struct sip_inc
     return span_text(a->context->domain);
 }
 
-/* Replies, and returns false. */
+/* Replies with a challenge, and returns false. */
 static bool admission_challenge(struct sip_admission *a, struct sip_incoming *request,
                                 bool is_stale)
 {

@@ -13,7 +13,7 @@
 struct sip_admission *sip_admission_new(struct sip_context *context);
 void sip_admission_free(struct sip_admission *admission);
 
-/* Fills in the request's identity. admit: enum sip_context_admit, or-ed. If the sender is none
- * of those, replies with a challenge or an error and returns false. */
+/* Fills in the request's identity. admit: flags of enum sip_context_admit. If the sender
+ * matches none of them, replies with a challenge or an error and returns false. */
 bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *request,
                          unsigned admit);

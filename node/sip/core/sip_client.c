@@ -27,15 +27,15 @@ enum {
 struct sip_client {
     struct sip_context *context;
     struct sip_client_call *calls; /* all of them */
-    struct hashmap branches;       /* those that wait for a response */
-    struct hashmap udp_only;       /* hops that took no TCP connection lately */
+    struct hashmap branches;       /* calls that await a response */
+    struct hashmap udp_only;       /* hops that recently refused TCP */
     uint64_t udp_only_since_ms;
     struct strbuf text;
     struct metric *sent[SIPMSG_METHODS], *retransmitted, *timeouts, *errors;
 };
 
 struct sip_client_call {
-    struct sip_connection_waiter waiter; /* first */
+    struct sip_connection_waiter waiter; /* must be first */
     struct sip_client *client;
     struct sip_client_call *next, **where;
     sip_client_done_fn done;
@@ -46,14 +46,15 @@ struct sip_client_call {
     char branch[SIP_RANDOM_TAG_SIZE];
 
     struct sip_hop flow, hop;
-    struct sip_hop *found; /* still to try */
+    struct sip_hop *found; /* hops not tried yet */
     size_t found_count;
     struct sip_locator_query *query;
     unsigned status; /* of the last failure, with error */
     const char *error;
     bool has_contact, is_secure, has_flow, is_flow_only, is_located, is_sent, is_upgraded;
 
-    /* Via and Contact go between the two parts, and depend on the hop. All are in text. */
+    /* Via and Contact depend on the hop, and go between start_line and rest. All point into
+     * `text`. */
     struct span start_line, rest, next_uri;
     const char *tls_name, *tls_ca;
     char text[];
@@ -104,7 +105,7 @@ static void call_finish(struct sip_client_call *call, const struct sipmsg *respo
         done(&result, arg);
 }
 
-/* Goes on with the next hop, in a later loop iteration. */
+/* Continues with the next hop, in a later loop iteration. */
 static void call_fail_attempt(struct sip_client_call *call, unsigned status, const char *error)
 {
     call_end_attempt(call);
@@ -115,7 +116,7 @@ static void call_fail_attempt(struct sip_client_call *call, unsigned status, con
 
 /* ---- One attempt ------------------------------------------------------------------------ */
 
-/* Valid until the next call. */
+/* Renders the request. The result is valid until the next call. */
 static struct span call_render(const struct sip_client_call *call, enum sip_hop_transport over)
 {
     struct strbuf *text = &call->client->text;
@@ -299,7 +300,7 @@ static void call_begin(struct sip_client_call *call)
     }
 }
 
-/* ---- Making a call ---------------------------------------------------------------------- */
+/* ---- Starting a request ----------------------------------------------------------------- */
 
 static void call_add_party(struct strbuf *out, const char *start, struct span uri,
                            struct span tag)

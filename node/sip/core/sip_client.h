@@ -47,7 +47,7 @@ struct sip_client_result { /* borrowed for the callback */
     unsigned status;
     const struct sipmsg *response; /* NULL if there was none */
     const char *error;             /* the cause if there was none, else NULL */
-    struct sip_hop hop;            /* the last one tried */
+    struct sip_hop hop;            /* the last hop tried */
 };
 
 typedef void (*sip_client_done_fn)(const struct sip_client_result *result, void *arg);
@@ -61,9 +61,9 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
 /* Stops the retransmissions; done is not called. NULL is allowed. */
 void sip_client_cancel(struct sip_client_call *call);
 
-/* For the SIP server. Calls that are left are cancelled. */
+/* For the SIP server. Remaining calls are cancelled. */
 struct sip_client *sip_client_new(struct sip_context *context);
 void sip_client_free(struct sip_client *client);
 void sip_client_received(struct sip_client *client, const struct sipmsg *response);
-/* ICMP refused a datagram that began with these bytes. */
+/* An ICMP error was received for a datagram that began with these bytes. */
 void sip_client_refused(struct sip_client *client, struct span datagram);

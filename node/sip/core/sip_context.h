@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the SIP modules of a node work with, and how a module declares its requests.
+/* The context of a node's SIP modules, and the routes by which a module declares its requests.
  *
  * A module is a row in node/sip/sip_modules.c. Modules are opened in that order when the node
- * starts to serve, and closed in the reverse order. Allow, Allow-Events and the answers 405 and
- * 489 follow from their routes.
+ * starts to serve, and closed in the reverse order. Allow, Allow-Events and the 405 and 489
+ * responses are derived from their routes.
  *
  * Threads: the SIP thread, for everything in node/sip unless stated. */
 #pragma once
@@ -22,7 +22,7 @@ struct phone_users;
 struct replica;
 struct sip_incoming;
 
-/* All borrowed for the life of a module. */
+/* All borrowed for the lifetime of a module. */
 struct sip_context {
     struct loop *loop;
     const struct node_config *node;
@@ -65,7 +65,7 @@ struct sip_context_route {
     enum sipmsg_method method;
     const char *event;  /* the event package; NULL: any or none */
     const char *accept; /* media types of a body, "a/b, c/d"; others get 415. NULL: any */
-    unsigned admit;     /* enum sip_context_admit, or-ed */
+    unsigned admit;     /* flags of enum sip_context_admit */
     /* Must call sip_incoming_reply() exactly once, now or later. */
     void (*handle)(struct sip_incoming *request, void *state);
 };
@@ -77,10 +77,10 @@ struct sip_module {
     void *(*open)(struct sip_context *context);
     /* About once a second, after the settings were read again. May be NULL. */
     void (*tick)(void *state);
-    /* Cancels what the module has started, and frees the state. Requests that it has not
+    /* Cancels the module's work in progress, and frees the state. Requests that it has not
      * replied to get 503 afterwards. May be NULL. */
     void (*close)(void *state);
-    /* Later, when the hub has completed its calls and waits and is gone. A module that has any
-     * frees its state here instead. It may still reply. May be NULL. */
+    /* Called later, when the hub has completed its calls and waits and is freed. A module that
+     * uses those frees its state here instead. It may still reply. May be NULL. */
     void (*release)(void *state);
 };

@@ -37,7 +37,7 @@ static bool dispatch_list_has(struct span list, struct span wanted)
     return false;
 }
 
-/* Adds the items of a list that another list lacks. */
+/* Appends the items that `list` does not have yet. */
 static void dispatch_list_add(struct strbuf *list, struct span items)
 {
     for (struct span item; (item = sip_text_next(&items, ',')).ptr;)
@@ -45,7 +45,8 @@ static void dispatch_list_add(struct strbuf *list, struct span items)
             strbuf_printf(list, "%s%.*s", list->size ? ", " : "", SPAN_ARG(item));
 }
 
-/* Replies with what the routes allow. method: whose events to name; SIPMSG_OPTIONS for all. */
+/* Replies with the allowed methods and events. method: lists only its events; SIPMSG_OPTIONS
+ * for all. */
 static void dispatch_reply_allowed(const struct sip_dispatch *d, struct sip_incoming *request,
                                    unsigned status, enum sipmsg_method method)
 {
@@ -169,7 +170,7 @@ void sip_dispatch_received(struct sip_dispatch *dispatch, struct span bytes, uns
 {
     struct sipmsg *message = NULL;
     if (sipmsg_parse(bytes, &message) < 0) {
-        metric_add(dispatch->dropped, bytes.size > 4); /* less is a keep-alive */
+        metric_add(dispatch->dropped, bytes.size > 4); /* a shorter one is a keep-alive */
         return;
     }
     if (message->status || message->method == SIPMSG_ACK) {

@@ -11,12 +11,12 @@
 
 struct sip_dispatch *sip_dispatch_new(struct sip_context *context);
 
-/* Adds routes, which end with a NULL handle. One that names an event goes before one that does
- * not. */
+/* Adds routes, which end with a NULL handle. A route with an event takes precedence over one
+ * without. */
 void sip_dispatch_add(struct sip_dispatch *dispatch, const struct sip_context_route *routes,
                       void *state);
 
-/* Requests get 503 unless it is serving, which at first it is not. */
+/* Requests get 503 until serving is enabled. */
 void sip_dispatch_set_serving(struct sip_dispatch *dispatch, bool is_serving);
 
 /* A message from the transport (sip_transport_events). */

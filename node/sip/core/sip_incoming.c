@@ -12,7 +12,8 @@
 
 enum { INCOMING_RETRY_S = 5, INCOMING_EXPIRES_S = 3600 };
 
-/* The same for each copy of a request, as a stateless response needs it (RFC 3261, 8.2.7). */
+/* The To tag. It is the same for each retransmission, as a stateless response requires (RFC
+ * 3261, 8.2.7). */
 static struct span incoming_tag(const struct sipmsg *m, char digits[2 * sizeof(uint64_t)])
 {
     const uint64_t hash = hashmap_hash(m->call_id) + m->cseq;
@@ -47,7 +48,7 @@ void sip_incoming_reply(struct sip_incoming *request,
         strbuf_add(out, SPAN("\r\n"));
     }
     sip_render_body(out, SPAN_NONE, SPAN_NONE);
-    if (m->method == SIPMSG_NOTIFY && response->status == 200) { /* it knew the dialog */
+    if (m->method == SIPMSG_NOTIFY && response->status == 200) { /* it matched a dialog */
         struct sip_connection *connection = sip_connection_find(transport, &request->source);
         if (connection)
             sip_connection_admit(connection, false);

@@ -14,14 +14,14 @@ struct sip_incoming {
     struct sip_context *context;
     const struct sipmsg *message;
     struct sip_hop source;
-    enum sip_context_admit admitted; /* as what; SIP_ADMIT_ANYONE: not authenticated */
-    /* Of a trunk: the name of its presence gateway, else of its SIP trunk, else its IP address.
-     * NUL-terminated. */
+    enum sip_context_admit admitted; /* the sender's role; SIP_ADMIT_ANYONE: unauthenticated */
+    /* For a trunk: the name of its presence gateway, else of its SIP trunk, else its IP
+     * address. NUL-terminated. */
     struct span trunk;
     bool is_gateway;
     bool is_sender_foreign; /* From is in a domain that is not ours */
-    /* A prepared bare address. Of a user: the authenticated one, which From also names. Of a
-     * trunk: what From names, mapped like a target; SPAN_NONE if it is not an address. */
+    /* A prepared bare address. For a user: the authenticated one, which From also names. For a
+     * trunk: the URI in From, mapped like a target; SPAN_NONE if it is not an address. */
     struct span sender;
     struct arena arena; /* for the handler; released by the reply */
 };

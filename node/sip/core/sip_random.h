@@ -9,7 +9,7 @@
 
 enum { SIP_RANDOM_TAG_SIZE = 24, SIP_RANDOM_POOL_SIZE = 4096 };
 
-/* Ready when zeroed. */
+/* A zeroed struct is valid. */
 struct sip_random {
     uint8_t bytes[SIP_RANDOM_POOL_SIZE];
     size_t left;

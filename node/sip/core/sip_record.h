@@ -25,6 +25,6 @@ struct sip_record_field {
 void sip_record_pack(const struct sip_record_field *fields, const void *object,
                      struct strbuf *out);
 
-/* The texts point into bytes. */
+/* The strings point into bytes. */
 void sip_record_unpack(const struct sip_record_field *fields, struct span bytes,
                        void *ret_object);

@@ -8,18 +8,18 @@
 
 enum { REQUESTS_SIP_PORT = 5060, REQUESTS_CLASSES = 7 };
 
-/* The keys are hashes with a secret key, so a peer cannot make two of them collide. */
+/* The keys are hashed with a secret, so a peer cannot cause a collision. */
 struct server_txn {
     uint64_t request_key; /* Call-ID, tags and CSeq: the key of the map */
     uint64_t branch_key;  /* RFC 3261, 17.2.3, and the source address */
     struct sip_txn state;
-    struct server_txn *next; /* completed later */
+    struct server_txn *next; /* in order of completion */
     size_t size;
     char response[];
 };
 
 struct open_request {
-    struct sip_incoming incoming; /* first */
+    struct sip_incoming incoming; /* must be first */
     struct sipmsg *message;
     struct open_request *next, **where; /* where: NULL until it is given to a handler */
     uint64_t request_key, branch_key;
@@ -31,7 +31,7 @@ struct sip_requests {
     struct hashmap txns;
     struct open_request *open;
     size_t open_count, kept_size;
-    struct server_txn *oldest, *newest; /* completed; all live equally long */
+    struct server_txn *oldest, *newest; /* completed; all have the same lifetime */
     struct wheel_timer timer;
     struct strbuf text;
     struct metric *responses[REQUESTS_CLASSES], *absorbed, *overloads, *txn_gauge;

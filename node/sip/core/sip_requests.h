@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The server transactions of a node, for sip_dispatch and sip_incoming.
  *
- * Of a completed UDP transaction only the response is kept, for 32 s. When the kept responses
- * reach their limit, the oldest go early. */
+ * A completed UDP transaction keeps only its response, for 32 s. When the kept responses reach
+ * their size limit, the oldest are dropped early. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"
@@ -17,12 +17,12 @@ struct sip_requests *sip_requests_new(struct sip_context *context);
 /* Answers the requests that are still open with 503. */
 void sip_requests_free(struct sip_requests *requests);
 
-/* Takes the message over. The request has no transaction yet. */
+/* Takes ownership of the message. The request has no transaction yet. */
 struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sipmsg *message,
                                        const struct sip_hop *source);
 
 /* Handles a retransmission or a merged request (RFC 3261, 8.2.2.2). Returns true if it was one;
- * the request is then gone. */
+ * the request is then freed. */
 bool sip_requests_absorb(struct sip_incoming *request);
 
 /* Starts the transaction of an authenticated request. At the limit it replies with 503 and

@@ -27,12 +27,12 @@ struct sip_subscribers {
 struct sip_subscriber {
     struct sip_subscribers *all;
     struct sip_subscriber_config config;
-    struct arena arena; /* the texts of config */
+    struct arena arena; /* the strings of config */
     struct sip_hop flow;
     struct sip_client_call *call;
     struct wheel_timer timer;
     uint32_t retry_ms;
-    bool is_closed; /* it only waits for its last NOTIFY */
+    bool is_closed; /* only waiting for its last NOTIFY */
 
     /* The dialog. */
     char tag[SIP_RANDOM_TAG_SIZE], call_id[SIP_RANDOM_TAG_SIZE];
@@ -114,8 +114,8 @@ static void subscriber_start_dialog(struct sip_subscriber *s)
     subscriber_send(s, s->config.expires);
 }
 
-/* Ends the dialog and reports why. wait_s: what the peer asks for, or -1 for our own delay. The
- * subscription may be gone afterwards. */
+/* Ends the dialog and reports why. wait_s: the delay that the peer requests, or -1 for our own.
+ * The subscription may be freed afterwards. */
 static void subscriber_lose(struct sip_subscriber *s, struct sip_subscriber_news news,
                             int64_t wait_s)
 {
@@ -227,7 +227,7 @@ static void subscriber_terminated(struct sip_subscriber *s, const struct sipmsg 
                     is_at_once ? 0 : subscriber_wait_of(sip_text_param(state, "retry-after")));
 }
 
-/* The first NOTIFY makes the dialog (RFC 6665, 4.4.1), and each may move its target. */
+/* The first NOTIFY establishes the dialog (RFC 6665, 4.4.1), and each may change its target. */
 static void subscriber_take_notify(struct sip_subscriber *s, const struct sipmsg *m,
                                    struct span state)
 {
@@ -344,7 +344,7 @@ static void subscribers_release(void *state)
     void *each = NULL;
     for (size_t at = 0; hashmap_next(&all->tags, &at, NULL, &each);) {
         struct sip_subscriber *s = each;
-        s->is_started = false; /* the map must not change */
+        s->is_started = false; /* do not modify the map while iterating */
         subscriber_free(s);
     }
     hashmap_done(&all->tags);

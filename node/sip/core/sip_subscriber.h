@@ -25,11 +25,12 @@ enum sip_subscriber_state {
 struct sip_subscriber_news { /* borrowed for the callback */
     enum sip_subscriber_state state;
     const struct sipmsg *notify; /* it gets 200; NULL if no NOTIFY is the cause */
-    const char *why;             /* of RETRYING and REFUSED: "503 Service Unavailable" */
+    const char *why;             /* for RETRYING and REFUSED: "503 Service Unavailable" */
 };
 
 struct sip_subscriber_config {
-    /* uri, from, to, headers, route, next_hop, flow, is_flow_only and tls_* count. Copied. */
+    /* Only uri, from, to, headers, route, next_hop, flow, is_flow_only and tls_* are used.
+     * Copied. */
     struct sip_client_request request;
     const char *event;  /* "presence"; static */
     const char *accept; /* "application/pidf+xml"; static */
@@ -45,5 +46,5 @@ struct sip_subscriber *sip_subscriber_open(struct sip_context *context,
 /* Unsubscribes in the background; changed is not called any more. NULL is allowed. */
 void sip_subscriber_close(struct sip_subscriber *subscriber);
 
-/* Handles NOTIFY. The random tag of the dialog is what admits the request. */
+/* Handles NOTIFY. The request is authorized by the dialog's random tag. */
 extern const struct sip_module sip_subscriber_module;

@@ -16,7 +16,7 @@ enum {
     SIP_APPROVAL_MAX = 64
 }; /* per binding; further requests wait for the next registration */
 
-/* list: the binding's open questions; NULL at first. Its address must stay valid. */
+/* list: the binding's pending approvals; NULL at first. Its address must stay valid. */
 void sip_approval_ask(struct sip_context *context, struct sip_approval **list,
                       struct span binding_id, struct span user, struct span subscriber);
 void sip_approval_cancel(struct sip_approval **list);

@@ -25,7 +25,8 @@ enum { SIP_DELIVERY_RETRY_MIN_MS = 2000, SIP_DELIVERY_RETRY_MAX_MS = 300000 };
 struct sip_delivery {
     struct sip_context *context;
     char *id, *user, *address;
-    struct hub_receiver *receiver; /* NULL: waiting for `retry`, or the client takes none */
+    /* NULL: waiting for `retry`, or the client refuses messages. */
+    struct hub_receiver *receiver;
     struct sip_client_call *call;
     const struct packet *packet; /* of the call; NULL for a composition indication */
     struct sip_approval *approvals;
@@ -113,7 +114,8 @@ static void sip_delivery_add_headers(struct strbuf *out, const struct packet *p,
         sip_text_add_header(out, "Date", span_text(date));
 }
 
-/* A thread that began with a MESSAGE is its Call-ID: "word" or "word@word". */
+/* Whether a thread id is a valid Call-ID, "word" or "word@word". A thread that began with a
+ * MESSAGE has its Call-ID as id. */
 static bool sip_delivery_is_call_id(struct span thread)
 {
     const size_t at = span_index(thread, '@');

@@ -15,7 +15,7 @@
 #include "proto/sip/sip_address.h"
 
 enum {
-    /* Seconds. They bound how long state outlives a gateway or a node that fails. */
+    /* Lifetimes in seconds. They bound how long state outlives a failed gateway or node. */
     BACKEND_EXPIRES = 600,
     BACKEND_STATE_LIFETIME = BACKEND_EXPIRES + 60,
     MIRROR_EXPIRES = 300,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A central node's work with one presence gateway: back-end subscriptions to the phone state of
- * users, and their DND published to the gateway. gateway_users.h decides for whom. */
+/* A central node's link to one presence gateway: back-end subscriptions to the phone state of
+ * users, and their DND published to the gateway. gateway_users.h selects the users. */
 #pragma once
 
 #include "node/sip/core/sip_context.h"
@@ -21,10 +21,10 @@ bool gateway_link_matches(const struct gateway_link *link,
 struct gateway_link_user {
     const char *address;
     const char *id;      /* as directory_user_fold_id() gives it; NULL: the user was removed */
-    bool is_responsible; /* this node works for the user; otherwise another one takes over */
+    bool is_responsible; /* false: another node handles the user */
     bool is_signed_in, is_dnd;
-    bool was_dnd; /* so the gateway may still have DND set */
-    bool retries; /* ask again if the gateway has refused the subscription */
+    bool was_dnd; /* the gateway may still have DND set */
+    bool retries; /* retry a subscription that the gateway refused */
 };
 
 /* Starts or ends the user's subscription, and sets or clears DND, as needed. */

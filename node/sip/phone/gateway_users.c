@@ -32,7 +32,7 @@ struct gateway_users {
     struct gateway_link **links;
     size_t count;
     uint64_t gateway_version, user_version, retried_ms;
-    struct hashmap users; /* those who are signed in or queued; kept while there are gateways */
+    struct hashmap users; /* signed-in or queued users, while there are gateways */
     struct gateway_user *queue, **queue_end;
     struct wheel_timer step;
 };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* On a central cluster: follows who is signed in and who has set DND, and has the gateway links
- * work for them.
+/* On a central cluster: tracks which users are signed in and have set DND, and updates the
+ * gateway links for them. One node is responsible for each user; when it fails, another
+ * subscribes again.
  *
- * One node is responsible for each user; when it fails, another subscribes again. A user's
- * gateway is the one assigned to the user, or else those of the user's lines, or else every
- * gateway: those that do not have the user refuse. Only DND that a client sets is mirrored, so
- * what a phone reports is never sent back to it. */
+ * A user's gateway is the one assigned to the user, or else those of the user's lines, or else
+ * every gateway; a gateway that does not know the user refuses. Only DND that a client sets is
+ * mirrored, so state that a phone reports is never sent back to it. */
 #pragma once
 
 #include "node/sip/core/sip_context.h"

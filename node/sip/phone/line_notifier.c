@@ -192,7 +192,7 @@ static char *line_dialog_text(struct span text)
     return mem_text(text.ptr, text.size);
 }
 
-/* NULL when the subscriber accepts nothing that the event package has. */
+/* NULL if the subscriber accepts none of the event package's media types. */
 static const char *line_notifier_type(const struct sipmsg *message)
 {
     const bool is_any = span_is_none(sipmsg_header(message, "Accept"));

@@ -3,7 +3,7 @@
  * presence and dialog. A central cluster subscribes to a user; a phone or a PBX to a directory
  * number or a device, and these also see the DND that a client has set.
  *
- * A subscription lives on the node that accepted it. After a restart its refresh gets 481, and
+ * A subscription stays on the node that accepted it. After a restart its refresh gets 481, and
  * the subscriber starts again. */
 #pragma once
 

@@ -19,12 +19,12 @@ enum {
     LINE_PUBLISH_EXPIRES_DEFAULT = 3600,
     LINE_PUBLISH_EXPIRES_MAX = 86400,
     LINE_PUBLISH_ETAG_BYTES = 16,
-    LINE_PUBLISH_LINES_MAX = 16, /* of a target; keeps the command small */
+    LINE_PUBLISH_LINES_MAX = 16, /* per target; keeps the command small */
 };
 
 /* A change that waits for its commit. It outlives the module if that closes first. */
 struct line_commit {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct line_commit *next, **previous;
     struct sip_incoming *request; /* NULL after the module has closed */
     char etag[2 * LINE_PUBLISH_ETAG_BYTES + 1];
@@ -41,7 +41,7 @@ struct line_change {
     const struct statedb_view *view;
     struct phone_state_target target;
     Presenced__Admin__V1__LineState state;
-    int dnd; /* what the document says: 1 set, 0 clear, -1 neither */
+    int dnd; /* from the document: 1 set, 0 clear, -1 neither */
     struct object_batch batch;
 };
 
@@ -87,7 +87,8 @@ static bool line_change_read_body(struct line_change *c, bool is_dialog)
     return rc == 0;
 }
 
-/* Deletes what the request replaces on one line. Returns whether its entity tag is there. */
+/* Deletes the state that the request replaces on one line. Returns whether its entity tag was
+ * found. */
 static bool line_change_replace(struct line_change *c, const Presenced__Admin__V1__Line *line)
 {
     const struct sipmsg *message = c->request->message;
@@ -111,7 +112,7 @@ static bool line_change_replace(struct line_change *c, const Presenced__Admin__V
             c->state.flags = source->flags;
         is_found |= is_match;
     }
-    /* Room stays for the API's sources. Idle publications go first. */
+    /* Leave room for the API's sources. Idle publications are evicted first. */
     if (!is_found && oldest && sources.count >= PHONE_STATE_SOURCES_MAX - 2)
         phone_state_delete(&c->batch, oldest);
     return is_found;

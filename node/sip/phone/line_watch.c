@@ -25,7 +25,7 @@ struct line_watch {
     struct wheel_timer timer;
     struct line_flags flags;
     uint64_t state_version, config_version;
-    uint64_t state_rest_ms, config_rest_ms; /* no reading before these times */
+    uint64_t state_rest_ms, config_rest_ms; /* earliest times of the next reads */
 };
 
 static uint32_t line_flags_get(const struct line_flags *flags, struct span uuid)
@@ -56,7 +56,8 @@ static void line_flags_done(struct line_flags *flags)
     arena_done(&flags->arena);
 }
 
-/* Reports the lines of `these` that `others` lacks, or with is_changed_too has differently. */
+/* Reports the lines of `these` that are not in `others`; with is_changed_too, also those whose
+ * flags differ. */
 static void watch_report_lines(struct line_watch *watch, const struct line_flags *these,
                                const struct line_flags *others, bool is_changed_too)
 {

@@ -38,17 +38,17 @@ struct published_user {
 
 struct phone_publisher {
     struct sip_context *context;
-    struct arena arena; /* of the configuration */
+    struct arena arena; /* holds the configuration */
     struct phone_publisher_config config;
     struct hashmap users;
     struct published_user *queue, **queue_end, *in_flight[PUBLISHER_WINDOW];
     size_t in_flight_count, probe_position;
     struct wheel_timer tick;
-    uint64_t active_ms; /* of the last answer, or of the request that ended an idle time */
+    uint64_t active_ms; /* time of the last response, or of the first request after idling */
     uint64_t paused_until_ms;
     uint32_t attempt;  /* counts changes of destination, and selects it */
     uint32_t failures; /* destinations that failed in a row */
-    uint32_t epoch;    /* entity tags of earlier epochs are void */
+    uint32_t epoch;    /* entity tags of earlier epochs are invalid */
     uint32_t sweep;
     bool is_up, has_deferred;
     char status[400];
@@ -84,7 +84,7 @@ static void published_user_remove(struct published_user *user)
     published_user_free(user);
 }
 
-/* A user in flight is looked at again when the answer comes. */
+/* A user with a request in flight is not queued; it is checked again after the response. */
 static void published_user_queue(struct published_user *user)
 {
     struct phone_publisher *p = user->publisher;
@@ -180,7 +180,7 @@ static void publisher_end_call(struct published_user *user)
     user->call = NULL;
 }
 
-/* The peer may have applied a request that it did not answer, so its entity tag is void. */
+/* The peer may have applied a request that it did not answer, so its entity tag is invalid. */
 static void publisher_abandon_calls(struct phone_publisher *p)
 {
     while (p->in_flight_count > 0) {
@@ -337,7 +337,7 @@ static void publisher_pump(struct phone_publisher *p)
     }
 }
 
-/* Refreshes the next user. While no destination works, any user will do. */
+/* Refreshes the next user with an entity tag, or any user while no destination works. */
 static void publisher_probe(struct phone_publisher *p)
 {
     void *user = NULL;

@@ -29,7 +29,7 @@ struct phone_publisher_config {
 /* Copies the configuration. */
 struct phone_publisher *phone_publisher_new(struct sip_context *context,
                                             const struct phone_publisher_config *config);
-/* Publications stay at the peer until they expire or are replaced. NULL is fine. */
+/* Publications stay at the peer until they expire or are replaced. Accepts NULL. */
 void phone_publisher_free(struct phone_publisher *p);
 
 /* Changes the configuration and publishes everything again. */
@@ -46,10 +46,11 @@ void phone_publisher_finish(struct phone_publisher *p, const char *user_id, uint
 
 bool phone_publisher_has(const struct phone_publisher *p, const char *user_id);
 
-/* Forgets the user without telling the peer. */
+/* Forgets the user without notifying the peer. */
 void phone_publisher_forget(struct phone_publisher *p, const char *user_id);
 
-/* The second finishes, with these flags, every user who was not set since the first. */
+/* phone_publisher_sweep() finishes, with these flags, every user who was not set since
+ * phone_publisher_begin_sweep(). */
 void phone_publisher_begin_sweep(struct phone_publisher *p);
 void phone_publisher_sweep(struct phone_publisher *p, uint32_t flags);
 

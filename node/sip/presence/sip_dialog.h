@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A subscription to us and its dialog, as the replicated record from which any node can
+/* An incoming subscription and its dialog, as the replicated record from which any node can
  * continue it. The record's key is our tag.
  *
  * The CSeq of each NOTIFY is not replicated. The owner reserves a block of numbers and uses
- * them only once another node knows of that; the next owner starts above the block. */
+ * them only once another node has the reservation; the next owner starts above the block. */
 #pragma once
 
 #include "node/sip/transport/sip_hop.h"
@@ -46,12 +46,12 @@ struct sip_dialog {
 
 void sip_dialog_pack(const struct sip_dialog *dialog, struct strbuf *out);
 
-/* The texts point into bytes. */
+/* The strings point into bytes. */
 void sip_dialog_unpack(struct span bytes, struct sip_dialog *ret_dialog);
 
 /* Takes max-rate and min-rate from the value of an Event header. False if one is malformed. */
 bool sip_dialog_read_rates(struct sip_dialog *dialog, struct span event);
 
-/* Appends them as parameters of Subscription-State. least_ms: our own minimum interval. */
+/* Appends the rates as parameters of Subscription-State. least_ms: our own minimum interval. */
 void sip_dialog_add_rates(const struct sip_dialog *dialog, uint64_t least_ms,
                           struct strbuf *out);

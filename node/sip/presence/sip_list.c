@@ -15,17 +15,17 @@
 enum { LIST_MEMBERS_SIZE_MAX = 128 << 10 };
 
 struct list_member {
-    struct watcher watcher; /* first; not started if the URI names no user */
+    struct watcher watcher; /* must be first; not started if the URI names no user */
     struct sip_subscription *subscription;
     uint64_t tag;      /* of its current state; 0: to be computed */
-    uint64_t sent_tag; /* of what the subscriber has */
+    uint64_t sent_tag; /* of the state that the subscriber has */
     struct span uri, name;
     char text[];
 };
 
 struct member_list {
     struct hashmap members; /* by URI */
-    bool needs_full;        /* members came or went, or a version was skipped */
+    bool needs_full;        /* the members changed, or a version was skipped */
     bool is_stale;          /* the roster must be read again */
     uint32_t next_version;
 };

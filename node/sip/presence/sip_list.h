@@ -6,7 +6,8 @@
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/presence/sip_package.h"
 
-/* The contacts whose presence the user has or has asked for. It follows the roster. */
+/* The contacts that the user is subscribed to or has a pending request for. It follows the
+ * roster. */
 extern const struct sip_package sip_list_of_roster;
 
 /* The list that the SUBSCRIBE carried (RFC 5367). */

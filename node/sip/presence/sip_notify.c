@@ -27,7 +27,8 @@ static uint64_t notify_now(const struct sip_subscription *s)
 
 /* ---- Responses -------------------------------------------------------------------------- */
 
-/* RFC 6665, 4.2.2, but for 482, which our own second attempt can cause. */
+/* The statuses that end a subscription (RFC 6665, 4.2.2), except 482, which our own retry can
+ * cause. */
 static bool notify_is_refusal(unsigned status)
 {
     return status == 404 || status == 405 || status == 410 || status == 416 ||
@@ -35,7 +36,7 @@ static bool notify_is_refusal(unsigned status)
            status == 501 || status == 604;
 }
 
-/* A closed connection does not end a subscription, and neither does silence after a failover:
+/* A closed connection does not end a subscription, and neither does a timeout after a failover:
  * the watcher's next refresh brings a new flow. */
 static bool notify_is_fatal(const struct sip_subscription *s,
                             const struct sip_client_result *result)
@@ -72,7 +73,7 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
         s->retry_ms =
             notify_now(s) +
             (wait_s ? wait_s * 1000ULL : (uint64_t)NOTIFY_RETRY_MS << (s->failure_count - 1));
-    if (result->status == 500) /* out of order: a partition has left the dialog two owners */
+    if (result->status == 500) /* CSeq out of order: the dialog had two owners in a partition */
         s->cseq = s->usable_cseq + SIP_DIALOG_CSEQ_BLOCK;
     sip_notify_schedule(s);
 }
@@ -137,7 +138,7 @@ static void notify_add_state(const struct sip_subscription *s, const struct sip_
     sip_render_session(out, dialog->session_id);
 }
 
-/* tag: of the state, or 0 to say nothing about it. */
+/* tag: the state's entity tag, or 0 to send no state. */
 static void notify_send(struct sip_subscription *s, const struct sip_dialog *dialog,
                         uint64_t tag)
 {
@@ -190,7 +191,7 @@ static const char *notify_end_reason(const struct sip_subscription *s)
     return sip_subscription_left_ms(s) == 0 ? "timeout" : NULL;
 }
 
-/* Sends what is due. Returns when to look again at the latest, apart from the expiry. */
+/* Sends a NOTIFY if one is due. Returns the time of the next check, not counting the expiry. */
 static uint64_t notify_step(struct sip_subscription *s)
 {
     struct sip_dialog dialog;

@@ -17,7 +17,7 @@ void sip_notify_close(struct sip_notifier *notifier);
 /* The state may have changed. */
 void sip_notify_changed(struct sip_subscription *s);
 
-/* Looks at the subscription again, after any change to it. Sends nothing within the call. */
+/* Re-evaluates the subscription after any change to it. Never sends synchronously. */
 void sip_notify_schedule(struct sip_subscription *s);
 
 /* Cancels the request and the timer. */

@@ -132,8 +132,7 @@ static bool package_winfo_add(struct span contact, const Store__RosterRow *row, 
     return true;
 }
 
-/* The watchers are the contacts who have the user's presence or asked for it, by any protocol.
- */
+/* The watchers are the contacts with a subscription or a pending request, by any protocol. */
 static void package_winfo_render(struct sip_subscription *s, const struct sip_dialog *dialog,
                                  struct sip_package_body *body)
 {

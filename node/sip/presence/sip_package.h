@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The event packages: what a subscription watches, and the bodies of its NOTIFY requests.
+/* The event packages: the state that a subscription watches, and the bodies of its NOTIFY
+ * requests.
  *
  * A state has an entity tag (RFC 5839) that depends only on its content, so it is the same on
  * every node. */
@@ -8,8 +9,8 @@
 #include "node/sip/presence/sip_subscription.h"
 
 struct sip_package_body {
-    uint32_t version;        /* given: for the document */
-    bool is_full;            /* given: a list must have all its members */
+    uint32_t version;        /* input: the document's version */
+    bool is_full;            /* input: a list must have all its members */
     struct span type, bytes; /* valid until the next call of any package */
 };
 
@@ -19,7 +20,7 @@ struct sip_package {
     bool wants_roster, is_list;
     /* The entity tag of the current state; 0 while that is not known. */
     uint64_t (*tag)(struct sip_subscription *s, const struct sip_dialog *dialog);
-    /* Only right after tag(). */
+    /* Call only right after tag(). */
     void (*render)(struct sip_subscription *s, const struct sip_dialog *dialog,
                    struct sip_package_body *body);
     /* These may be NULL. */
@@ -31,11 +32,11 @@ struct sip_package {
 /* By enum sip_dialog_package; NULL for one of a later version. */
 const struct sip_package *sip_package_of(uint32_t package);
 
-/* Continues an entity tag, from 0, over more content. Never 0. */
+/* Extends an entity tag, starting from 0, with more content. Never returns 0. */
 uint64_t sip_package_hash(uint64_t tag, struct span bytes);
 
-/* The PIDF of what a watcher sees, whose state must be known. Watchers share one rendering,
- * which is valid until the next call. flags: enum sip_dialog_flag. */
+/* The PIDF of a watcher's state, which must be known. Watchers share one rendering, which is
+ * valid until the next call. flags: enum sip_dialog_flag. */
 struct span sip_package_pidf(struct sip_notifier *notifier, const struct watcher *watcher,
                              uint32_t flags, uint64_t *ret_tag);
 const char *sip_package_pidf_type(uint32_t flags);

@@ -35,8 +35,8 @@ static void sip_publish_stored(void *arg, int rc, struct span etag)
     }
 }
 
-/* The user whom the request is for. Unified CM addresses its PUBLISH to the server and names
- * the user in To. Replies and returns false if the sender may not publish for anyone. */
+/* Finds the target user. Unified CM addresses its PUBLISH to the server and names the user in
+ * To. Replies and returns false if the sender may not publish for that user. */
 static bool sip_publish_find_user(struct sip_incoming *request, struct span *ret_user)
 {
     const struct sipmsg *m = request->message;
@@ -51,7 +51,8 @@ static bool sip_publish_find_user(struct sip_incoming *request, struct span *ret
     return false;
 }
 
-/* A trunk's entity is replaced by the user; a user's must not name another one. */
+/* The entity in a trunk's document is replaced by the user. In a user's document it must not
+ * name another user. */
 static bool sip_publish_is_own(struct sip_incoming *request, struct span entity)
 {
     struct sipmsg_uri uri;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides what a new SUBSCRIBE is for, who watches, and in which format.
+/* Determines the resource, the subscriber and the format of a new SUBSCRIBE.
  *
  * The roster of sip:alice@example.com is the list sip:alice-list@example.com. A trunk watches
- * on behalf of the address in From, whom the presentity authorizes like any contact. A presence
- * gateway whose From is outside our domains needs no authorization. */
+ * on behalf of the address in From, which the presentity authorizes like any contact. A
+ * presence gateway whose From is outside our domains needs no authorization. */
 #pragma once
 
 #include "node/sip/core/sip_incoming.h"

@@ -15,7 +15,7 @@ enum { SUBSCRIBE_TAKEOVERS_MAX = 3 };
 
 /* A SUBSCRIBE in progress, in the request's arena. */
 struct subscribe_job {
-    struct record_table_wait wait; /* first */
+    struct record_table_wait wait; /* must be first */
     struct sip_notifier *notifier;
     struct sip_incoming *request;
     struct sip_subscription *subscription; /* held */
@@ -50,7 +50,8 @@ static void subscribe_stored(struct record_table_wait *wait)
     sip_subscription_release(s);
 }
 
-/* What every SUBSCRIBE of a dialog sets. Replies and returns false if it is refused. */
+/* Reads the fields that every SUBSCRIBE of a dialog sets. Replies and returns false if the
+ * request is refused. */
 static bool subscribe_read(struct subscribe_job *job, struct sip_dialog *dialog)
 {
     const struct sipmsg *m = job->request->message;
@@ -171,7 +172,7 @@ static void subscribe_refresh(struct record_table_wait *wait)
         s = record->data = sip_subscription_new(job->notifier, record->key, &dialog, true);
         s->record = record;
     } else if (memcmp(&former, &dialog.flow, sizeof(former)) != 0) {
-        sip_notify_stop(s); /* what went to the former flow may never be answered */
+        sip_notify_stop(s); /* a NOTIFY on the former flow may never be answered */
     }
     subscribe_apply(job, s, &dialog, is_takeover);
 }

@@ -9,7 +9,7 @@
 #include "node/sip/presence/sip_package.h"
 
 struct reservation {
-    struct record_table_wait wait; /* first */
+    struct record_table_wait wait; /* must be first */
     struct sip_subscription *subscription;
     uint32_t reserved_cseq;
 };
@@ -73,7 +73,7 @@ struct sip_subscription *sip_subscription_new(struct sip_notifier *notifier, str
     return s;
 }
 
-/* Leaves the record, if there is one, as it is. */
+/* Drops the subscription on this node. Its record, if any, is unchanged. */
 static void subscription_drop(struct sip_subscription *s)
 {
     if (s->is_dropped)
@@ -189,8 +189,8 @@ void sip_subscription_reserve(struct sip_subscription *s, struct sip_dialog *dia
     *reservation =
         (struct reservation){{.done = subscription_reserved}, s, dialog->reserved_cseq};
     s->hold_count++;
-    /* If another node took the dialog at the same time, one of the two learns here that it has
-     * lost, before it has sent anything. */
+    /* If another node took over the dialog at the same time, this round trip shows one of the
+     * two that it has lost, before it sends anything. */
     record_table_catch_up(s->notifier->table, subscription_tag(s), &reservation->wait);
 }
 

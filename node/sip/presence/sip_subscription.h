@@ -13,31 +13,31 @@
 #include "node/sip/core/sip_random.h"
 #include "node/sip/presence/sip_dialog.h"
 
-/* What the subscriptions of a node share. */
+/* State shared by the subscriptions of a node. */
 struct sip_notifier {
     struct sip_context *context;
     struct record_table *table; /* NULL once closed */
-    struct hashmap ending;      /* by tag: those without a record */
+    struct hashmap ending;      /* by tag: ending subscriptions, which have no record */
     struct hashmap loads;       /* by subscriber: how many presentities that user watches */
     struct sip_subscription *first_ready, *last_ready;
-    uv_idle_t *idle; /* runs while any is ready */
+    uv_idle_t *idle; /* runs while any subscription is ready */
     struct sip_pidf_cache *cache;
-    struct strbuf headers, body, content_type; /* of the NOTIFY being made */
+    struct strbuf headers, body, content_type; /* of the NOTIFY being built */
     struct metric *gauge, *owned_gauge, *adopted, *dropped;
 };
 
 struct sip_subscription {
-    struct watcher watcher; /* first; of the presentity */
+    struct watcher watcher; /* must be first; watches the presentity */
     struct sip_notifier *notifier;
     const struct sip_package *package;
-    void *detail;          /* the package's */
+    void *detail;          /* private to the package */
     struct record *record; /* NULL once it ends */
-    struct strbuf *last;   /* the record's value from then on */
+    struct strbuf *last;   /* the record's last value, once it ends */
     const char *end_reason;
     uint32_t load;       /* its part of notifier->loads */
     uint16_t hold_count; /* it sends nothing and is not freed while it is held */
     bool is_dropped;
-    bool is_adopted; /* and not refreshed since, so the watcher may be out of our reach */
+    bool is_adopted; /* not refreshed since adoption: the watcher may be unreachable */
     char tag[SIP_RANDOM_TAG_SIZE];
 
     /* For sip_notify. */
@@ -47,11 +47,11 @@ struct sip_subscription {
     uint64_t sent_ms, retry_ms;
     uint64_t known_tag;   /* of the state that the watcher has; 0: none */
     uint32_t cseq;        /* the last one used */
-    uint32_t usable_cseq; /* another node knows that the numbers up to here are reserved */
+    uint32_t usable_cseq; /* numbers up to here are reserved, and that is replicated */
     uint8_t failure_count;
     bool is_changed;     /* the state may differ from known_tag */
-    bool is_due;         /* a NOTIFY with the full state must go out whether or not it does */
-    bool is_conditional; /* but without a body if it does not (RFC 5839) */
+    bool is_due;         /* send a full-state NOTIFY even if the state is unchanged */
+    bool is_conditional; /* but omit the body if it is unchanged (RFC 5839) */
     bool is_ready;
 
     char subscriber[];
@@ -67,7 +67,7 @@ void sip_subscription_close_table(struct sip_notifier *notifier);
 struct sip_subscription *sip_subscription_new(struct sip_notifier *notifier, struct span tag,
                                               const struct sip_dialog *dialog, bool is_resumed);
 
-/* The texts are valid until the record changes. */
+/* The strings are valid until the record changes. */
 void sip_subscription_read(const struct sip_subscription *s, struct sip_dialog *ret_dialog);
 
 /* Writes the record, with a new block of CSeq numbers in dialog->reserved_cseq. The caller

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The location service: the cluster's bindings, indexed by user on every node. It tells the
- * observer of sip_registrar.h which of them this node owns. */
+/* The location service: the cluster's bindings, indexed by user on every node. It notifies the
+ * observer of sip_registrar.h of those that this node owns. */
 #pragma once
 
 #include "base/util/hashmap.h"
@@ -33,13 +33,13 @@ struct sip_registrar {
 void sip_bindings_open(struct sip_registrar *registrar);
 void sip_bindings_close(struct sip_registrar *registrar);
 
-/* The texts are valid until the record changes. */
+/* The strings are valid until the record changes. */
 struct sip_bindings_value sip_bindings_read(const struct record *record);
 
 struct sip_bindings_entry *sip_bindings_of(const struct sip_registrar *registrar,
                                            struct span user);
 
-/* The observer hears of it only with sip_bindings_announce(). */
+/* The observer is notified only by sip_bindings_announce(). */
 void sip_bindings_put(struct sip_registrar *registrar, struct span id,
                       const struct sip_bindings_value *value, uint32_t lifetime_s);
 

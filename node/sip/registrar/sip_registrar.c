@@ -15,7 +15,7 @@ enum { REGISTRAR_ID_SIZE = 16, REGISTRAR_AGENT_MAX = 128 };
 
 /* A REGISTER in progress, in the request's arena. */
 struct registration {
-    struct record_table_wait wait; /* first */
+    struct record_table_wait wait; /* must be first */
     struct sip_registrar *registrar;
     struct sip_incoming *request;
     struct span user;
@@ -42,7 +42,8 @@ static struct record *registrar_record(const struct registration *r, size_t cont
 static void registrar_stored(struct record_table_wait *wait)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
-    const struct registration r = *(struct registration *)wait; /* outlives the reply */
+    /* A copy, which outlives the reply. */
+    const struct registration r = *(struct registration *)wait;
     const struct sipmsg *m = r.request->message;
     const size_t contact_count = m->contact_count;
     if (!r.registrar->table) {

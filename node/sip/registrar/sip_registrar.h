@@ -17,12 +17,13 @@ struct sip_registrar_binding { /* borrowed for the callback */
 
 /* Bindings that this node owns. */
 struct sip_registrar_events {
-    /* Registered here, refreshed here after another node had it, or adopted; after the 200.
-     * Returns a pointer that the other two get. */
+    /* The binding was registered here, refreshed here after another node had it, or adopted.
+     * Called after the 200. Returns a pointer that is passed to the other two callbacks. */
     void *(*added)(const struct sip_registrar_binding *binding, void *arg);
     /* Registered again, perhaps over another flow. May be NULL. */
     void (*refreshed)(void *data, void *arg);
-    /* is_moved: another node has it now, or this one stops. Else it has ended. */
+    /* is_moved: another node owns the binding now, or this one stops. Otherwise it has
+     * ended. */
     void (*removed)(void *data, bool is_moved, void *arg);
     void *arg;
 };

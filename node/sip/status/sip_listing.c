@@ -8,7 +8,7 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-/* Completes a row with what every record has. */
+/* Fills in the fields that every record has. */
 static void listing_add_record(struct sip_admin_query *query, struct sip_admin_row *row,
                                const struct record *record, const struct sip_hop *flow,
                                uint64_t now_ms)
@@ -36,7 +36,8 @@ static void listing_add_bindings(const struct sip_context *context,
     }
 }
 
-/* As the watcher is told it. Only the owner has the subscription itself. */
+/* Whether the watcher sees the subscription as active. Read from the store, because only the
+ * owning node has the subscription itself. */
 static bool listing_is_active(const struct statedb_view *view, const struct sip_dialog *dialog)
 {
     Store__RosterRow *row = NULL;

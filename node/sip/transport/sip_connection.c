@@ -33,7 +33,7 @@ struct sip_connection {
     bool is_admitted, is_ready;
     const char *error; /* why we ended it */
 
-    /* Of one that we opened. */
+    /* For outgoing connections. */
     struct dial *dial;
     struct strbuf key, held;
     char *tls_name, *tls_ca;
@@ -130,7 +130,7 @@ static void connection_received(struct span bytes, void *arg)
     }
 }
 
-/* NULL if the server is the one that we wanted (RFC 5922, 7.3), else the reason. */
+/* NULL if the certificate matches the expected server (RFC 5922, 7.3), else the reason. */
 static const char *connection_verify_server(struct sip_connection *c)
 {
     struct sockaddr_storage address;

@@ -19,7 +19,7 @@ struct sip_connection_waiter {
     void (*lost)(struct sip_connection_waiter *waiter, const char *why);
 };
 
-/* Whom to connect to. For TLS, see sip_client_request. */
+/* The destination of a connection. For TLS, see sip_client_request. */
 struct sip_connection_peer {
     struct sip_hop hop;
     const char *tls_name, *tls_ca;
@@ -41,7 +41,7 @@ struct sip_connection *sip_connection_to(struct sip_transport *transport,
 void sip_connection_write(struct sip_connection *connection, struct span bytes,
                           struct sip_connection_waiter *waiter);
 
-/* Harmless if it does not wait. */
+/* Harmless if the waiter is not waiting. */
 void sip_connection_stop_waiting(struct sip_connection_waiter *waiter);
 
 /* NULL for TCP. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A neighbour: where a message came from or where it goes next. Plain data without padding, so
- * it can be a hash key and be stored in a replicated record. */
+/* A SIP hop: the source of a message or its next destination. Plain data without padding, so it
+ * can be a hash key and be stored in a replicated record. */
 #pragma once
 
 #include <stdint.h>

@@ -17,7 +17,7 @@
 enum {
     LOCATOR_THREADS = 2,
     LOCATOR_ENTRIES_MAX = 1024,
-    LOCATOR_FOUND_MS = 30000, /* how long a result is kept */
+    LOCATOR_FOUND_MS = 30000, /* cache lifetime of a result */
     LOCATOR_FAILED_MS = 2000,
     LOCATOR_WORK_MS = 4000, /* after this, a lookup starts no further query */
     LOCATOR_PORT = 5060,
@@ -32,12 +32,12 @@ struct locator_question {
 };
 
 struct locator_entry {
-    struct pool_job job;         /* first */
+    struct pool_job job;         /* must be first */
     struct sip_locator *locator; /* NULL once that is freed */
     struct locator_question question;
     struct sip_hop hops[SIP_LOCATOR_HOPS_MAX];
     size_t count;
-    bool is_running; /* the pool has hops and count */
+    bool is_running; /* the pool owns hops and count */
     struct sip_locator_query *queries;
     struct wheel_timer answer, expiry;
 };
@@ -50,7 +50,7 @@ struct sip_locator_query {
 
 struct sip_locator {
     struct sip_context *context;
-    struct pool *pool; /* made for the first lookup */
+    struct pool *pool; /* created for the first lookup */
     struct hashmap entries;
     struct locator_entry overflow; /* answers at once, with no hop */
 };
@@ -81,7 +81,8 @@ static void locator_add_host(struct locator_entry *e, const char *host, struct s
             e->hops[e->count++] = hop;
 }
 
-/* Takes one of the records of the lowest priority off the list, by weight (RFC 2782). */
+/* Removes and returns one of the records with the lowest priority, chosen by weight (RFC
+ * 2782). */
 static struct dns_lookup_srv locator_draw(struct dns_lookup_services *services)
 {
     struct dns_lookup_srv *records = services->records;

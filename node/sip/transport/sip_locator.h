@@ -18,7 +18,7 @@ struct sip_locator *sip_locator_new(struct sip_context *context);
 void sip_locator_free(struct sip_locator *locator); /* after all queries are cancelled */
 
 /* Sets transport and port from the URI or their defaults. Returns whether the host is an IP
- * address, which is then set too. is_secure: only TLS will do. */
+ * address, which is then set too. is_secure: TLS is required. */
 bool sip_locator_read(const struct sipmsg_uri *uri, bool is_secure, struct sip_hop *ret_hop);
 
 /* For a host name. done is called once and asynchronously, unless the query is cancelled. */

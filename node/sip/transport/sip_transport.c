@@ -172,7 +172,7 @@ void sip_transport_add_contact(const struct sip_transport *transport, struct str
 {
     static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n"};
     struct span host = span_text(transport->context->settings->sip_contact_host);
-    if (over == SIP_HOP_TLS && host.size > 0) /* a port in the setting is not that of TLS */
+    if (over == SIP_HOP_TLS && host.size > 0) /* a port in the setting does not apply to TLS */
         host.size = host.ptr[0] == '['
                         ? strcspn(host.ptr, "]") + (strchr(host.ptr, ']') != NULL)
                         : strcspn(host.ptr, ":");

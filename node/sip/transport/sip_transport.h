@@ -34,9 +34,9 @@ struct sip_transport {
     bool is_closing;
 };
 
-/* Opens the listeners of the node file, before the loop runs. One that is optional and cannot
- * be opened adds a sentence to warning. Another failure adds one to why; *ret_transport must
- * still be closed and freed. */
+/* Opens the listeners of the node file, before the loop runs. If an optional one cannot be
+ * opened, a message is appended to `warning`. Any other failure appends one to `why`;
+ * *ret_transport must still be closed and freed. */
 int sip_transport_open(struct sip_context *context, const struct sip_transport_events *events,
                        struct sip_transport **ret_transport, struct strbuf *warning,
                        struct strbuf *why);

@@ -30,15 +30,15 @@ struct statedb_view;
 typedef void (*axl_call_then_fn)(struct axl_call *call, const void *reply);
 
 struct axl_call {
-    struct admin_local_call inquiry; /* must stay first; holds the caller's name and role */
+    struct admin_local_call inquiry; /* must be first; holds the caller's name and role */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *sql_pool;
-    struct arena *arena; /* lives as long as the call */
+    struct arena *arena; /* freed with the call */
     struct soap_envelope envelope;
     const struct xml_node *arguments; /* the operation's element */
-    const void *entity;               /* of a table-driven operation: its row */
-    void *state;                      /* the operation's */
+    const void *entity;               /* the row of a table-driven operation */
+    void *state;                      /* private to the operation */
     struct axl_walk *walk;            /* of axl_object_walk() */
     struct xml_builder out;
 
@@ -65,8 +65,8 @@ const char *axl_call_child_text(const struct xml_node *parent, const char *name)
 /* The text of a mandatory argument; NULL after failing the call. */
 const char *axl_call_require(struct axl_call *call, const char *name);
 
-/* What the request refers to: the text of the child key, or else its uuid as "{lower case}".
- * NULL after failing the call. */
+/* The request's target: the text of the child `key`, or else its uuid as "{lower case}". NULL
+ * after failing the call. */
 const char *axl_call_target(struct axl_call *call, const char *key);
 
 /* A uuid, with or without braces, as AXL writes it: "{UPPER CASE}". */
@@ -89,13 +89,13 @@ void axl_call_ask(struct axl_call *call, const char *service, const char *method
 
 /* Opens the response and its `return` element in call->out. */
 void axl_call_begin(struct axl_call *call);
-void axl_call_begin_with(struct axl_call *call, const char *element); /* in its place */
+void axl_call_begin_with(struct axl_call *call, const char *element); /* instead of `return` */
 void axl_call_finish(struct axl_call *call);
 
 /* A whole response whose `return` is a text. */
 void axl_call_finish_text(struct axl_call *call, const char *text);
 
-/* Discards what was written and sends a fault. Returns false. */
+/* Discards the output so far and sends a fault. Returns false. */
 bool axl_call_fail(struct axl_call *call, enum axl_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

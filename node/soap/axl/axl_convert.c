@@ -51,7 +51,7 @@ void axl_convert_write_roles(const struct axl_output *out, const struct axl_tag 
     }
 }
 
-/* A bit for each known role that the group names, itself or among its userRoles. */
+/* A bit for each known role that matches the group's name or one of its userRoles. */
 static unsigned axl_group_roles(const struct xml_node *group)
 {
     const struct xml_node *roles = xml_node_child(group, "userRoles", NULL);

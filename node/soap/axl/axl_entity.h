@@ -14,7 +14,7 @@ enum { AXL_ENTITY_FIELDS_MAX = 64 };
 struct axl_input {
     struct axl_call *call;
     void *object;
-    char *fields[AXL_ENTITY_FIELDS_MAX]; /* those that the request sets */
+    char *fields[AXL_ENTITY_FIELDS_MAX]; /* the fields that the request sets */
     size_t field_count;
     const struct xml_node *parent; /* holds the tags */
 };

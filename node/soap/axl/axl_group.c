@@ -129,7 +129,7 @@ static void axl_group_describe(struct axl_call *call, const void *reply)
                  axl_group_done);
 }
 
-/* former: the group as it is, or NULL. Returns false after failing the call. */
+/* former: the existing group, or NULL. Returns false after failing the call. */
 static bool axl_read_members(struct axl_call *call, const struct xml_node *parent,
                              const Presenced__Admin__V1__Group *former,
                              Presenced__Admin__V1__GroupRequest *request)

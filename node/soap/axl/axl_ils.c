@@ -11,7 +11,7 @@
 #include "node/soap/axl/axl_record.h"
 #include "presenced/admin/v1/object.pb-c.h"
 
-/* Ours, and AXL's. */
+/* Pairs of our name and AXL's. */
 static const char *const axl_ils_roles[][2] = {
     {"hub", "Hub Cluster"}, {"spoke", "Spoke Cluster"}, {"standalone", "Stand Alone Cluster"}};
 
@@ -124,7 +124,7 @@ static void axl_ils_update_config(struct axl_call *call)
 
 /* ---- Remote clusters -------------------------------------------------------------------- */
 
-/* Those of the ILS network have version 0. */
+/* Clusters of the ILS network have version 0. */
 struct axl_remotes {
     Presenced__Admin__V1__RemoteCluster **all;
     size_t count;
@@ -277,7 +277,7 @@ static void axl_ils_refreshed(struct axl_call *call, const void *reply)
     axl_call_finish(call);
 }
 
-/* Nothing is stored of an added cluster, so there is nothing to refresh. */
+/* No data is cached for a manually added cluster, so there is nothing to refresh. */
 static void axl_ils_refresh_remote(struct axl_call *call)
 {
     const Presenced__Admin__V1__ListIlsClustersRequest request =

@@ -13,7 +13,7 @@ bool axl_object_run(struct axl_call *call);
 void axl_object_ask(struct axl_call *call, const struct object_kind *kind, const char *method,
                     const char *name, axl_call_then_fn then);
 
-/* Creates (name NULL) or updates an object. then gets the result. */
+/* Creates (name NULL) or updates an object. `then` gets the result. */
 void axl_object_save(const struct axl_input *in, const struct object_kind *kind,
                      const char *name, axl_call_then_fn then);
 

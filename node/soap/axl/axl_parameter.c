@@ -16,7 +16,7 @@
 
 enum { AXL_MINUTE_MS = 60 * 1000, AXL_DAY_MS = 24 * 60 * AXL_MINUTE_MS };
 
-/* Settings that have the name of an enterprise parameter. All others go by their own names. */
+/* Settings that have the name of an enterprise parameter. All others keep their own names. */
 static const struct axl_parameter {
     const char *name, *setting;
     uint64_t unit_ms; /* of a duration that AXL gives as a plain number */

@@ -42,7 +42,7 @@ static bool axl_read_destination(struct axl_input *in, const struct axl_tag *tag
 bool axl_phone_read_destinations(struct axl_input *in, const struct axl_tag *tag,
                                  const struct xml_node *element)
 {
-    /* Those without a valid sortOrder come last. */
+    /* Destinations without a valid sortOrder come last. */
     for (uint32_t rank = 0; rank <= OBJECT_LIST_MAX + 1; rank++) {
         for (const struct xml_node *item = xml_node_child(element, "destination", NULL); item;
              item = xml_node_next(item, "destination", NULL)) {

@@ -33,7 +33,8 @@ void axl_record_add_reference(struct arena *arena, struct xml_node *parent, cons
         xml_node_set(arena, child, "uuid", span_text(axl_call_uuid(arena, uuid)));
 }
 
-/* wanted: the element of returnedTags that stands for node; NULL or empty: all of its tags. */
+/* wanted: the element of returnedTags that corresponds to node; NULL or empty: all of its
+ * tags. */
 static void axl_record_write(struct xml_builder *out, const struct xml_node *node,
                              const struct xml_node *wanted)
 {

@@ -10,7 +10,7 @@
 /* Bytes of a reply to a list or SQL request. Clients expect this limit and page below it. */
 enum { AXL_RECORD_REPLY_MAX = 8 << 20 };
 
-/* Texts are borrowed. uuid may be NULL. */
+/* The strings are borrowed. uuid may be NULL. */
 struct xml_node *axl_record_new(struct arena *arena, const char *name, const char *uuid);
 
 /* Adds a tag and returns it. text NULL: an element for further tags. */
@@ -38,5 +38,5 @@ bool axl_record_list_add(struct axl_list *list, const struct xml_node *record);
 
 void axl_record_list_finish(struct axl_list *list);
 
-/* The fault for a reply beyond AXL_RECORD_REPLY_MAX, in the words that clients parse. */
+/* The fault for a reply beyond AXL_RECORD_REPLY_MAX, in the wording that clients parse. */
 void axl_record_fail_too_large(struct axl_call *call, uint64_t matched, uint64_t fitting);

@@ -19,26 +19,26 @@ enum {
     SQL_HEAP_MAX = 256 << 20,
     SQL_COLUMNS_MAX = 256,
     SQL_PATTERN_MAX = 256,
-    SQL_DEADLINE_MS = 15000, /* the wait in the queue included */
+    SQL_DEADLINE_MS = 15000, /* including the wait in the queue */
     SQL_STEPS_PER_TICK = 1000,
     SQL_TICKS_MAX = 100000,
 };
 
 /* While a pool thread works on it, that thread owns the call. */
 struct sql_query {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     struct axl_call *call;
     struct axl_sql_source source;
     const char *text;
     uint64_t skip, first;
-    uint32_t tables; /* a bit for each one that the query reads */
+    uint32_t tables; /* a bit for each table that the query reads */
     uint64_t ticks, matched, written;
     char error[256];
 };
 
 /* ---- Informix's SKIP and FIRST ---------------------------------------------------------- */
 
-/* What follows the word at the start of text, or NULL if it is another word. */
+/* The rest of text after a leading `word`, or NULL if it starts with another word. */
 static const char *sql_after_word(const char *text, const char *word)
 {
     static const char spaces[] = " \t\r\n";
@@ -72,7 +72,7 @@ static void sql_take_paging(struct sql_query *q, const char *text)
     q->text = plain;
 }
 
-/* ---- Running, on the pool --------------------------------------------------------------- */
+/* ---- Execution, on the pool ------------------------------------------------------------- */
 
 static int sql_authorize(void *arg, int action, const char *table, const char *column,
                          const char *database, const char *view)

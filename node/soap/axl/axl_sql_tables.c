@@ -21,11 +21,11 @@ struct axl_sql_loader {
     struct arena arena, row_arena;
     struct topology topology;
     struct placement placement;
-    const char *user; /* whose roster is being read */
+    const char *user; /* the user whose roster is being read */
     read_roster_fn add_item;
 };
 
-/* Inserts a row of texts, one per column; NULL is SQL's NULL. Returns whether to go on. */
+/* Inserts a row of strings, one per column; NULL is SQL's NULL. Returns whether to continue. */
 #define SQL_ROW(loader, ...)                                                                   \
     sql_insert((loader), (const char *const[]){__VA_ARGS__},                                   \
                sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *))

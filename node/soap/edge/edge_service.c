@@ -39,7 +39,7 @@ static enum httpd_proxy edge_on_accept(struct sockaddr_storage *peer, void *arg)
     return edge_policy_has(peer, EDGE_FORWARDS) ? HTTPD_PROXY_SHARED : HTTPD_PROXY_NONE;
 }
 
-/* An allow-list, so that AXL and any later service stay inside. */
+/* An allow-list, so that AXL and any future service are unreachable from outside. */
 static const char *edge_on_request(struct httpd_request *request, void *arg)
 {
     static const char *const allowed[] = {
@@ -87,7 +87,7 @@ static bool edge_allows_query(struct edge_service *service, const struct sockadd
     return false;
 }
 
-/* The answer is the same for every user, so it tells nothing about who exists. */
+/* The answer is the same for every user, so it does not reveal which users exist. */
 static void edge_serve_sso(struct httpd_request *request)
 {
     struct edge_service *service = request->context;
@@ -122,7 +122,7 @@ static void edge_serve_sso(struct httpd_request *request)
 
 /* ---- get_edge_config -------------------------------------------------------------------- */
 
-/* What the SRV record would tell a client inside. */
+/* Writes the data that an internal client would get from the SRV record. */
 static void edge_write_service(struct xml_builder *b, struct span name,
                                const struct topology *topology, unsigned port)
 {

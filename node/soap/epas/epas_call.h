@@ -18,9 +18,9 @@ struct epas_status {
     const char *text; /* a constant */
 };
 
-/* Lives in the request's arena, so it ends with the reply. */
+/* Allocated in the request's arena, so the reply frees it. */
 struct epas_call {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;
@@ -31,7 +31,7 @@ struct epas_call {
     const char *user;          /* session.account.name */
     struct xml_builder out;    /* the operation's response element is open */
     void (*committed)(struct epas_call *call, struct epas_status status);
-    void *state; /* of the operation */
+    void *state; /* private to the operation */
 };
 
 struct epas_call *epas_call_new(struct httpd_request *http);

@@ -38,7 +38,8 @@ static void config_add_server(struct config_servers *servers, const struct redir
         servers->nodes[servers->count++] = node;
 }
 
-/* Whether this node has a link to it. That shows a crash seconds before the log does. */
+/* Whether this node has a link to that node. A lost link shows a crash seconds before the log
+ * does. */
 static bool config_is_linked(const struct cluster_nodes *known, uint64_t id)
 {
     for (size_t i = 0; known && i < known->count; i++)

@@ -11,7 +11,7 @@
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 
-/* Group renames and deletions of one request; each reads the whole roster. */
+/* Limit on group renames and deletions per request; each reads the whole roster. */
 enum { CONTACTS_GROUP_CHANGES_MAX = 50 };
 
 static const struct epas_status contacts_unreadable = {EPAS_UNAVAILABLE,

@@ -82,7 +82,7 @@ static bool list_advance(struct epas_call *call, struct epas_list *list)
 
 static void list_committed(struct epas_call *call, struct epas_status status);
 
-/* Goes on until a command has been proposed or the list has ended. */
+/* Continues until a command has been proposed or the list has ended. */
 static void list_continue(struct epas_call *call, struct epas_list *list)
 {
     struct epas_entry *entry = &list->entry;

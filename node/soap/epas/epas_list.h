@@ -2,8 +2,8 @@
 /* Runs an operation whose request is a list of entries and whose response has a status for
  * each.
  *
- * Entries are handled one after the other, so each sees the effect of those before it. One that
- * fails does not stop the rest. */
+ * Entries are handled in order, so each sees the effect of those before it. A failed entry does
+ * not stop the rest. */
 #pragma once
 
 #include "node/soap/epas/epas_call.h"
@@ -21,7 +21,7 @@ struct epas_entry {
 struct epas_list_type {
     const char *container; /* the element around the entries; NULL: the request itself */
     const char *entry;
-    const char *reply_container; /* repeated in the response with its name; NULL: not */
+    const char *reply_container; /* repeated in the response with its name; NULL: omitted */
     /* Queues the entry's commands with epas_list_add(), or sets entry->status. */
     void (*plan)(struct epas_call *call, struct epas_entry *entry);
     /* Adds the attributes that identify the entry to its status element. */

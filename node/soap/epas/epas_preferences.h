@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The properties that clients keep with set-user-config. They are one element of the user's
- * private XML storage (XEP-0049), so they count against that quota and are exported and deleted
- * with the user. */
+/* The properties that clients store with set-user-config.
+ *
+ * They are one element of the user's private XML storage (XEP-0049), so they count against that
+ * quota and are exported and deleted with the user. */
 #pragma once
 
 #include "node/soap/epas/epas_call.h"

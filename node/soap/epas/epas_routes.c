@@ -19,7 +19,7 @@ static const struct epas_operation *epas_find_operation(const struct xml_node *r
     return NULL;
 }
 
-/* Clients send wrong actions and content types, so only the body's element counts. */
+/* Clients send wrong actions and content types, so dispatch uses only the body's element. */
 static void epas_serve_request(struct httpd_request *request)
 {
     struct epas_call *call = epas_call_new(request);

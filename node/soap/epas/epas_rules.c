@@ -70,7 +70,7 @@ void epas_rules_get(struct epas_call *call)
         epas_call_reply(call);
 }
 
-/* What happens to a watcher who is in neither rule. */
+/* The policy for a watcher that matches neither rule. */
 void epas_rules_get_policy(struct epas_call *call)
 {
     xml_builder_leaf(

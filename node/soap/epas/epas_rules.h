@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Presence rules: who may see the user. The rule "allowed" is the roster's granted and
+/* Presence rules, which authorize watchers. The rule "allowed" is the roster's granted and
  * pre-approved subscriptions (RFC 6121); "politeblocking" is the block list (XEP-0191). Each
  * handler ends the call. */
 #pragma once

@@ -70,8 +70,7 @@ static void session_start(struct epas_call *call, enum jwt_token_type type,
     }
     if (parent == &call->session.claims)
         claims.application = parent->subject;
-    else if (parent) /* a revocation that is still on its way from a telephony cluster applies
-                      */
+    else if (parent) /* so that a revocation not yet synced from a telephony cluster applies */
         claims.login_ms = parent->login_ms;
     const char *key = auth_token_issue(auth_service_keyring(call->web->auth), type, &claims,
                                        call->settings.soap_session_ms / 1000, call->arena);

@@ -35,8 +35,8 @@ struct authorize {
 
 /* ---- The redirect URI ------------------------------------------------------------------- */
 
-/* For a loopback URI: what follows the host and the port, and the size of what precedes the
- * port. Otherwise NULL. */
+/* For a loopback URI, returns the part after host and port, and sets the size of the part
+ * before the port. Otherwise NULL. */
 static const char *authorize_skip_port(const char *uri, size_t *ret_host_size)
 {
     static const char *const origins[] = {"http://127.0.0.1", "http://[::1]",

@@ -120,8 +120,8 @@ static struct http_params_authorization oauth_call_basic(struct oauth_call *call
                                            call->arena);
 }
 
-/* RFC 6749, 2.3.1 has Basic credentials form-encoded first. Returns the text itself if it is
- * not such an encoding. */
+/* RFC 6749, 2.3.1: Basic credentials are form-encoded first. Returns the text unchanged if it
+ * is not a valid encoding. */
 static struct span oauth_call_form_decode(struct oauth_call *call, struct span text)
 {
     CLEANUP(strbuf_wipe) struct strbuf form = {0};

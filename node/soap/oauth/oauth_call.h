@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One request to an OAuth endpoint, and what the endpoints share: parameters, client
- * authentication, JSON replies and store writes. Threads: the web services' loop. */
+/* One request to an OAuth endpoint, and the endpoints' shared code: parameters, client
+ * authentication, JSON replies and store writes.
+ *
+ * Threads: the web services' loop. */
 #pragma once
 
 #include <jansson.h>
@@ -16,9 +18,9 @@
 #define OAUTH_CALL_REVOKE_PATH    "/ssosp/oauth/revoke"
 #define OAUTH_CALL_SCOPE          "UnifiedCommunications:readwrite"
 
-/* Lives in the request's arena, so it ends with the reply. */
+/* Allocated in the request's arena, so the reply frees it. */
 struct oauth_call {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal; /* must be first */
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;
@@ -28,7 +30,7 @@ struct oauth_call {
     const Presenced__Admin__V1__OauthClient *client;
     struct auth_token token;
     void (*next)(struct oauth_call *call);
-    void *state; /* of the endpoint */
+    void *state; /* private to the endpoint */
 };
 
 struct oauth_call *oauth_call_new(struct httpd_request *http);
@@ -54,11 +56,11 @@ void oauth_call_commit(struct oauth_call *call, struct object_batch *batch,
 /* This node's URL for a path, with the host name and the path prefix that the client used. */
 const char *oauth_call_url(struct httpd_request *http, const char *path);
 
-/* Whether a browser says that another site caused the request. Other clients say nothing, and
- * cannot be made to send a request by a site. */
+/* Whether a browser's headers mark the request as cross-site. Other clients send no such
+ * headers, and no site can make them send a request. */
 bool oauth_call_is_cross_site(struct oauth_call *call);
 
-/* Both end the call. The reference to json is taken over. */
+/* Both end the call. They take over the reference to json. */
 void oauth_call_reply(struct oauth_call *call, int status, json_t *json);
 void oauth_call_fail(struct oauth_call *call, int status, const char *error,
                      const char *description);

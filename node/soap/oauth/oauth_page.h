@@ -9,7 +9,7 @@ struct oauth_page_field {
 };
 
 struct oauth_page {
-    const char *client;   /* shown as the application that asks */
+    const char *client;   /* shown as the requesting application */
     const char *username; /* to fill in again */
     const char *error;    /* "": none */
     const struct oauth_page_field *hidden;

@@ -88,8 +88,7 @@ void oauth_revoke_user(struct httpd_request *request)
 {
     struct oauth_call *call = oauth_call_new(request);
     const struct auth_request login = {.method = AUTH_APPLICATION, .peer = &request->peer};
-    if (oauth_call_is_cross_site(
-            call)) { /* a browser would add the credentials it has cached */
+    if (oauth_call_is_cross_site(call)) { /* CSRF: a browser would add cached credentials */
         oauth_call_fail(call, 403, "access_denied", "The request came from another site");
         return;
     }

@@ -7,5 +7,5 @@
 /* RFC 7009: a client revokes one of its tokens, and with it the whole grant. */
 void oauth_revoke_token(struct httpd_request *request);
 
-/* Cisco's: an application user with the role axl revokes a user's tokens. */
+/* Cisco's extension: an application user with the role axl revokes a user's tokens. */
 void oauth_revoke_user(struct httpd_request *request);

@@ -34,7 +34,7 @@ static void oauth_serve_metadata(struct httpd_request *request)
                   "revocation_endpoint_auth_methods_supported", methods));
 }
 
-/* Tells Cisco clients whether to log in at the authorization endpoint. No white space may
+/* Reports to Cisco clients whether to log in at the authorization endpoint. No white space may
  * separate the elements. */
 static void oauth_serve_single_sign_on(struct httpd_request *request)
 {

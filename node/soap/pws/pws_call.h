@@ -6,9 +6,9 @@
 #include "node/auth/auth_token.h"
 #include "node/soap/pws/pws_store.h"
 
-/* Lives in the request's arena, so it ends with the reply. */
+/* Allocated in the request's arena, so the reply frees it. */
 struct pws_call {
-    struct record_table_wait wait; /* first */
+    struct record_table_wait wait; /* must be first */
     struct httpd_request *http;
     struct pws_service *service;
     struct arena *arena;
@@ -19,7 +19,7 @@ struct pws_call {
     struct xml_builder out;
     void (*next)(struct pws_call *call);
 
-    /* Of single operations. */
+    /* Used only by some operations. */
     struct pws_watch *watch;
     struct wheel_timer timer;
     const char *uid;
@@ -32,16 +32,18 @@ const struct statedb_view *pws_call_view(const struct pws_call *call);
 /* Calls next once the reachable nodes have exchanged all changes made so far. */
 void pws_call_replicate(struct pws_call *call, void (*next)(struct pws_call *call));
 
-/* This node's URL of PWS_REQUEST_PATH and then path, as the client addressed it. */
+/* This node's URL for PWS_REQUEST_PATH followed by path, as the client addressed it. */
 const char *pws_call_url(struct httpd_request *http, const char *path);
 
 /* Starts the reply's content in call->out: for SOAP, inside the response element. */
 void pws_call_begin(struct pws_call *call);
 
-/* Each ends the call. status is that of REST. message: NULL for the code's own. */
+/* Each ends the call. status: the HTTP status for REST. message: NULL for the code's
+ * default. */
 void pws_call_reply(struct pws_call *call, int status);
 void pws_call_done(struct pws_call *call); /* 200 without content */
 void pws_call_fail(struct pws_call *call, enum pws_error error, const char *message);
 
-/* Ends the call if the application exceeds pws.request_rate. Returns whether it may go on. */
+/* Ends the call if the application exceeds pws.request_rate. Returns whether it may
+ * continue. */
 bool pws_call_admit(struct pws_call *call, const char *application);

@@ -10,13 +10,13 @@
 #include "cluster/web/webclient.h"
 
 enum {
-    PWS_CALLBACK_CONNECTIONS = 8, /* to one endpoint; one while it fails */
+    PWS_CALLBACK_CONNECTIONS = 8, /* per endpoint; only one while it is failing */
     PWS_CALLBACK_TIMEOUT_MS = 5000,
     PWS_CALLBACK_RESPONSE_MAX = 64 << 10,
     PWS_CALLBACK_RETRY_MS = 500, /* doubled after each failure */
     PWS_CALLBACK_DOUBLINGS = 6,
     PWS_CALLBACK_REMIND_MS = 60000,
-    PWS_CALLBACK_FAILURE_MS = 300000, /* how long a failure is reported without another */
+    PWS_CALLBACK_FAILURE_MS = 300000, /* lifetime of a failure record */
 };
 
 /* A request in flight. Its subscription and endpoint may end meanwhile. */
@@ -139,7 +139,7 @@ static void pws_callback_back_off(struct pws_entry *e)
     e->failure_count += e->failure_count < PWS_CALLBACK_DOUBLINGS;
 }
 
-/* Keeps the endpoint's failure record, which every node can show. */
+/* Updates the endpoint's failure record, which every node can show. */
 static void pws_callback_report(const struct pws_entry *endpoint, bool is_accepted,
                                 const struct webclient_response *response)
 {
@@ -232,7 +232,7 @@ void pws_callback_update(struct pws_entry *subscription, bool asks)
     if (!subscription->watch && !pws_callback_is_notifier(subscription))
         return;
     pws_callback_watch(subscription, asks);
-    subscription->is_queued = false; /* its endpoint may be another one now */
+    subscription->is_queued = false; /* its endpoint may have changed */
     pws_callback_consider(subscription);
 }
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Callbacks: tell a subscription's endpoint that there is presence to fetch.
+/* Callbacks: notify a subscription's endpoint that there is presence to fetch.
  *
  * One node, the notifier, sends them. It is the node that last served the subscription, so a
- * change that reaches it after a fetch always causes another callback. A callback holds back
- * the next one until the application fetches, or for a minute.
- *
- * Each endpoint has its own queue, connections and retry timer. If it is up and refuses a
- * callback, only that subscription waits.
+ * change that reaches it after a fetch always causes another callback. After a callback, the
+ * next one waits until the application fetches, or for a minute. Each endpoint has its own
+ * queue, connections and retry timer. If it is up and refuses a callback, only that
+ * subscription waits.
  *
  * Threads: the service's loop. */
 #pragma once

@@ -15,7 +15,8 @@ struct pws_entry *pws_endpoint_find(struct pws_call *call, uint32_t id)
     return NULL;
 }
 
-/* An early answer for the application. Each callback checks the address that it connects to. */
+/* Checks the URL at registration, so that the application gets an early error. Each callback
+ * also checks the address that it connects to. */
 static const char *pws_endpoint_refusal(const struct pws_call *call)
 {
     struct span list = span_text(call->service->settings.pws_callback_networks);
@@ -45,7 +46,7 @@ static void pws_endpoint_reply(struct pws_call *call)
     pws_call_reply(call, 201);
 }
 
-/* Runs again after each attempt, until an ID has stayed ours. */
+/* Runs again after each attempt, until no other node has taken the ID. */
 static void pws_endpoint_create(struct pws_call *call)
 {
     Live__PwsRecord value = LIVE__PWS_RECORD__INIT;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Endpoints: the URLs at which an application takes callbacks. Each handler ends the call. */
+/* Endpoints: the URLs at which an application receives callbacks. Each handler ends the
+ * call. */
 #pragma once
 
 #include "node/soap/pws/pws_call.h"
 
-/* Two nodes may give out the same ID at once. The node that loses tries again this often. */
+/* Two nodes may assign the same ID at once. The node that loses retries, up to this many
+ * times. */
 enum { PWS_ENDPOINT_ID_ATTEMPTS = 16 };
 
 void pws_endpoint_register(struct pws_call *call);

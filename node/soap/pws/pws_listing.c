@@ -96,7 +96,7 @@ static void *pws_listing_collect(const struct pws_service *service, struct pws_a
     return (void *)rows;
 }
 
-/* An application's own sessions go first, and take their users' sessions with them. */
+/* Ends the application's own sessions first, which also ends their users' sessions. */
 static void pws_listing_logout(struct pws_service *service, struct pws_admin_query *q)
 {
     const size_t before = service->session_count;

@@ -21,7 +21,8 @@ struct pws_withdrawal {
     void *arg;
 };
 
-/* The source of a session's publications begins with this, and so with its application's. */
+/* Builds the source prefix of a session's publications. It starts with the prefix of its
+ * application. */
 static void pws_presence_source(struct strbuf *out, const Live__PwsRecord *session)
 {
     strbuf_printf(out, "pws:%s:%.8s:", session->application,
@@ -124,7 +125,7 @@ void pws_presence_publish(struct pws_call *call, const struct pws_pidf_change *c
         .is_untagged = true,
         .state = state,
         .lifetime_s = is_persistent || lifetime_s < left_s ? lifetime_s : (uint32_t)left_s};
-    if (!presence_state_is_open(state)) /* frees its place among the user's publications */
+    if (!presence_state_is_open(state)) /* frees its slot among the user's publications */
         request.lifetime_s = 0;
     hub_publish(call->service->hub, &request, done, call);
     presence_state_unref(state);

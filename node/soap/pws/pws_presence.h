@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Setting and polling presence. What a session sets becomes publications (publication.h), one
- * for each tuple ID. Each handler ends the call. */
+/* Setting and polling presence. The presence that a session sets becomes publications
+ * (publication.h), one for each tuple ID. Each handler ends the call. */
 #pragma once
 
 #include "node/im/hub/hub_publish.h"
@@ -9,12 +9,12 @@
 void pws_presence_set(struct pws_call *call);
 void pws_presence_poll(struct pws_call *call);
 
-/* Publishes for the call's session, for no longer than it lasts. done gets the call. */
+/* Publishes for the call's session, at most until it expires. done gets the call. */
 void pws_presence_publish(struct pws_call *call, const struct pws_pidf_change *change,
                           uint32_t lifetime_s, hub_publish_done_fn done);
 
-/* Withdraws what a session has published; for an application, what its users have. Then calls
- * done, which may be NULL, asynchronously. */
+/* Withdraws a session's publications; for an application, those of its users. Then calls done,
+ * which may be NULL, asynchronously. */
 void pws_presence_withdraw(struct pws_service *service, const Live__PwsRecord *session,
                            void (*done)(void *arg), void *arg);
 

@@ -103,7 +103,7 @@ static void pws_routes_serve(struct httpd_request *http)
 static void pws_routes_refuse_large(struct httpd_request *http)
 {
     struct pws_call *call = pws_call_new(http);
-    (void)pws_routes_read(call); /* for the protocol and the operation */
+    (void)pws_routes_read(call); /* only to find the protocol and the operation */
     pws_call_fail(call, PWS_BAD_BODY, "The body is larger than 1 MiB");
 }
 

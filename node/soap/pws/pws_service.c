@@ -54,7 +54,8 @@ void pws_service_refresh(struct pws_service *service)
     }
 }
 
-/* Ends what has lost its account, session or endpoint. Each record's owner does that. */
+/* Ends the entries whose account, session or endpoint is gone. Each record's owner does
+ * that. */
 static void pws_service_sweep(struct pws_service *service)
 {
     const uint64_t now_ms = loop_now_ms(service->web.loop);

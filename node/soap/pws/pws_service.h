@@ -15,7 +15,7 @@
 struct metric;
 struct webclient;
 
-/* Zeroed, with `web` set, it can be opened. */
+/* Set `web` and zero the rest before opening. */
 struct pws_service {
     struct web_context web;
     struct cluster_settings settings;

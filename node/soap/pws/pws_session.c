@@ -14,7 +14,7 @@
 enum { PWS_SESSIONS_MAX = 500000 };
 
 struct pws_revocation {
-    struct proposal proposal; /* first */
+    struct proposal proposal; /* must be first */
     struct pws_service *service;
     struct pws_call *call; /* the logout that waits for it, or NULL */
 };
@@ -118,7 +118,7 @@ static void pws_session_revoked(struct proposal *proposal, void *owner)
     pws_service_settle(service);
 }
 
-/* For EPASSoap, which knows nothing of the records. */
+/* Revokes the key for EPASSoap, which does not check the records. */
 static void pws_session_revoke(struct pws_service *service, const char *uid, uint64_t expires_s,
                                struct pws_call *call)
 {

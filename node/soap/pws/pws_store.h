@@ -20,7 +20,7 @@ enum pws_kind {
 
 enum { PWS_STORE_VALUE_MAX = RECORD_TABLE_SIZE_MAX - 64 };
 
-/* A record's data. Do not keep a pointer across turns of the loop: find it again. */
+/* A record's data. Do not keep a pointer across loop iterations: look it up again. */
 struct pws_entry {
     struct pws_service *service;
     struct record *record;

@@ -33,7 +33,7 @@ static struct pws_entry *pws_subscription_find(struct pws_call *call)
 
 /* ---- Contacts --------------------------------------------------------------------------- */
 
-/* By domain first, which keeps the record small. */
+/* Sorts by domain first, which keeps the record small. */
 static int pws_subscription_compare(const void *left, const void *right)
 {
     const struct span *a = left, *b = right;
@@ -75,7 +75,7 @@ static void pws_subscription_reply(struct pws_call *call)
     CLEANUP(strbuf_done) struct strbuf path = {0};
     struct pws_entry *e =
         pws_store_find(call->service, PWS_SUBSCRIPTION, call->request.id, NULL);
-    if (e) /* only now, so that the callback is not ahead of the reply that has its ID */
+    if (e) /* only now, so that no callback precedes the reply with its ID */
         pws_callback_update(e, call->request.contact_count > 0);
     if (call->request.is_soap) {
         pws_call_begin(call);
@@ -102,7 +102,7 @@ static bool pws_subscription_complete(struct pws_call *call, Live__PwsRecord *va
     return pws_subscription_add(call, value);
 }
 
-/* Runs again after each attempt, until an ID has stayed ours. */
+/* Runs again after each attempt, until no other node has taken the ID. */
 static void pws_subscription_create(struct pws_call *call)
 {
     struct pws_service *service = call->service;

@@ -9,7 +9,7 @@
 #include "node/im/hub/watcher.h"
 
 struct pws_contact {
-    struct watcher watcher; /* first */
+    struct watcher watcher; /* must be first */
     struct pws_watch *watch;
     bool is_known, is_changed;
 };
@@ -33,7 +33,8 @@ void pws_watch_free(struct pws_watch *watch); /* NULL is allowed */
 void pws_watch_set(struct pws_watch *watch, const struct span *addresses, size_t count,
                    bool asks);
 
-/* What the user may see; NULL for an unknown contact and for one who has not approved. */
+/* The state that the user may see; NULL for an unknown contact, or one that has not
+ * approved. */
 const struct presence_state *pws_watch_state(const struct pws_contact *contact);
 
 void pws_watch_mark_all(struct pws_watch *watch); /* as changed */

@@ -9,7 +9,7 @@
 
 enum { CONSOLE_CHALLENGE_SIZE = 43 };
 
-/* A code is worth an administrator's session, so it goes only to this cluster's consoles. */
+/* A code grants an administrator's session, so it is sent only to this cluster's consoles. */
 static bool console_is_known(const struct sso_login *login, const char *origin)
 {
     CLEANUP(strbuf_done) struct strbuf port = {0};

@@ -27,7 +27,7 @@ enum {
     SSO_ID_SIZE = 16,       /* random bytes */
     SSO_VERIFIER_SIZE = 32, /* likewise */
     SSO_COOKIE_MAX = 3900,  /* browsers keep 4,096 bytes with the name */
-    SSO_COOKIES_KEPT = 2,   /* of other logins of the same browser */
+    SSO_COOKIES_KEPT = 2,   /* cookies of the same browser's other logins */
     SSO_COOKIES_DROPPED_MAX = 4,
 };
 
@@ -71,7 +71,8 @@ static void sso_show_test(struct oauth_call *call)
                       refusal[0] ? refusal : login->account.name, login->claims.attributes);
 }
 
-/* Returns false if this is no test, or one that has ended. */
+/* Records the result of a test login. Returns false if this is not a test, or the test has
+ * ended. */
 static bool sso_record_test(struct sso_login *login)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -112,7 +113,7 @@ void sso_login_refuse(struct sso_login *login, int status, const char *shown)
                       strbuf_span(&reference).ptr);
 }
 
-/* For reasons that the user may see. Returns false. */
+/* Refuses the login with a reason that the user may see. Returns false. */
 static bool sso_refuse_openly(struct sso_login *login, int status, const char *reason)
 {
     sso_claims_refuse(&login->claims, "%s", reason);
@@ -201,8 +202,8 @@ static const char *sso_random_text(struct arena *arena, const char *prefix, size
     return text;
 }
 
-/* The response has to return to the host that gets the cookie, under a URL that the provider
- * knows. NULL if there is none. */
+/* Chooses the base URL. The response must return to the host that gets the cookie, under a URL
+ * that the provider knows. NULL if there is none. */
 static const char *sso_choose_base(const struct sso_login *login, const char *asked)
 {
     const char *edge = login->site.own_edge_url;

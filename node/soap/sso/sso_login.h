@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One login at an identity provider, whichever protocol it speaks.
+/* One login at an identity provider, with either protocol.
  *
  * Nodes keep no state between the redirect to the provider and its response. The request is
- * sealed into a cookie, which ties the response to the browser that asked, and lets any node
+ * encrypted into a cookie, which ties the response to the requesting browser, and lets any node
  * finish the login. The response must name the request's ID, and an ID is accepted once in the
  * cluster (single_use.h), so a response cannot be replayed.
  *
- * Every path ends in exactly one reply, which frees the login. Threads: the web services' loop.
- */
+ * Every path ends in exactly one reply, which frees the login.
+ *
+ * Threads: the web services' loop. */
 #pragma once
 
 #include "admin/sso/sso_site.h"
@@ -16,7 +17,7 @@
 
 enum sso_purpose { SSO_FOR_OAUTH, SSO_FOR_CONSOLE, SSO_FOR_TEST, SSO_PURPOSES };
 
-/* Lives in the request's arena. */
+/* Allocated in the request's arena. */
 struct sso_login {
     struct oauth_call *call;
     struct sso_site site;
@@ -28,7 +29,7 @@ struct sso_login {
     const char *query;    /* the parameters of the request that began the login */
     struct sso_claims claims;
     struct auth_account account;
-    void *state; /* of the protocol */
+    void *state; /* private to the protocol */
 };
 
 /* Returns NULL after replying, if the store cannot be read. */
@@ -49,7 +50,7 @@ bool sso_login_restore(struct sso_login *login, const char *id, bool is_saml);
 void sso_login_accept(struct sso_login *login);
 
 /* Logs claims.refusal and replies. Only a test login shows it to the browser, because it may
- * tell how a forged response was processed. shown: what to tell the user, or NULL. */
+ * reveal how a forged response was processed. shown: the message for the user, or NULL. */
 void sso_login_refuse(struct sso_login *login, int status, const char *shown);
 
 /* The waiting test with the nonce in the login's query, or NULL. */

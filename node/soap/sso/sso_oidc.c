@@ -21,7 +21,7 @@ typedef void (*oidc_step_fn)(struct sso_login *login, struct span document);
 struct oidc_flow {
     struct oidc_provider endpoints;
     const char *id_token, *access_token, *subject;
-    /* Of the request in progress. */
+    /* For the request in progress. */
     const char *what;
     struct sso_document *cache; /* or NULL */
     oidc_step_fn next;
@@ -137,7 +137,7 @@ void sso_oidc_begin(struct sso_login *login)
     oidc_discover(login, oidc_authorize);
 }
 
-/* ---- The response: code, tokens, keys, and UserInfo if the ID token lacks the claim ------ */
+/* ---- The response: code, tokens, keys, and UserInfo if the ID token lacks the claim ----- */
 
 static void oidc_read_userinfo(struct sso_login *login, struct span document)
 {

@@ -12,9 +12,9 @@
 #include "proto/auth/sso/saml_request.h"
 #include "proto/auth/sso/saml_response.h"
 
-/* In the request's arena. The pool's thread has the login to itself until the job returns. */
+/* Allocated in the request's arena. The pool's thread owns the login until the job returns. */
 struct saml_job {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     struct sso_login *login;
     struct saml_verifier_input input;
     struct saml_response_terms terms;
@@ -93,7 +93,7 @@ static void saml_worked(struct message *message, void *owner)
 
 static void saml_discarded(struct message *message)
 {
-    (void)message; /* never: the pool and the loop outlast every open request */
+    (void)message; /* unreachable: the pool and the loop outlast every open request */
 }
 
 void sso_saml_consume(struct httpd_request *request)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The single sign-on endpoints of port 8443, and what their logins share.
+/* The single sign-on endpoints of port 8443, and the state that their logins share.
+ *
  * Threads: the web services' loop. */
 #pragma once
 
@@ -7,7 +8,7 @@
 #include "node/soap/web_context.h"
 
 enum {
-    SSO_SERVICE_THREADS = 2,       /* and so processes of presenced-saml */
+    SSO_SERVICE_THREADS = 2,       /* also the limit on presenced-saml processes */
     SSO_SERVICE_WAITING_MAX = 256, /* responses to verify, and requests to a provider */
 };
 

@@ -14,12 +14,12 @@ struct statedb_view;
 struct uds_remote;
 
 struct uds_call {
-    struct admin_local_call inquiry; /* must stay first */
+    struct admin_local_call inquiry; /* must be first */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *search_pool;
     struct uds_remote *remote;
-    struct arena *arena; /* lives as long as the call */
+    struct arena *arena; /* freed with the call */
     const struct statedb_view *view;
     const char *base; /* "https://ADDRESS:PORT/cucm-uds/" */
     bool search_needs_login;

@@ -86,7 +86,7 @@ static void uds_answer_with_node(struct uds_call *call,
     uds_call_finish(call);
 }
 
-/* Answers with the peer cluster that is home to the user, if there is one. */
+/* Answers with the peer cluster that hosts the user, if there is one. */
 static bool uds_answer_with_peer(struct uds_call *call, struct span name)
 {
     Presenced__Admin__V1__EndUser *user = NULL;

@@ -11,8 +11,8 @@
 #include "proto/xml/xml_document.h"
 
 enum {
-    UDS_REMOTE_CLUSTERS_MAX = 16, /* the first so many are asked */
-    UDS_REMOTE_LOOKUPS_MAX = 32,  /* at one time */
+    UDS_REMOTE_CLUSTERS_MAX = 16, /* further clusters are not queried */
+    UDS_REMOTE_LOOKUPS_MAX = 32,  /* concurrent lookups */
     UDS_REMOTE_TIMEOUT_MS = 3000,
     UDS_REMOTE_ANSWER_MAX = 16 << 10,
 };

@@ -11,5 +11,5 @@
 struct uds_remote *uds_remote_new(struct loop *loop);
 void uds_remote_free(struct uds_remote *remote);
 
-/* Takes the call over and returns true, unless there is no cluster to ask. */
+/* Takes ownership of the call and returns true, unless there is no cluster to query. */
 bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span name);

@@ -16,10 +16,10 @@
 #include "node/soap/uds/uds_user.h"
 
 enum {
-    UDS_LOOKUPS_PER_SECOND = 10, /* of one address, without a login */
+    UDS_LOOKUPS_PER_SECOND = 10, /* per IP address, without a login */
     UDS_LOOKUP_BURST = 200,
-    UDS_LOOKUP_COST = 1000, /* so that the allowance grows every millisecond */
-    UDS_BUCKETS = 4096,     /* addresses that hash alike share one */
+    UDS_LOOKUP_COST = 1000, /* so that the bucket refills every millisecond */
+    UDS_BUCKETS = 4096,     /* addresses with the same hash share one */
     UDS_SEARCH_QUEUE_MAX = 64,
     UDS_BODY_MAX = 256 << 10,
 };

@@ -36,11 +36,11 @@ enum { UDS_FILTERS = sizeof(uds_filters) / sizeof(uds_filters[0]) };
 
 /* While a pool thread works on it, that thread owns the call. */
 struct uds_query {
-    struct pool_job job; /* must stay first */
+    struct pool_job job; /* must be first */
     struct uds_call *call;
     struct span terms[UDS_FILTERS]; /* empty: not given */
     struct search_words words[UDS_FILTERS];
-    const struct xml_node *wanted; /* of a lookup */
+    const struct xml_node *wanted; /* the request of a lookup */
     uint64_t start, max, returned, total;
     struct xml_builder users;
     struct arena scratch;

@@ -17,7 +17,7 @@
 static const char *const uds_phone_lists[] = {
     "devices", "extensions", "remoteDestinations", "speedDials", "subscribedServices", NULL};
 
-/* What a local user may change: element, field. */
+/* The fields that a local user may change, as pairs of element and field. */
 static const char *const uds_editable[][2] = {{"displayName", "display_name"},
                                               {"homeNumber", "home_number"},
                                               {"mobileNumber", "mobile_number"},

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The UDS resources of the authenticated user: user/ID and what lies below it. */
+/* The UDS resources of the authenticated user: user/ID and its subresources. */
 #pragma once
 
 #include "node/soap/uds/uds_call.h"
