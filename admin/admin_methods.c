@@ -3,6 +3,28 @@
 
 #include <grpc/health/v1/health.pb-c.h>
 
+#include "admin/access/access_credential.h"
+#include "admin/access/access_login.h"
+#include "admin/access/audit_trail.h"
+#include "admin/bulk/bulk_module.h"
+#include "admin/calendar/calendar_admin.h"
+#include "admin/capacity/capacity_alarm.h"
+#include "admin/console/event_stream.h"
+#include "admin/directory/directory_module.h"
+#include "admin/edge/edge_module.h"
+#include "admin/federation/federation_module.h"
+#include "admin/http/grpc_reflection.h"
+#include "admin/ils/ils_module.h"
+#include "admin/jobs/job_module.h"
+#include "admin/ldap/ldapsync_module.h"
+#include "admin/oauth/oauth_module.h"
+#include "admin/object/object_rpc.h"
+#include "admin/peering/peer_module.h"
+#include "admin/phone/phone_module.h"
+#include "admin/push/push_module.h"
+#include "admin/pws/pws_admin.h"
+#include "admin/sip/sip_admin.h"
+#include "admin/sso/sso_module.h"
 #include "admin/system/admin_backup.h"
 #include "admin/system/admin_check.h"
 #include "admin/system/admin_cluster.h"
@@ -15,6 +37,7 @@
 #include "admin/system/admin_restore.h"
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
+#include "admin/telephony/telephony_module.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_import.h"
@@ -26,6 +49,7 @@
 #include "admin/users/admin_user_count.h"
 #include "admin/users/admin_users.h"
 #include "admin/users/admin_xep0227.h"
+#include "admin/users/user_purge.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "presenced/admin/v1/probe.pb-c.h"
@@ -160,8 +184,57 @@ static const struct rpc_method methods[] = {
     PROBE("Count", admin_probe_count, true),
     PROBE("Remove", admin_probe_remove, false),
 };
+enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
 
-const struct rpc_table admin_methods_table = {
-    .methods = methods,
-    .count = sizeof(methods) / sizeof(methods[0]),
+/* The order decides that of methods and checks, and of starting and stopping. */
+static const struct admin_module *const modules[] = {
+    &audit_trail_module,
+    &access_credential_module,
+    &access_login_module,
+    &directory_module,
+    &job_module,
+    &bulk_module,
+    &ldapsync_module,
+    &oauth_module,
+    &telephony_module,
+    &peer_module,
+    &sip_admin_module,
+    &phone_module,
+    &grpc_reflection_module,
+    &event_stream_module,
+    &sso_module,
+    &federation_module,
+    &push_module,
+    &ils_module,
+    &pws_admin_module,
+    &edge_module,
+    &calendar_admin_module,
+    &user_purge_module,
+    &capacity_alarm_module,
 };
+enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
+
+void admin_methods_register_modules(void)
+{
+    admin_module_register(modules, MODULE_COUNT);
+}
+
+struct rpc_table admin_methods_table(struct arena *arena)
+{
+    size_t max = METHOD_COUNT, count = 0;
+
+    for (size_t i = 0; i < MODULE_COUNT; i++)
+        max += modules[i]->method_count;
+    for (size_t n = 0; object_kind_at(n); n++)
+        max += OBJECT_RPC_METHODS_MAX;
+    struct rpc_method *all = arena_zeroed(arena, max * sizeof(*all));
+    for (size_t k = 0; k < METHOD_COUNT; k++)
+        all[count++] = methods[k];
+    for (size_t i = 0; i < MODULE_COUNT; i++)
+        for (size_t k = 0; k < modules[i]->method_count; k++)
+            all[count++] = modules[i]->methods[k];
+    for (size_t n = 0; object_kind_at(n); n++)
+        if (object_kind_at(n)->noun)
+            count += object_rpc_methods(object_kind_at(n), arena, all + count);
+    return (struct rpc_table){.methods = all, .count = count};
+}

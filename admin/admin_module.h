@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An area of administration (directory, LDAP, OAuth, ...) plugs into the admin server with one
- * table: its gRPC methods, object hooks, checks and background work. Any member may be empty.
- */
+/* A module is one feature's table of gRPC methods, object hooks, checks, job types and
+ * background work. Any member may be empty.
+ *
+ * The admin server registers the list of all modules (admin/admin_methods.c), so the code that
+ * walks the list depends on none of them. */
 #pragma once
 
 #include <stddef.h>
 
-#include "admin/object/object_edit.h"
-#include "admin/system/admin_check.h"
+#include "admin/core/check_report.h"
 #include "proto/rpc/rpc_table.h"
 
 struct admin_api;
+struct job_type;
+struct object_hooks;
 
 struct admin_module {
     /* Beyond those that each kind of object has. */
@@ -18,8 +21,10 @@ struct admin_module {
     size_t method_count;
     const struct object_hooks *hooks;
     size_t hook_count;
-    const struct admin_check_family *checks;
+    const struct check_report_family *checks;
     size_t check_count;
+    const struct job_type *const *job_types;
+    size_t job_type_count;
     /* Before the admin loop runs; it may set timers on api->loop. Returns the module's state.
      */
     void *(*open)(struct admin_api *api);
@@ -42,19 +47,20 @@ struct admin_module {
     .methods = (array), .method_count = sizeof(array) / sizeof((array)[0])
 #define ADMIN_HOOKS(array)  .hooks = (array), .hook_count = sizeof(array) / sizeof((array)[0])
 #define ADMIN_CHECKS(array) .checks = (array), .check_count = sizeof(array) / sizeof((array)[0])
+#define ADMIN_JOB_TYPES(array)                                                                 \
+    .job_types = (array), .job_type_count = sizeof(array) / sizeof((array)[0])
 
-/* The nth module, or NULL after the last. Threads: any. */
+/* Sets the process's list of modules, which must be static. Call it before any thread that uses
+ * modules starts. A repeated call with the same list does nothing. */
+void admin_module_register(const struct admin_module *const *list, size_t count);
+
+/* The nth registered module, or NULL after the last. Threads: any. */
 const struct admin_module *admin_module_at(size_t n);
-
-/* Never NULL. Threads: any. */
-const struct object_hooks *admin_module_hooks(const struct object_kind *kind);
 
 /* What the module's open() returned. */
 void *admin_module_state(const struct admin_api *api, const struct admin_module *module);
 
-/* For the admin server. All methods (admin_methods_table, modules, object kinds), in the arena.
- */
-struct rpc_table admin_module_methods(struct arena *arena);
+/* Opens the modules in the order of the list; closes and frees them in reverse order. */
 void admin_module_open_all(struct admin_api *api);
 void admin_module_close_all(struct admin_api *api);
 void admin_module_free_all(struct admin_api *api);

@@ -5,6 +5,7 @@
 
 #include "admin/access/audit_trail.h"
 #include "admin/admin_conn.h"
+#include "admin/admin_methods.h"
 #include "admin/admin_metrics.h"
 #include "admin/admin_module.h"
 #include "admin/core/admin_api.h"
@@ -235,7 +236,8 @@ int admin_server_open(const struct admin_server_config *config,
         .started_us = wallclock_us(),
         .released = server_holds_ended,
     };
-    s->table = admin_module_methods(&s->methods);
+    admin_methods_register_modules();
+    s->table = admin_methods_table(&s->methods);
     s->host = (struct rpc_host){
         .table = &s->table,
         .context = &s->api,

@@ -5,32 +5,32 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/directory/directory_user.h"
+#include "admin/object/object_edit.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "proto/rpc/object/kinds_calendar.h"
 #include "replication/replica.h"
 
-static void calendar_admin_check_server(struct admin_check *c,
+static void calendar_admin_check_server(struct check_report *c,
                                         const Presenced__Admin__V1__CalendarServerStatus *s)
 {
     if (s->users == 0)
-        admin_check_found(c, "calendar.users", ADMIN_CHECK_WARN,
-                          "presencectl enduser update USER --calendar-presence",
-                          "calendar server %s has no users", s->name);
+        check_report_add(c, "calendar.users", CHECK_REPORT_WARN,
+                         "presencectl enduser update USER --calendar-presence",
+                         "calendar server %s has no users", s->name);
     else if (s->failing > 0 || s->stale > 0)
-        admin_check_found(c, "calendar.poll", s->current ? ADMIN_CHECK_WARN : ADMIN_CHECK_FAIL,
-                          "presencectl calendar status",
-                          "%s: of %u calendars, %u cannot be read and %u are stale%s%s",
-                          s->name, s->users, s->failing, s->stale, s->error[0] ? ": " : "",
-                          s->error);
+        check_report_add(c, "calendar.poll", s->current ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL,
+                         "presencectl calendar status",
+                         "%s: of %u calendars, %u cannot be read and %u are stale%s%s", s->name,
+                         s->users, s->failing, s->stale, s->error[0] ? ": " : "", s->error);
     else
-        admin_check_found(c, "calendar.poll", ADMIN_CHECK_PASS, NULL,
-                          "%s: %u of %u calendars are read", s->name, s->current, s->users);
+        check_report_add(c, "calendar.poll", CHECK_REPORT_PASS, NULL,
+                         "%s: %u of %u calendars are read", s->name, s->current, s->users);
     if (s->cycle_seconds > s->poll_seconds)
-        admin_check_found(c, "calendar.rate", ADMIN_CHECK_WARN,
-                          "raise the server's requests_per_second or poll_seconds",
-                          "%s: reading all calendars takes %u s, but poll_seconds is %u",
-                          s->name, s->cycle_seconds, s->poll_seconds);
+        check_report_add(c, "calendar.rate", CHECK_REPORT_WARN,
+                         "raise the server's requests_per_second or poll_seconds",
+                         "%s: reading all calendars takes %u s, but poll_seconds is %u",
+                         s->name, s->cycle_seconds, s->poll_seconds);
 }
 
 static void calendar_admin_report(const struct calendar_admin_query *query)
@@ -38,10 +38,10 @@ static void calendar_admin_report(const struct calendar_admin_query *query)
     for (size_t i = 0; i < query->status.n_servers; i++)
         calendar_admin_check_server(query->check, query->status.servers[i]);
     if (query->status.unassigned_users > 0)
-        admin_check_found(query->check, "calendar.domain", ADMIN_CHECK_WARN,
-                          "add their mail domains to a calendar server",
-                          "users with calendar_presence but without a calendar server: %u",
-                          query->status.unassigned_users);
+        check_report_add(query->check, "calendar.domain", CHECK_REPORT_WARN,
+                         "add their mail domains to a calendar server",
+                         "users with calendar_presence but without a calendar server: %u",
+                         query->status.unassigned_users);
 }
 
 static void calendar_admin_finish(const struct calendar_admin_query *query)
@@ -77,7 +77,7 @@ static void calendar_admin_answered(struct message *self, void *owner)
         calendar_admin_finish(query);
     } else {
         calendar_admin_report(query);
-        admin_check_release(query->check);
+        check_report_release(query->check);
     }
     calendar_admin_discard(self);
 }
@@ -145,10 +145,10 @@ static void calendar_admin_refresh(struct rpc_call *call, const ProtobufCMessage
     calendar_admin_ask_user(call, request, true);
 }
 
-static void calendar_admin_check(struct admin_check *c)
+static void calendar_admin_check(struct check_report *c)
 {
-    admin_check_hold(c);
-    calendar_admin_ask(admin_check_api(c), (struct calendar_admin_query){.check = c});
+    check_report_hold(c);
+    calendar_admin_ask(c->api, (struct calendar_admin_query){.check = c});
 }
 
 static const struct rpc_method calendar_admin_methods[] = {
@@ -164,7 +164,7 @@ static const struct object_hooks calendar_admin_hooks[] = {
     {.kind = &kinds_calendar_server, .stage = calendar_rules_stage},
 };
 
-static const struct admin_check_family calendar_admin_checks[] = {
+static const struct check_report_family calendar_admin_checks[] = {
     {.name = "calendar", .run = calendar_admin_check, .is_on_loop = true},
 };
 

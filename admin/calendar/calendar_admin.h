@@ -18,7 +18,7 @@ struct calendar_admin_query {
 
     /* The requester's. */
     struct rpc_call *call;
-    struct admin_check *check;
+    struct check_report *check;
     struct loop *home;
     int rc;
 };

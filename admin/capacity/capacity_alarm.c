@@ -70,20 +70,20 @@ void capacity_alarm_describe(const struct admin_api *api, const struct admin_sta
     }
 }
 
-static void alarm_check(struct admin_check *check)
+static void alarm_check(struct check_report *check)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct admin_status_nodes all;
 
-    admin_status_collect_nodes(admin_check_api(check), &arena, &all);
-    const struct capacity *c = alarm_assess(admin_check_api(check), &all, &arena);
+    admin_status_collect_nodes(check->api, &arena, &all);
+    const struct capacity *c = alarm_assess(check->api, &all, &arena);
     for (size_t i = 0; i < c->alarm_count; i++)
-        admin_check_found(check, alarm_scopes[c->alarms[i].scope].finding, ADMIN_CHECK_WARN,
-                          c->alarms[i].word.hint, "%s", c->alarms[i].word.text);
+        check_report_add(check, alarm_scopes[c->alarms[i].scope].finding, CHECK_REPORT_WARN,
+                         c->alarms[i].word.hint, "%s", c->alarms[i].word.text);
     if (c->alarm_count == 0)
-        admin_check_found(check, "capacity.cluster", ADMIN_CHECK_PASS, NULL,
-                          "%" PRIu64 " client sessions, with a capacity of %" PRIu64,
-                          c->worst[CAPACITY_CLUSTER].used, c->worst[CAPACITY_CLUSTER].total);
+        check_report_add(check, "capacity.cluster", CHECK_REPORT_PASS, NULL,
+                         "%" PRIu64 " client sessions, with a capacity of %" PRIu64,
+                         c->worst[CAPACITY_CLUSTER].used, c->worst[CAPACITY_CLUSTER].total);
 }
 
 /* ---- Metrics and log -------------------------------------------------------------------- */
@@ -164,7 +164,7 @@ static void alarm_close(void *state)
     wheel_cancel(loop_wheel(m->api->loop), &m->timer);
 }
 
-static const struct admin_check_family alarm_checks[] = {{"capacity", alarm_check, true}};
+static const struct check_report_family alarm_checks[] = {{"capacity", alarm_check, true}};
 
 const struct admin_module capacity_alarm_module = {
     ADMIN_CHECKS(alarm_checks), .open = alarm_open, .close = alarm_close, .free = free};

@@ -5,6 +5,7 @@
 #include "admin/directory/directory_change.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/directory/directory_user.h"
+#include "admin/object/object_edit.h"
 #include "admin/users/admin_users.h"
 
 static int directory_read_user(const struct statedb_view *view, struct span name,

@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/edge/edge_policy.h"
 #include "admin/oauth/oauth_keys.h"
+#include "admin/object/object_edit.h"
 #include "admin/sso/sso_site.h"
 #include "base/net/cidr.h"
 #include "base/util/cleanup.h"
@@ -39,10 +40,10 @@ static bool edge_stage(struct object_edit *edit)
            object_edit_put(edit);
 }
 
-static void edge_check_run(struct admin_check *check)
+static void edge_check_run(struct check_report *check)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(admin_check_api(check)->replica);
+    const struct statedb_view *view = replica_view(check->api->replica);
     const Presenced__Admin__V1__RemoteAccess *c = edge_policy_read(view, &arena);
     const bool is_saml = strcmp(c->authentication_path, "saml") == 0;
     const bool is_ldap = strcmp(c->authentication_path, "ldap") == 0;
@@ -84,19 +85,19 @@ static void edge_check_run(struct admin_check *check)
     size_t count = 0;
     for (size_t i = 0; c->enabled && i < sizeof(faults) / sizeof(faults[0]); i++) {
         if (faults[i].applies)
-            admin_check_found(check, faults[i].id, ADMIN_CHECK_WARN, faults[i].fix, "%s",
-                              faults[i].text);
+            check_report_add(check, faults[i].id, CHECK_REPORT_WARN, faults[i].fix, "%s",
+                             faults[i].text);
         count += faults[i].applies;
     }
     if (c->enabled && count == 0)
-        admin_check_found(check, "edge.login", ADMIN_CHECK_PASS, NULL,
-                          "clients outside can log in through %s", c->host);
+        check_report_add(check, "edge.login", CHECK_REPORT_PASS, NULL,
+                         "clients outside can log in through %s", c->host);
 }
 
 static const struct object_hooks edge_hooks[] = {
     {.kind = &kinds_sso_edge, .stage = edge_stage}};
 
-static const struct admin_check_family edge_checks[] = {
+static const struct check_report_family edge_checks[] = {
     {.name = "edge", .run = edge_check_run}};
 
 const struct admin_module edge_module = {ADMIN_HOOKS(edge_hooks), ADMIN_CHECKS(edge_checks)};

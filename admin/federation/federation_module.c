@@ -84,32 +84,31 @@ static void federation_list(struct rpc_call *call, const ProtobufCMessage *reque
 
 /* ---- Checks ----------------------------------------------------------------------------- */
 
-static void federation_check_node(struct admin_check *c, const char *ca_file)
+static void federation_check_node(struct check_report *c, const char *ca_file)
 {
-    const struct node_config *node = admin_check_api(c)->node;
+    const struct node_config *node = c->api->node;
     X509_STORE *store = X509_STORE_new();
 
     if (!node->listeners.federation.is_enabled && !node->listeners.federation_tls.is_enabled)
-        admin_check_found(c, "federation.port", ADMIN_CHECK_WARN,
-                          "see listeners.federation in node.yaml",
-                          "this node accepts no streams from other servers");
+        check_report_add(c, "federation.port", CHECK_REPORT_WARN,
+                         "see listeners.federation in node.yaml",
+                         "this node accepts no streams from other servers");
     else if (metric_sum("federation_ports_closed") > 0)
-        admin_check_found(c, "federation.port", ADMIN_CHECK_FAIL,
-                          "the log says why; see listeners.federation in node.yaml",
-                          "a federation port could not be opened");
+        check_report_add(c, "federation.port", CHECK_REPORT_FAIL,
+                         "the log says why; see listeners.federation in node.yaml",
+                         "a federation port could not be opened");
     else
-        admin_check_found(c, "federation.port", ADMIN_CHECK_PASS, NULL,
-                          "this node accepts streams from other servers");
+        check_report_add(c, "federation.port", CHECK_REPORT_PASS, NULL,
+                         "this node accepts streams from other servers");
     if (ca_file[0] && store && X509_STORE_load_file(store, ca_file) != 1)
-        admin_check_found(c, "federation.ca", ADMIN_CHECK_FAIL,
-                          "put the file on every node, or change federation.ca_file",
-                          "%s has no readable CA certificate, so no server is trusted",
-                          ca_file);
+        check_report_add(c, "federation.ca", CHECK_REPORT_FAIL,
+                         "put the file on every node, or change federation.ca_file",
+                         "%s has no readable CA certificate, so no server is trusted", ca_file);
     X509_STORE_free(store);
 }
 
 /* Returns false if no DNS server answers. */
-static bool federation_check_domain(struct admin_check *c, const char *servers,
+static bool federation_check_domain(struct check_report *c, const char *servers,
                                     const char *domain)
 {
     struct dns_lookup_services found;
@@ -118,39 +117,39 @@ static bool federation_check_domain(struct admin_check *c, const char *servers,
     if (rc == ERR_NOT_FOUND)
         rc = dns_lookup_service(servers, "_xmpps-server._tcp", domain, &found);
     if (rc == 0)
-        admin_check_found(c, "federation.dns", ADMIN_CHECK_PASS, NULL,
-                          "%s has SRV records for servers", domain);
+        check_report_add(c, "federation.dns", CHECK_REPORT_PASS, NULL,
+                         "%s has SRV records for servers", domain);
     else if (rc == ERR_NOT_FOUND)
-        admin_check_found(c, "federation.dns", ADMIN_CHECK_WARN,
-                          "add what presencectl dns prints to the public zone",
-                          "%s has no _xmpp-server record", domain);
+        check_report_add(c, "federation.dns", CHECK_REPORT_WARN,
+                         "add what presencectl dns prints to the public zone",
+                         "%s has no _xmpp-server record", domain);
     else
-        admin_check_found(c, "federation.dns", ADMIN_CHECK_FAIL, "see the setting dns.servers",
-                          "no DNS server answers, so no domain can be reached");
+        check_report_add(c, "federation.dns", CHECK_REPORT_FAIL, "see the setting dns.servers",
+                         "no DNS server answers, so no domain can be reached");
     return rc == 0 || rc == ERR_NOT_FOUND;
 }
 
-static void federation_check_streams(struct admin_check *c, const Store__FederationRow *row)
+static void federation_check_streams(struct check_report *c, const Store__FederationRow *row)
 {
     size_t down = 0;
 
     for (size_t i = 0; row && i < row->n_routes; i++) {
         const Store__FederationRoute *route = row->routes[i];
         if (route->error[0] && route->waiting && down++ < FEDERATION_CHECKED_MAX)
-            admin_check_found(c, "federation.stream", ADMIN_CHECK_WARN,
-                              "presencectl federation list", "%u stanzas wait for %s: %s",
-                              route->waiting, route->remote_domain, route->error);
+            check_report_add(c, "federation.stream", CHECK_REPORT_WARN,
+                             "presencectl federation list", "%u stanzas wait for %s: %s",
+                             route->waiting, route->remote_domain, route->error);
     }
     if (down == 0)
-        admin_check_found(c, "federation.stream", ADMIN_CHECK_PASS, NULL,
-                          "no stanza waits for an unreachable domain");
+        check_report_add(c, "federation.stream", CHECK_REPORT_PASS, NULL,
+                         "no stanza waits for an unreachable domain");
 }
 
-static void federation_check(struct admin_check *c)
+static void federation_check(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf rooms = {0};
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     struct cluster_settings settings;
 
@@ -158,8 +157,8 @@ static void federation_check(struct admin_check *c)
     if (!settings.federation.is_enabled || api->node->kind != NODE_CONFIG_CENTRAL)
         return;
     if (!read_node_has_level(view, 1)) {
-        admin_check_found(c, "federation.version", ADMIN_CHECK_WARN, "upgrade the other nodes",
-                          "federation starts when all nodes are upgraded");
+        check_report_add(c, "federation.version", CHECK_REPORT_WARN, "upgrade the other nodes",
+                         "federation starts when all nodes are upgraded");
         return;
     }
     federation_check_node(c, settings.federation.ca_file);
@@ -179,7 +178,7 @@ static const struct rpc_method federation_methods[] = {
                  federation_list),
 };
 
-static const struct admin_check_family federation_checks[] = {
+static const struct check_report_family federation_checks[] = {
     {.name = "federation", .run = federation_check},
 };
 

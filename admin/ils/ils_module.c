@@ -7,6 +7,7 @@
 #include "admin/ils/ils_service.h"
 #include "admin/ils/ils_setup.h"
 #include "admin/ils/ils_status.h"
+#include "admin/object/object_edit.h"
 #include "admin/object/object_rpc.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -137,7 +138,7 @@ static const struct object_hooks ils_module_hooks[] = {
     {&kinds_ils_remote, .stage = ils_module_stage_remote},
 };
 
-static const struct admin_check_family ils_module_checks[] = {{"ils", ils_status_check, true}};
+static const struct check_report_family ils_module_checks[] = {{"ils", ils_status_check, true}};
 
 const struct admin_module ils_module = {
     ADMIN_METHODS(ils_module_methods), ADMIN_HOOKS(ils_module_hooks),

@@ -2,9 +2,9 @@
 #include "admin/ils/ils_status.h"
 
 #include "admin/core/admin_api.h"
+#include "admin/core/check_report.h"
 #include "admin/core/node_config.h"
 #include "admin/object/object_store.h"
-#include "admin/system/admin_check.h"
 #include "admin/telephony/topology.h"
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -82,27 +82,27 @@ Presenced__Admin__V1__IlsClusterList *ils_status_list(const struct ils_network *
 
 /* ---- Checks ----------------------------------------------------------------------------- */
 
-static void ils_status_check_cluster(struct admin_check *c, const struct ils_network *network,
+static void ils_status_check_cluster(struct check_report *c, const struct ils_network *network,
                                      const Peering__IlsCluster *row, struct arena *arena)
 {
     const Presenced__Admin__V1__IlsClusterStatus *status =
         ils_status_describe(network, row, arena);
 
-    admin_check_found(c, "ils.cluster", status->reason[0] ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
-                      row->via[0] ? "start it or correct the cause; if it is gone, run "
-                                    "presencectl ils remove on its hub"
-                                  : "move users to another telephony cluster",
-                      "%s (%s): %s%s%s", status->cluster_id, status->role, status->status,
-                      status->reason[0] ? ": " : "", status->reason);
+    check_report_add(c, "ils.cluster",
+                     status->reason[0] ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                     row->via[0] ? "start it or correct the cause; if it is gone, run "
+                                   "presencectl ils remove on its hub"
+                                 : "move users to another telephony cluster",
+                     "%s (%s): %s%s%s", status->cluster_id, status->role, status->status,
+                     status->reason[0] ? ": " : "", status->reason);
     if (row->conflict[0])
-        admin_check_found(
-            c, "ils.duplicate", ADMIN_CHECK_FAIL,
-            "make one of the two standalone, change its cluster.id and join again",
-            "%s knows another cluster with the cluster ID %s than this one does",
-            status->cluster_id, row->conflict);
+        check_report_add(c, "ils.duplicate", CHECK_REPORT_FAIL,
+                         "make one of the two standalone, change its cluster.id and join again",
+                         "%s knows another cluster with the cluster ID %s than this one does",
+                         status->cluster_id, row->conflict);
 }
 
-static void ils_status_check_network(struct admin_check *c, const struct statedb_view *view,
+static void ils_status_check_network(struct check_report *c, const struct statedb_view *view,
                                      struct arena *arena)
 {
     const struct ils_network network = ils_store_read(view, arena);
@@ -117,13 +117,13 @@ static void ils_status_check_network(struct admin_check *c, const struct statedb
         if (object_store_read(view, &kinds_ils_node, span_text(topology.nodes[i].name), arena,
                               &node) == 1 &&
             node->error[0])
-            admin_check_found(c, "ils.listener", ADMIN_CHECK_WARN,
-                              "free the port, or change listeners.peering in node.yaml",
-                              "%s: %s", node->name, node->error);
+            check_report_add(c, "ils.listener", CHECK_REPORT_WARN,
+                             "free the port, or change listeners.peering in node.yaml",
+                             "%s: %s", node->name, node->error);
     }
 }
 
-static void ils_status_check_central(struct admin_check *c, const struct statedb_view *view,
+static void ils_status_check_central(struct check_report *c, const struct statedb_view *view,
                                      struct arena *arena)
 {
     Presenced__Admin__V1__TelephonyCluster **all = NULL;
@@ -136,28 +136,28 @@ static void ils_status_check_central(struct admin_check *c, const struct statedb
         has_hub |= strcmp(all[i]->ils_role, "hub") == 0;
     for (size_t i = 0; i < count; i++) {
         if (all[i]->learned_from[0])
-            admin_check_found(c, "ils.learned",
-                              all[i]->reason[0] ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
-                              "run presencectl ils status on the hub",
-                              "%s, learned from %s: %s%s%s", all[i]->name, all[i]->learned_from,
-                              all[i]->status, all[i]->reason[0] ? ": " : "", all[i]->reason);
+            check_report_add(c, "ils.learned",
+                             all[i]->reason[0] ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                             "run presencectl ils status on the hub",
+                             "%s, learned from %s: %s%s%s", all[i]->name, all[i]->learned_from,
+                             all[i]->status, all[i]->reason[0] ? ": " : "", all[i]->reason);
         else if (strcmp(all[i]->ils_role, "spoke") == 0 && !has_hub)
-            admin_check_found(c, "ils.hub", ADMIN_CHECK_WARN,
-                              "add its hub with presencectl telephony add",
-                              "%s is a spoke, so it passes on no other cluster", all[i]->name);
+            check_report_add(c, "ils.hub", CHECK_REPORT_WARN,
+                             "add its hub with presencectl telephony add",
+                             "%s is a spoke, so it passes on no other cluster", all[i]->name);
         else if (strcmp(all[i]->ils_role, "standalone") == 0 && count > 1)
-            admin_check_found(c, "ils.missing", ADMIN_CHECK_WARN,
-                              "on that cluster: presencectl ils update --role hub|spoke",
-                              "%s is not in an ILS network, so it cannot tell clients the home "
-                              "cluster of other clusters' users",
-                              all[i]->name);
+            check_report_add(c, "ils.missing", CHECK_REPORT_WARN,
+                             "on that cluster: presencectl ils update --role hub|spoke",
+                             "%s is not in an ILS network, so it cannot tell clients the home "
+                             "cluster of other clusters' users",
+                             all[i]->name);
     }
 }
 
-void ils_status_check(struct admin_check *c)
+void ils_status_check(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
 
     if (api->node->kind == NODE_CONFIG_CENTRAL)
         ils_status_check_central(c, replica_view(api->replica), &arena);

@@ -7,7 +7,7 @@
 
 #include "admin/ils/ils_store.h"
 
-struct admin_check;
+struct check_report;
 
 enum ils_status {
     ILS_STATUS_LOCAL,
@@ -29,4 +29,4 @@ Presenced__Admin__V1__IlsClusterList *ils_status_list(const struct ils_network *
                                                       struct arena *arena);
 
 /* The `ils` checks of both kinds of cluster. */
-void ils_status_check(struct admin_check *c);
+void ils_status_check(struct check_report *c);

@@ -1,32 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/jobs/job_module.h"
 
-#include "admin/bulk/bulk_contacts.h"
-#include "admin/bulk/bulk_credentials.h"
-#include "admin/bulk/bulk_export.h"
-#include "admin/bulk/bulk_insert.h"
-#include "admin/bulk/bulk_lines.h"
-#include "admin/bulk/bulk_rebalance.h"
-#include "admin/bulk/bulk_update.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/node_config.h"
 #include "admin/jobs/job_api.h"
-#include "admin/ldap/ldapsync.h"
+#include "admin/jobs/job_run.h"
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "proto/rpc/object/kinds_ldap.h"
 #include "replication/replica.h"
 
 enum {
     JOB_POLL_MS = 200,
-    JOB_SLOTS = 1 + LDAPSYNC_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
+    JOB_SLOTS = 1 + JOB_RUN_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
     JOB_UPLOAD_IDLE_S = 600,
-};
-
-static const struct job_type *const job_types[] = {
-    &bulk_update_type, &bulk_insert_type, &bulk_contacts_type,  &bulk_credentials_type,
-    &bulk_lines_type,  &ldapsync_type,    &bulk_rebalance_type,
 };
 
 struct job_scheduler {
@@ -46,9 +35,11 @@ bool job_module_is_runner(struct admin_api *api)
 
 static const struct job_type *job_type_named(const char *name)
 {
-    for (size_t i = 0; i < sizeof(job_types) / sizeof(job_types[0]); i++)
-        if (strcmp(job_types[i]->name, name) == 0)
-            return job_types[i];
+    const struct admin_module *module = NULL;
+    for (size_t i = 0; (module = admin_module_at(i)); i++)
+        for (size_t k = 0; k < module->job_type_count; k++)
+            if (strcmp(module->job_types[k]->name, name) == 0)
+                return module->job_types[k];
     return NULL;
 }
 
@@ -124,20 +115,6 @@ static const struct rpc_method job_methods[] = {
     ADMIN_METHOD("JobService", "GetReport", job_report_request, job_report, VIEWER,
                  job_api_get_report),
     ADMIN_METHOD("JobService", "Cancel", object_request, job, ADMIN, job_api_cancel),
-    ADMIN_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
-                 bulk_update_submit),
-    ADMIN_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
-                 bulk_insert_submit),
-    ADMIN_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
-                 bulk_credentials_submit),
-    ADMIN_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
-                 bulk_lines_submit),
-    ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
-                 bulk_contacts_submit),
-    ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
-                 export_contacts_response, ADMIN, bulk_export_contacts),
-    ADMIN_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
-                 bulk_rebalance_submit),
 };
 
 const struct admin_module job_module = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The admin module for jobs and bulk administration. */
+/* JobService, and the scheduler that runs the job types of all modules on the leader. */
 #pragma once
 
 #include "admin/admin_module.h"

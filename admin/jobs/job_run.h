@@ -20,6 +20,7 @@ struct job_run;
 enum {
     JOB_RUN_STEP_ROWS = 250, /* changes of a step: keeps each log entry quick to apply */
     JOB_RUN_REPORT_MAX = 10000,
+    JOB_RUN_CONCURRENT_MAX = 3, /* jobs whose type is_concurrent */
 };
 
 struct job_type {

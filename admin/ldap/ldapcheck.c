@@ -44,7 +44,7 @@ static int ldapcheck_probe(const struct ldapcheck_target *t, size_t server,
     return rc;
 }
 
-static void ldapcheck_servers(struct admin_check *c, const struct ldapcheck_target *t,
+static void ldapcheck_servers(struct check_report *c, const struct ldapcheck_target *t,
                               uint64_t deadline_ms)
 {
     struct ldapconn conns[LDAPCHECK_SERVERS_MAX] = {0};
@@ -59,20 +59,19 @@ static void ldapcheck_servers(struct admin_check *c, const struct ldapcheck_targ
     for (size_t i = 0; i < probed; i++) {
         const char *uri = t->connection.servers[i];
         if (results[i] < 0)
-            admin_check_found(c, t->id, failed < count ? ADMIN_CHECK_WARN : ADMIN_CHECK_FAIL,
-                              t->fix, "%s: %s", t->title, strbuf_span(&conns[i].error).ptr);
+            check_report_add(c, t->id, failed < count ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL,
+                             t->fix, "%s: %s", t->title, strbuf_span(&conns[i].error).ptr);
         else if (t->connection.is_plaintext && uri[strlen("ldap")] == ':')
-            admin_check_found(c, t->id, ADMIN_CHECK_WARN, "use ldaps:// or --plaintext false",
-                              "%s: %s works, but without TLS", t->title, uri);
+            check_report_add(c, t->id, CHECK_REPORT_WARN, "use ldaps:// or --plaintext false",
+                             "%s: %s works, but without TLS", t->title, uri);
         else
-            admin_check_found(c, t->id, ADMIN_CHECK_PASS, NULL,
-                              "%s: %s accepts the bind and the search", t->title, uri);
+            check_report_add(c, t->id, CHECK_REPORT_PASS, NULL,
+                             "%s: %s accepts the bind and the search", t->title, uri);
         ldapconn_done(&conns[i]);
     }
     if (probed < count)
-        admin_check_found(c, t->id, ADMIN_CHECK_WARN, "fix the servers that do not respond",
-                          "%s: no time was left to probe %zu servers", t->title,
-                          count - probed);
+        check_report_add(c, t->id, CHECK_REPORT_WARN, "fix the servers that do not respond",
+                         "%s: no time was left to probe %zu servers", t->title, count - probed);
 }
 
 static const char *ldapcheck_join(struct arena *arena, const char *start, const char *name)
@@ -82,7 +81,7 @@ static const char *ldapcheck_join(struct arena *arena, const char *start, const 
     return arena_text(arena, strbuf_span(&text));
 }
 
-static void ldapcheck_last_sync(struct admin_check *c, const struct statedb_view *view,
+static void ldapcheck_last_sync(struct check_report *c, const struct statedb_view *view,
                                 const Presenced__Admin__V1__LdapDirectory *d,
                                 struct arena *arena)
 {
@@ -90,25 +89,25 @@ static void ldapcheck_last_sync(struct admin_check *c, const struct statedb_view
     const Presenced__Admin__V1__Job *job = job_store_read(view, state->last_job, arena);
     const char *show = ldapcheck_join(arena, "presencectl job show", state->last_job);
     if (job && job->finished_us && !job_store_is(job, JOB_SUCCEEDED))
-        admin_check_found(c, "ldap.sync", ADMIN_CHECK_WARN, show,
-                          "directory %s: last sync %s: %s", d->name, job->state, job->message);
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN, show,
+                         "directory %s: last sync %s: %s", d->name, job->state, job->message);
     else if (job && job->failed)
-        admin_check_found(c, "ldap.sync", ADMIN_CHECK_WARN, show,
-                          "directory %s: %u entries failed in the last sync", d->name,
-                          job->failed);
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN, show,
+                         "directory %s: %u entries failed in the last sync", d->name,
+                         job->failed);
     else if (!state->last_success_us)
-        admin_check_found(c, "ldap.sync", ADMIN_CHECK_WARN,
-                          ldapcheck_join(arena, "presencectl ldap sync", d->name),
-                          "directory %s has not been synced yet", d->name);
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN,
+                         ldapcheck_join(arena, "presencectl ldap sync", d->name),
+                         "directory %s has not been synced yet", d->name);
     else
-        admin_check_found(c, "ldap.sync", ADMIN_CHECK_PASS, NULL,
-                          "directory %s: synced at %s UTC", d->name,
-                          ldapschedule_write_time(state->last_success_us, arena));
+        check_report_add(c, "ldap.sync", CHECK_REPORT_PASS, NULL,
+                         "directory %s: synced at %s UTC", d->name,
+                         ldapschedule_write_time(state->last_success_us, arena));
 }
 
-void ldapcheck_run(struct admin_check *c)
+void ldapcheck_run(struct check_report *c)
 {
-    const struct statedb_view *view = replica_view(admin_check_api(c)->replica);
+    const struct statedb_view *view = replica_view(c->api->replica);
     const uint64_t deadline_ms = monoclock_ms() + LDAPCHECK_BUDGET_MS;
     CLEANUP(arena_wipe) struct arena arena = {0};
     Presenced__Admin__V1__LdapDirectory **directories = NULL;
@@ -131,8 +130,8 @@ void ldapcheck_run(struct admin_check *c)
             LDAPSOURCE_CONNECTION(a)};
         ldapcheck_servers(c, &target, deadline_ms);
     } else if (count > 0) {
-        admin_check_found(c, "ldap.authentication", ADMIN_CHECK_PASS, NULL, "%s",
-                          a ? "passwords are checked by the servers of each user's directory"
-                            : "disabled: synced users need a local password or a token");
+        check_report_add(c, "ldap.authentication", CHECK_REPORT_PASS, NULL, "%s",
+                         a ? "passwords are checked by the servers of each user's directory"
+                           : "disabled: synced users need a local password or a token");
     }
 }

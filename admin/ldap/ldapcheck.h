@@ -4,6 +4,6 @@
  */
 #pragma once
 
-#include "admin/system/admin_check.h"
+#include "admin/core/check_report.h"
 
-void ldapcheck_run(struct admin_check *c);
+void ldapcheck_run(struct check_report *c);

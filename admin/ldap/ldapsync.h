@@ -10,8 +10,6 @@
 #include "admin/ldap/ldapfetch.h"
 #include "base/event/pool.h"
 
-enum { LDAPSYNC_CONCURRENT_MAX = 3 };
-
 extern const struct job_type ldapsync_type;
 
 /* The stored state of a directory, or a new one. Any thread. */

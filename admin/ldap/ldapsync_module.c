@@ -7,6 +7,7 @@
 #include "admin/ldap/ldaprules.h"
 #include "admin/ldap/ldapsync.h"
 #include "admin/ldap/ldapsync_api.h"
+#include "admin/object/object_edit.h"
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "replication/replica.h"
@@ -23,7 +24,7 @@ int ldapsync_module_submit(struct admin_api *api, struct pool_job *job)
 {
     struct ldap_module *m = admin_module_state(api, &ldapsync_module);
     const int rc =
-        m->pool ? 0 : pool_new(LDAPSYNC_CONCURRENT_MAX, LDAP_MODULE_QUEUE_MAX, &m->pool);
+        m->pool ? 0 : pool_new(JOB_RUN_CONCURRENT_MAX, LDAP_MODULE_QUEUE_MAX, &m->pool);
     return rc < 0 ? rc : pool_submit(m->pool, job);
 }
 
@@ -73,10 +74,13 @@ static const struct object_hooks ldap_module_hooks[] = {
     {.kind = &kinds_ldap_system, .stage = ldaprules_stage_system},
 };
 
-static const struct admin_check_family ldap_module_checks[] = {{"ldap", ldapcheck_run, false}};
+static const struct check_report_family ldap_module_checks[] = {{"ldap", ldapcheck_run, false}};
+
+static const struct job_type *const ldap_module_job_types[] = {&ldapsync_type};
 
 const struct admin_module ldapsync_module = {
     ADMIN_METHODS(ldap_module_methods), ADMIN_HOOKS(ldap_module_hooks),
-    ADMIN_CHECKS(ldap_module_checks),   .open = ldap_module_open,
-    .close = ldap_module_close,         .free = ldap_module_free,
+    ADMIN_CHECKS(ldap_module_checks),   ADMIN_JOB_TYPES(ldap_module_job_types),
+    .open = ldap_module_open,           .close = ldap_module_close,
+    .free = ldap_module_free,
 };

@@ -65,7 +65,7 @@ static bool lockout_scan_user(const void *object, void *arg)
 }
 
 /* Returns whether there was anything to report. */
-static bool lockout_report(struct admin_check *c, struct lockout_scan *scan, size_t n)
+static bool lockout_report(struct check_report *c, struct lockout_scan *scan, size_t n)
 {
     const struct lockout_domain *domain = &scan->domains[n];
     const char *name = scan->names.names[n];
@@ -76,21 +76,21 @@ static bool lockout_report(struct admin_check *c, struct lockout_scan *scan, siz
     strbuf_printf(&fix, "presencectl domain %s %s --authentication ldap",
                   has_object ? "update" : "add", name);
     if (domain->by_scram.count)
-        admin_check_found(
-            c, "auth.scram", ADMIN_CHECK_WARN, fix.data,
+        check_report_add(
+            c, "auth.scram", CHECK_REPORT_WARN, fix.data,
             "%s offers SCRAM, which XMPP clients prefer, but it fails for users who "
             "log in by LDAP bind: %zu, such as %s",
             name, domain->by_scram.count, domain->by_scram.example);
     if (domain->by_plain.count)
-        admin_check_found(c, "auth.plain", ADMIN_CHECK_WARN,
-                          "presencectl setting set auth.plain true",
-                          "%s offers no PLAIN, so some users cannot log in to XMPP with a "
-                          "password: %zu, such as %s",
-                          name, domain->by_plain.count, domain->by_plain.example);
+        check_report_add(c, "auth.plain", CHECK_REPORT_WARN,
+                         "presencectl setting set auth.plain true",
+                         "%s offers no PLAIN, so some users cannot log in to XMPP with a "
+                         "password: %zu, such as %s",
+                         name, domain->by_plain.count, domain->by_plain.example);
     return domain->by_scram.count || domain->by_plain.count;
 }
 
-static void oauth_check_mechanisms(struct admin_check *c, const struct statedb_view *view,
+static void oauth_check_mechanisms(struct check_report *c, const struct statedb_view *view,
                                    bool has_plain, bool has_scram)
 {
     struct lockout_scan scan = {.view = view, .has_plain = has_plain, .directory = ""};
@@ -106,11 +106,11 @@ static void oauth_check_mechanisms(struct admin_check *c, const struct statedb_v
     for (size_t i = 0; i < scan.names.count; i++)
         has_findings |= lockout_report(c, &scan, i);
     if (rc < 0)
-        admin_check_found(c, "auth.mechanisms", ADMIN_CHECK_FAIL, NULL,
-                          "the users cannot be read: %s", err_name(rc));
+        check_report_add(c, "auth.mechanisms", CHECK_REPORT_FAIL, NULL,
+                         "the users cannot be read: %s", err_name(rc));
     else if (!has_findings)
-        admin_check_found(c, "auth.mechanisms", ADMIN_CHECK_PASS, NULL,
-                          "the offered SASL mechanisms lock out no user");
+        check_report_add(c, "auth.mechanisms", CHECK_REPORT_PASS, NULL,
+                         "the offered SASL mechanisms lock out no user");
     arena_done(&scan.arena);
 }
 
@@ -133,7 +133,7 @@ static bool verifier_scan_user(struct span user, const Store__UserRow *row, void
     return true;
 }
 
-static void oauth_check_verifiers(struct admin_check *c, const struct statedb_view *view,
+static void oauth_check_verifiers(struct check_report *c, const struct statedb_view *view,
                                   unsigned offered)
 {
     struct verifier_scan scan = {.offered = offered, .common = offered};
@@ -146,17 +146,17 @@ static void oauth_check_verifiers(struct admin_check *c, const struct statedb_vi
                           scram_verifier_kind_name(kind));
     strbuf_add_text(&fix, scan.common ? "" : "none");
     if (scan.users.count > 0)
-        admin_check_found(
-            c, "auth.verifiers", ADMIN_CHECK_WARN, fix.data,
+        check_report_add(
+            c, "auth.verifiers", CHECK_REPORT_WARN, fix.data,
             "an offered SCRAM mechanism fails for users with imported credentials, until "
             "they log in with PLAIN or change their password: %zu, such as %s",
             scan.users.count, scan.users.example);
     arena_done(&scan.arena);
 }
 
-void oauth_check_run(struct admin_check *c)
+void oauth_check_run(struct check_report *c)
 {
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct cluster_settings settings;
@@ -172,7 +172,7 @@ void oauth_check_run(struct admin_check *c)
     if (settings.oauth_enabled &&
         object_store_all(view, &kinds_oauth_client, &arena, &clients, &client_count) >= 0 &&
         client_count == 0)
-        admin_check_found(c, "auth.oauth", ADMIN_CHECK_WARN,
-                          "presencectl oauthclient add NAME --redirect-uri URI",
-                          "OAuth is enabled, but no client is registered");
+        check_report_add(c, "auth.oauth", CHECK_REPORT_WARN,
+                         "presencectl oauthclient add NAME --redirect-uri URI",
+                         "OAuth is enabled, but no client is registered");
 }

@@ -3,6 +3,6 @@
  * without a client. It reads every user, so it runs on the pool. */
 #pragma once
 
-#include "admin/system/admin_check.h"
+#include "admin/core/check_report.h"
 
-void oauth_check_run(struct admin_check *c);
+void oauth_check_run(struct check_report *c);

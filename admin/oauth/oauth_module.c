@@ -8,6 +8,7 @@
 #include "admin/oauth/oauth_check.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/oauth/oauth_rotation.h"
+#include "admin/object/object_edit.h"
 #include "base/util/cleanup.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -73,7 +74,7 @@ static const struct object_hooks oauth_hooks[] = {
     {.kind = &kinds_oauth_client, .stage = oauth_client_stage},
 };
 
-static const struct admin_check_family oauth_checks[] = {
+static const struct check_report_family oauth_checks[] = {
     {.name = "auth", .run = oauth_check_run},
 };
 

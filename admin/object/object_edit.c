@@ -7,10 +7,22 @@
 #include "base/util/err.h"
 #include "proto/rpc/object/object_rules.h"
 
+const struct object_hooks *object_edit_hooks(const struct object_kind *kind)
+{
+    static const struct object_hooks none;
+    const struct admin_module *module = NULL;
+
+    for (size_t i = 0; (module = admin_module_at(i)); i++)
+        for (size_t k = 0; k < module->hook_count; k++)
+            if (module->hooks[k].kind == kind)
+                return &module->hooks[k];
+    return &none;
+}
+
 int object_edit_read(const struct statedb_view *view, const struct object_kind *kind,
                      struct span name, struct arena *arena, void *ret_object)
 {
-    const struct object_hooks *hooks = admin_module_hooks(kind);
+    const struct object_hooks *hooks = object_edit_hooks(kind);
     return hooks->read ? hooks->read(view, name, arena, ret_object)
                        : object_store_read(view, kind, name, arena, ret_object);
 }
@@ -18,7 +30,7 @@ int object_edit_read(const struct statedb_view *view, const struct object_kind *
 int object_edit_list(const struct statedb_view *view, const struct object_kind *kind,
                      struct span after, object_store_fn each, void *arg)
 {
-    const struct object_hooks *hooks = admin_module_hooks(kind);
+    const struct object_hooks *hooks = object_edit_hooks(kind);
     return hooks->list ? hooks->list(view, after, each, arg)
                        : object_store_list(view, kind, SPAN(""), after, each, arg);
 }
@@ -87,7 +99,7 @@ bool object_edit_put(struct object_edit *edit)
 
 bool object_edit_stage(struct object_edit *edit)
 {
-    const struct object_hooks *hooks = admin_module_hooks(edit->kind);
+    const struct object_hooks *hooks = object_edit_hooks(edit->kind);
 
     if (edit->object &&
         (!object_rules_check(edit->kind, edit->object, edit->arena, &edit->error) ||

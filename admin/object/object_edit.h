@@ -58,6 +58,9 @@ struct object_hooks {
     void (*remove)(struct rpc_call *call, const void *object);
 };
 
+/* The hooks that a registered module (admin_module.h) has for the kind. Never NULL. */
+const struct object_hooks *object_edit_hooks(const struct object_kind *kind);
+
 /* Adds the change to the batch, or adds nothing and returns false. */
 bool object_edit_stage(struct object_edit *edit);
 

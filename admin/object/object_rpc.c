@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "admin/admin_module.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/object/object_edit.h"
 #include "admin/users/admin_users.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -72,7 +72,7 @@ static void *object_call_public(struct rpc_call *call, const struct object_kind 
                                 const void *object)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const struct object_hooks *hooks = admin_module_hooks(kind);
+    const struct object_hooks *hooks = object_edit_hooks(kind);
     ProtobufCMessage *copy = object_value_clone(object, &call->arena);
 
     object_rules_clear(kind, copy, OBJECT_SECRET | OBJECT_PASSWORD);
@@ -140,7 +140,7 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
 {
     const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
     const struct object_kind *kind = call->method->data;
-    const char *key_field = admin_module_hooks(kind)->key_field;
+    const char *key_field = object_edit_hooks(kind)->key_field;
     const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
     struct object_page page = {
         .key_field = key_field ? key_field : "name",
@@ -176,7 +176,7 @@ static void object_call_applied(int rc, const Store__Result *result, void *arg)
 {
     struct rpc_call *call = arg;
     struct object_call *c = call->user;
-    const struct object_hooks *hooks = admin_module_hooks(c->edit.kind);
+    const struct object_hooks *hooks = object_edit_hooks(c->edit.kind);
     bool is_done = true;
 
     for (size_t i = 0; rc == 0 && is_done && i < c->batch.count; i++)
@@ -258,7 +258,7 @@ void object_rpc_proceed(struct rpc_call *call, bool is_approved)
 static void object_call_attempt(struct rpc_call *call)
 {
     struct object_call *c = call->user;
-    const struct object_hooks *hooks = admin_module_hooks(c->edit.kind);
+    const struct object_hooks *hooks = object_edit_hooks(c->edit.kind);
 
     if (!c->prepare(call, &c->edit) || !object_call_has_password(call, c))
         return;
@@ -356,7 +356,7 @@ static bool object_prepare_update(struct rpc_call *call, struct object_edit *edi
 
 static bool object_prepare_delete(struct rpc_call *call, struct object_edit *edit)
 {
-    const struct object_hooks *hooks = admin_module_hooks(edit->kind);
+    const struct object_hooks *hooks = object_edit_hooks(edit->kind);
     const void *former = object_rpc_read(call, edit->kind, *object_value_name(call->request));
 
     if (!former)

@@ -207,7 +207,7 @@ static const struct rpc_method peer_methods[] = {
                  peer_handle_get_move),
 };
 
-static const struct admin_check_family peer_checks[] = {{"peers", peer_status_check, true}};
+static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true}};
 
 const struct admin_module peer_module = {ADMIN_METHODS(peer_methods),
                                          ADMIN_CHECKS(peer_checks)};

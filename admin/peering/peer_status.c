@@ -2,9 +2,9 @@
 #include "admin/peering/peer_status.h"
 
 #include "admin/core/admin_api.h"
+#include "admin/core/check_report.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/peering/peer_info.h"
-#include "admin/system/admin_check.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/pki/cluster_ca.h"
@@ -115,33 +115,32 @@ Presenced__Admin__V1__DuplicateList *peer_status_duplicates(const struct statedb
 
 /* ---- presencectl check ------------------------------------------------------------------ */
 
-static void status_check_peer(struct admin_check *c, const Presenced__Admin__V1__Peer *peer,
+static void status_check_peer(struct check_report *c, const Presenced__Admin__V1__Peer *peer,
                               uint32_t queue_max)
 {
     if (strcmp(peer->state, "down") == 0)
-        admin_check_found(
-            c, "peers.link", ADMIN_CHECK_FAIL,
-            "check that the peer runs, that port 7400 is open in both directions, "
-            "and that it has not removed this cluster",
-            "peer %s is down: %s; %u items are queued", peer->name, peer->error,
-            (unsigned)peer->queue_depth);
+        check_report_add(c, "peers.link", CHECK_REPORT_FAIL,
+                         "check that the peer runs, that port 7400 is open in both directions, "
+                         "and that it has not removed this cluster",
+                         "peer %s is down: %s; %u items are queued", peer->name, peer->error,
+                         (unsigned)peer->queue_depth);
     else if (strcmp(peer->state, "up") != 0)
-        admin_check_found(c, "peers.link", ADMIN_CHECK_WARN,
-                          "if this lasts, run presencectl peer list in both clusters",
-                          "peer %s is still %s", peer->name, peer->state);
+        check_report_add(c, "peers.link", CHECK_REPORT_WARN,
+                         "if this lasts, run presencectl peer list in both clusters",
+                         "peer %s is still %s", peer->name, peer->state);
     else
-        admin_check_found(c, "peers.link", ADMIN_CHECK_PASS, NULL,
-                          "peer %s is up, with %u users", peer->name,
-                          (unsigned)peer->user_count);
+        check_report_add(c, "peers.link", CHECK_REPORT_PASS, NULL,
+                         "peer %s is up, with %u users", peer->name,
+                         (unsigned)peer->user_count);
     if (peer->lag_ms > STATUS_LAG_WARN_MS || peer->queue_depth > queue_max / 2)
-        admin_check_found(c, "peers.queue", ADMIN_CHECK_WARN,
-                          "messages bounce at peering.queue_max and after peering.expiry",
-                          "%u items wait for peer %s, the oldest for %llu s",
-                          (unsigned)peer->queue_depth, peer->name,
-                          (unsigned long long)peer->lag_ms / 1000);
+        check_report_add(c, "peers.queue", CHECK_REPORT_WARN,
+                         "messages bounce at peering.queue_max and after peering.expiry",
+                         "%u items wait for peer %s, the oldest for %llu s",
+                         (unsigned)peer->queue_depth, peer->name,
+                         (unsigned long long)peer->lag_ms / 1000);
 }
 
-static void status_check_listeners(struct admin_check *c, const struct statedb_view *view,
+static void status_check_listeners(struct check_report *c, const struct statedb_view *view,
                                    struct arena *arena)
 {
     const Store__PeeringRow *identity = read_peer_identity(view, arena);
@@ -150,18 +149,18 @@ static void status_check_listeners(struct admin_check *c, const struct statedb_v
         const Store__PeerEndpoint *at = identity->endpoints[i];
         Store__NodeRow *node = NULL;
         if (at->error[0] && read_node(view, at->node_id, &node) == 1 && !node->is_removed)
-            admin_check_found(c, "peers.listener", ADMIN_CHECK_WARN,
-                              "free the port, or change listeners.peering in node.yaml",
-                              "%s accepts no peers: %s", node->name, at->error);
+            check_report_add(c, "peers.listener", CHECK_REPORT_WARN,
+                             "free the port, or change listeners.peering in node.yaml",
+                             "%s accepts no peers: %s", node->name, at->error);
         store__node_row__free_unpacked(node, NULL);
     }
 }
 
-void peer_status_check(struct admin_check *c)
+void peer_status_check(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf names = {0};
-    const struct statedb_view *view = replica_view(admin_check_api(c)->replica);
+    const struct statedb_view *view = replica_view(c->api->replica);
     const struct read_peer_list all = read_peer_all(view, &arena);
     struct cluster_settings settings;
 
@@ -175,8 +174,8 @@ void peer_status_check(struct admin_check *c)
     for (size_t i = 0; i < list->n_duplicates; i++)
         strbuf_printf(&names, "%s%s", i ? ", " : "", list->duplicates[i]->address);
     if (names.size > 0)
-        admin_check_found(c, "peers.duplicates", ADMIN_CHECK_WARN,
-                          "presencectl peer duplicates lists all; keep each in one cluster",
-                          "more than one cluster is home to %s%s", names.data,
-                          list->next_page_token[0] ? ", ..." : "");
+        check_report_add(c, "peers.duplicates", CHECK_REPORT_WARN,
+                         "presencectl peer duplicates lists all; keep each in one cluster",
+                         "more than one cluster is home to %s%s", names.data,
+                         list->next_page_token[0] ? ", ..." : "");
 }

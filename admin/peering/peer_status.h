@@ -9,7 +9,7 @@
 #include "presenced/admin/v1/peering_admin.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
 
-struct admin_check;
+struct check_report;
 struct statedb_view;
 
 Presenced__Admin__V1__Peer *peer_status_of(const struct statedb_view *view,
@@ -20,4 +20,4 @@ Presenced__Admin__V1__DuplicateList *peer_status_duplicates(const struct statedb
                                                             struct span after, size_t max,
                                                             struct arena *arena);
 
-void peer_status_check(struct admin_check *c);
+void peer_status_check(struct check_report *c);

@@ -43,7 +43,7 @@ static bool phone_acl_covers(const struct statedb_view *view, const char *host,
 }
 
 /* Reports the first thing that keeps the gateway from being admitted. */
-static bool phone_check_gateway_tls(struct admin_check *c, const struct statedb_view *view,
+static bool phone_check_gateway_tls(struct check_report *c, const struct statedb_view *view,
                                     const Presenced__Admin__V1__PresenceGateway *gateway,
                                     struct arena *arena)
 {
@@ -69,14 +69,14 @@ static bool phone_check_gateway_tls(struct admin_check *c, const struct statedb_
     else
         (void)snprintf(fix, sizeof(fix), "presencectl tlspeer add %s --ca-certificate FILE",
                        gateway->address);
-    admin_check_found(c, "phone.tls", ADMIN_CHECK_WARN, fix, "presence gateway %s: %s",
-                      gateway->name,
-                      has_subject ? "the TLS context does not select its peer subject"
-                                  : "it has no TLS peer subject");
+    check_report_add(c, "phone.tls", CHECK_REPORT_WARN, fix, "presence gateway %s: %s",
+                     gateway->name,
+                     has_subject ? "the TLS context does not select its peer subject"
+                                 : "it has no TLS peer subject");
     return false;
 }
 
-static void phone_check_gateway(struct admin_check *c, const struct statedb_view *view,
+static void phone_check_gateway(struct check_report *c, const struct statedb_view *view,
                                 const Presenced__Admin__V1__PresenceGateway *gateway,
                                 struct arena *arena)
 {
@@ -90,14 +90,13 @@ static void phone_check_gateway(struct admin_check *c, const struct statedb_view
             continue;
         is_good = false;
         (void)snprintf(fix, sizeof(fix), "presencectl acl add %s", host);
-        admin_check_found(c, "phone.acl", ADMIN_CHECK_WARN, fix,
-                          "presence gateway %s: no incoming ACL admits %s", gateway->name,
-                          host);
+        check_report_add(c, "phone.acl", CHECK_REPORT_WARN, fix,
+                         "presence gateway %s: no incoming ACL admits %s", gateway->name, host);
     }
     if (is_good)
-        admin_check_found(c, "phone.gateway", ADMIN_CHECK_PASS, NULL,
-                          "presence gateway %s is admitted over %s", gateway->name,
-                          gateway->transport);
+        check_report_add(c, "phone.gateway", CHECK_REPORT_PASS, NULL,
+                         "presence gateway %s is admitted over %s", gateway->name,
+                         gateway->transport);
 }
 
 /* ---- The trunk -------------------------------------------------------------------------- */
@@ -122,7 +121,7 @@ static bool publishing_census_add(const void *object, void *arg)
     return true;
 }
 
-static void phone_check_trunk(struct admin_check *c, const struct statedb_view *view,
+static void phone_check_trunk(struct check_report *c, const struct statedb_view *view,
                               struct arena *arena)
 {
     struct publishing_census census = {.view = view};
@@ -136,23 +135,23 @@ static void phone_check_trunk(struct admin_check *c, const struct statedb_view *
     if (object_store_find(view, &kinds_phone_trunk, "is_publish_trunk", SPAN("true"), arena,
                           &trunk) != 1) {
         if (census.count > 0)
-            admin_check_found(
-                c, "phone.trunk", ADMIN_CHECK_WARN,
+            check_report_add(
+                c, "phone.trunk", CHECK_REPORT_WARN,
                 "presencectl trunk add NAME --destination NODE --publish",
                 "users have publish_phone_presence, but there is no publish trunk");
         return;
     }
-    phone_module_complete_trunk(admin_check_api(c), trunk, arena);
+    phone_module_complete_trunk(c->api, trunk, arena);
     const bool is_down = strcmp(trunk->status, "Down") == 0;
-    admin_check_found(c, "phone.trunk", is_down ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
-                      is_down ? "run presencectl check on the central cluster" : NULL,
-                      "publish trunk %s is %s: %s", trunk->name, trunk->status, trunk->reason);
+    check_report_add(c, "phone.trunk", is_down ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                     is_down ? "run presencectl check on the central cluster" : NULL,
+                     "publish trunk %s is %s: %s", trunk->name, trunk->status, trunk->reason);
 }
 
-void phone_check_run(struct admin_check *c)
+void phone_check_run(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     const struct phone_resolver_names names = phone_resolver_names(view, &arena);
     Presenced__Admin__V1__PresenceGateway **gateways = NULL;
@@ -160,9 +159,9 @@ void phone_check_run(struct admin_check *c)
 
     for (size_t i = 0; i < names.count; i++)
         if (phone_host_addresses(view, names.at[i], &arena).count == 0)
-            admin_check_found(c, "phone.dns", ADMIN_CHECK_WARN,
-                              "add it to DNS, or use an IP address",
-                              "%s has no address, so it matches no SIP peer", names.at[i]);
+            check_report_add(c, "phone.dns", CHECK_REPORT_WARN,
+                             "add it to DNS, or use an IP address",
+                             "%s has no address, so it matches no SIP peer", names.at[i]);
     (void)object_store_all(view, &kinds_phone_gateway, &arena, &gateways, &count);
     for (size_t i = 0; i < count; i++)
         phone_check_gateway(c, view, gateways[i], &arena);

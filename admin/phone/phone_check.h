@@ -2,6 +2,6 @@
 /* The findings of `presencectl check` about phone presence. Threads: any. */
 #pragma once
 
-#include "admin/system/admin_check.h"
+#include "admin/core/check_report.h"
 
-void phone_check_run(struct admin_check *c);
+void phone_check_run(struct check_report *c);

@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/node_config.h"
+#include "admin/object/object_edit.h"
 #include "admin/object/object_rpc.h"
 #include "admin/phone/phone_check.h"
 #include "admin/phone/phone_resolver.h"
@@ -127,7 +128,7 @@ static const struct object_hooks phone_hooks[] = {
     {&kinds_phone_line, .stage = phone_line_stage, .complete = phone_complete_line},
 };
 
-static const struct admin_check_family phone_checks[] = {{"phone", phone_check_run, false}};
+static const struct check_report_family phone_checks[] = {{"phone", phone_check_run, false}};
 
 const struct admin_module phone_module = {
     ADMIN_METHODS(phone_methods), ADMIN_HOOKS(phone_hooks),      ADMIN_CHECKS(phone_checks),

@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/object/object_edit.h"
 #include "admin/push/push_device.h"
 #include "admin/push/push_provider.h"
 #include "base/util/cleanup.h"
@@ -95,10 +96,10 @@ static void push_remove_devices(struct rpc_call *call, const ProtobufCMessage *r
 
 /* ---- Checks ----------------------------------------------------------------------------- */
 
-static void push_check(struct admin_check *c)
+static void push_check(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    struct admin_api *api = admin_check_api(c);
+    struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     const bool is_enabled = push_device_settings(view, &arena)->enabled;
     Presenced__Admin__V1__PushApp **apps = NULL;
@@ -108,24 +109,24 @@ static void push_check(struct admin_check *c)
     (void)cluster_settings_load(&settings, view);
     (void)object_store_all(view, &kinds_push_app, &arena, &apps, &count);
     if (!is_enabled && count)
-        admin_check_found(c, "push.enabled", ADMIN_CHECK_WARN,
-                          "presencectl push update --enabled true",
-                          "there are push apps, but push notifications are off");
+        check_report_add(c, "push.enabled", CHECK_REPORT_WARN,
+                         "presencectl push update --enabled true",
+                         "there are push apps, but push notifications are off");
     if (is_enabled && !count && !settings.federation.is_enabled)
-        admin_check_found(
-            c, "push.route", ADMIN_CHECK_WARN,
+        check_report_add(
+            c, "push.route", CHECK_REPORT_WARN,
             "presencectl push-app add, or set federation.enabled",
             "without an app or federation, only a component can be a push service");
     for (size_t i = 0; is_enabled && i < count; i++) {
         push_complete_app(api, apps[i], &arena);
         if (apps[i]->last_error[0])
-            admin_check_found(c, "push.app", ADMIN_CHECK_WARN,
-                              "check the app's key, and the nodes' access to the provider",
-                              "the last notification for %s failed: %s", apps[i]->name,
-                              apps[i]->last_error);
+            check_report_add(c, "push.app", CHECK_REPORT_WARN,
+                             "check the app's key, and the nodes' access to the provider",
+                             "the last notification for %s failed: %s", apps[i]->name,
+                             apps[i]->last_error);
         else
-            admin_check_found(c, "push.app", ADMIN_CHECK_PASS, NULL, "%s has no failure",
-                              apps[i]->name);
+            check_report_add(c, "push.app", CHECK_REPORT_PASS, NULL, "%s has no failure",
+                             apps[i]->name);
     }
 }
 
@@ -140,7 +141,7 @@ static const struct object_hooks push_hooks[] = {
     {.kind = &kinds_push_app, .stage = push_stage_app, .complete = push_complete_app},
 };
 
-static const struct admin_check_family push_checks[] = {{.name = "push", .run = push_check}};
+static const struct check_report_family push_checks[] = {{.name = "push", .run = push_check}};
 
 const struct admin_module push_module = {ADMIN_METHODS(push_methods), ADMIN_HOOKS(push_hooks),
                                          ADMIN_CHECKS(push_checks)};

@@ -16,35 +16,35 @@ enum { PWS_ADMIN_FINDINGS_MAX = 10 };
 
 static void pws_admin_report(const struct pws_admin_query *query)
 {
-    struct admin_check *c = query->check;
+    struct check_report *c = query->check;
     const Presenced__Admin__V1__PwsStatus *status = &query->status;
     struct cluster_settings settings;
     size_t failing_count = 0;
-    (void)cluster_settings_load(&settings, replica_view(admin_check_api(c)->replica));
-    if (admin_check_api(c)->node->listeners.pws_http.is_enabled)
-        admin_check_found(c, "pws.plain_http", ADMIN_CHECK_WARN,
-                          "use the HTTPS port, and disable listeners.pws_http",
-                          "passwords and session keys can be sent without TLS");
+    (void)cluster_settings_load(&settings, replica_view(c->api->replica));
+    if (c->api->node->listeners.pws_http.is_enabled)
+        check_report_add(c, "pws.plain_http", CHECK_REPORT_WARN,
+                         "use the HTTPS port, and disable listeners.pws_http",
+                         "passwords and session keys can be sent without TLS");
     if (settings.pws_callback_ca_file[0] && access(settings.pws_callback_ca_file, R_OK) < 0)
-        admin_check_found(c, "pws.ca_file", ADMIN_CHECK_FAIL, "put the file on every node",
-                          "pws.callback_ca_file cannot be read: %s",
-                          settings.pws_callback_ca_file);
+        check_report_add(c, "pws.ca_file", CHECK_REPORT_FAIL, "put the file on every node",
+                         "pws.callback_ca_file cannot be read: %s",
+                         settings.pws_callback_ca_file);
     if (status->session_count > 0 && !settings.pws_callback_networks[0])
-        admin_check_found(c, "pws.networks", ADMIN_CHECK_WARN,
-                          "presencectl setting set pws.callback_networks NETWORK",
-                          "applications are logged in, but no network may receive callbacks");
+        check_report_add(c, "pws.networks", CHECK_REPORT_WARN,
+                         "presencectl setting set pws.callback_networks NETWORK",
+                         "applications are logged in, but no network may receive callbacks");
     for (size_t i = 0; i < status->n_endpoints && failing_count < PWS_ADMIN_FINDINGS_MAX; i++) {
         const Presenced__Admin__V1__PwsEndpoint *e = status->endpoints[i];
         if (!e->error[0])
             continue;
         failing_count++;
-        admin_check_found(c, "pws.endpoint", ADMIN_CHECK_WARN,
-                          "check the application and the setting pws.callback_networks",
-                          "callbacks to %s of %s fail: %s", e->url, e->application, e->error);
+        check_report_add(c, "pws.endpoint", CHECK_REPORT_WARN,
+                         "check the application and the setting pws.callback_networks",
+                         "callbacks to %s of %s fail: %s", e->url, e->application, e->error);
     }
     if (status->endpoint_count > 0 && failing_count == 0)
-        admin_check_found(c, "pws.endpoint", ADMIN_CHECK_PASS, NULL,
-                          "no callback fails (endpoints: %u)", status->endpoint_count);
+        check_report_add(c, "pws.endpoint", CHECK_REPORT_PASS, NULL,
+                         "no callback fails (endpoints: %u)", status->endpoint_count);
 }
 
 static void pws_admin_finish(const struct pws_admin_query *query)
@@ -82,7 +82,7 @@ static void pws_admin_answered(struct message *self, void *owner)
     } else {
         if (query->rc == 0)
             pws_admin_report(query);
-        admin_check_release(query->check);
+        check_report_release(query->check);
     }
     pws_admin_discard(self);
 }
@@ -135,11 +135,10 @@ static void pws_admin_logout(struct rpc_call *call, const ProtobufCMessage *requ
                                                .call = call});
 }
 
-static void pws_admin_check(struct admin_check *c)
+static void pws_admin_check(struct check_report *c)
 {
-    admin_check_hold(c);
-    pws_admin_ask(admin_check_api(c),
-                  (struct pws_admin_query){.application = "", .user = "", .check = c});
+    check_report_hold(c);
+    pws_admin_ask(c->api, (struct pws_admin_query){.application = "", .user = "", .check = c});
 }
 
 static const struct rpc_method pws_admin_methods[] = {
@@ -149,7 +148,7 @@ static const struct rpc_method pws_admin_methods[] = {
                  pws_admin_logout),
 };
 
-static const struct admin_check_family pws_admin_checks[] = {
+static const struct check_report_family pws_admin_checks[] = {
     {.name = "pws", .run = pws_admin_check, .is_on_loop = true},
 };
 

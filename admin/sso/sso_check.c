@@ -23,7 +23,7 @@ struct sso_checker {
 };
 
 struct sso_probe {
-    struct admin_check *check;
+    struct check_report *check;
     struct arena arena;
     const Presenced__Admin__V1__IdentityProvider *provider;
 };
@@ -63,7 +63,7 @@ sso_check_provider(const struct statedb_view *view, struct arena *arena)
                : NULL;
 }
 
-static void sso_check_saml(struct admin_check *c,
+static void sso_check_saml(struct check_report *c,
                            const Presenced__Admin__V1__IdentityProvider *provider,
                            struct arena *arena)
 {
@@ -72,11 +72,11 @@ static void sso_check_saml(struct admin_check *c,
     (void)saml_metadata_parse(span_text(provider->metadata), arena, &metadata);
     const int64_t left_s = metadata.expires_s - (int64_t)(wallclock_us() / 1000000);
     if (!saml_verifier_find(&path))
-        admin_check_found(c, "sso.program", ADMIN_CHECK_FAIL, "install the package again",
-                          "presenced-saml is missing on this node, so SAML logins fail");
-    admin_check_found(
+        check_report_add(c, "sso.program", CHECK_REPORT_FAIL, "install the package again",
+                         "presenced-saml is missing on this node, so SAML logins fail");
+    check_report_add(
         c, "sso.certificate",
-        left_s / SSO_CHECK_DAY_S < SSO_CHECK_WARN_DAYS ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
+        left_s / SSO_CHECK_DAY_S < SSO_CHECK_WARN_DAYS ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
         "import the new metadata: presencectl idp update NAME --metadata-file FILE",
         left_s < 0 ? "the signing certificate of %s expired %" PRId64 " days ago"
                    : "the signing certificate of %s expires in %" PRId64 " days",
@@ -96,32 +96,32 @@ static bool sso_check_recovery_user(const void *object, void *arg)
     return !scan->is_found;
 }
 
-void sso_check_run(struct admin_check *c)
+void sso_check_run(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const struct statedb_view *view = replica_view(admin_check_api(c)->replica);
+    const struct statedb_view *view = replica_view(c->api->replica);
     const Presenced__Admin__V1__SingleSignOn *settings = sso_site_settings(view, &arena);
     const Presenced__Admin__V1__IdentityProvider *provider = sso_check_provider(view, &arena);
     struct sso_recovery_scan scan = {.view = view};
     if (!provider)
         return;
     const char *state = sso_check_test_state(view, provider, &arena);
-    admin_check_found(
-        c, "sso.test", strcmp(state, "passed") == 0 ? ADMIN_CHECK_PASS : ADMIN_CHECK_WARN,
+    check_report_add(
+        c, "sso.test", strcmp(state, "passed") == 0 ? CHECK_REPORT_PASS : CHECK_REPORT_WARN,
         "presencectl idp test NAME", "the last test login at %s: %s", provider->name, state);
     if (sso_site_is_saml(provider))
         sso_check_saml(c, provider, &arena);
     if (!settings->console && !oauth_keys_is_enabled(view))
-        admin_check_found(c, "sso.oauth", ADMIN_CHECK_WARN,
-                          "presencectl setting set oauth.enabled true",
-                          "OAuth is disabled, so no client uses single sign-on");
+        check_report_add(c, "sso.oauth", CHECK_REPORT_WARN,
+                         "presencectl setting set oauth.enabled true",
+                         "OAuth is disabled, so no client uses single sign-on");
     if (!settings->console || !settings->recovery_login)
         return;
     (void)directory_user_list(view, SPAN(""), sso_check_recovery_user, &scan);
     if (!scan.is_found)
-        admin_check_found(c, "sso.recovery", ADMIN_CHECK_WARN,
-                          "presencectl user add USER; presencectl user role USER admin",
-                          "no admin has a local password for the recovery login");
+        check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
+                         "presencectl user add USER; presencectl user role USER admin",
+                         "no admin has a local password for the recovery login");
 }
 
 /* ---- OpenID Connect discovery ----------------------------------------------------------- */
@@ -138,18 +138,19 @@ static void sso_check_discovered(const struct webclient_response *response, void
     else
         (void)oidc_provider_parse(response->body, probe->provider->issuer, &probe->arena,
                                   &endpoints, &claims);
-    admin_check_found(
-        probe->check, "sso.discovery", claims.refusal[0] ? ADMIN_CHECK_FAIL : ADMIN_CHECK_PASS,
-        "see the issuer and the CA certificate in presencectl idp show", "%s: %s",
-        probe->provider->issuer, claims.refusal[0] ? claims.refusal : "discovery works");
-    admin_check_release(probe->check);
+    check_report_add(probe->check, "sso.discovery",
+                     claims.refusal[0] ? CHECK_REPORT_FAIL : CHECK_REPORT_PASS,
+                     "see the issuer and the CA certificate in presencectl idp show", "%s: %s",
+                     probe->provider->issuer,
+                     claims.refusal[0] ? claims.refusal : "discovery works");
+    check_report_release(probe->check);
     arena_wipe(&probe->arena);
     free(probe);
 }
 
-void sso_check_discovery(struct admin_check *c)
+void sso_check_discovery(struct check_report *c)
 {
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct sso_checker *checker = admin_module_state(api, &sso_module);
     struct sso_probe *probe = mem_zeroed(1, sizeof(*probe));
     probe->check = c;
@@ -164,7 +165,7 @@ void sso_check_discovery(struct admin_check *c)
         .ca = span_text(probe->provider->ca_certificate),
         .timeout_ms = SSO_CHECK_WAIT_MS,
         .response_max = OIDC_PROVIDER_DOCUMENT_MAX};
-    admin_check_hold(c);
+    check_report_hold(c);
     webclient_send(checker->client, &request, sso_check_discovered, probe);
 }
 

@@ -2,8 +2,8 @@
 /* The check family "sso", and the results of test logins. Threads: as admin_check.h says. */
 #pragma once
 
+#include "admin/core/check_report.h"
 #include "admin/sso/sso_site.h"
-#include "admin/system/admin_check.h"
 
 /* The provider's last test, or NULL. One that has waited too long has the state "expired". */
 Presenced__Admin__V1__SsoTest *
@@ -16,10 +16,10 @@ const char *sso_check_test_state(const struct statedb_view *view,
                                  const Presenced__Admin__V1__IdentityProvider *provider,
                                  struct arena *arena);
 
-void sso_check_run(struct admin_check *c);
+void sso_check_run(struct check_report *c);
 
 /* Fetches the discovery document of an OpenID Connect provider. Admin loop. */
-void sso_check_discovery(struct admin_check *c);
+void sso_check_discovery(struct check_report *c);
 
 /* The state of sso_module. */
 void *sso_check_open(struct admin_api *api);

@@ -5,6 +5,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/object/object_edit.h"
 #include "admin/sso/sso_check.h"
 #include "admin/sso/sso_site.h"
 #include "base/sys/entropy.h"
@@ -233,7 +234,7 @@ static const struct object_hooks sso_hooks[] = {
     {.kind = &kinds_sso_settings, .stage = sso_stage_settings},
 };
 
-static const struct admin_check_family sso_checks[] = {
+static const struct check_report_family sso_checks[] = {
     {.name = "sso", .run = sso_check_run},
     {.name = "sso", .run = sso_check_discovery, .is_on_loop = true},
 };

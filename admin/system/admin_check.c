@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -16,6 +15,7 @@
 #include "admin/admin_module.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
+#include "admin/core/check_report.h"
 #include "admin/core/node_config.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
@@ -28,13 +28,11 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
-#include "base/util/utf8.h"
 #include "cluster/cluster.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/replica.h"
 
 enum {
-    FINDINGS_MAX = 512,
     CONNECT_MS = 1000,   /* to our own ports */
     FSYNC_SLOW_MS = 100, /* a synced write: a commit costs as much */
     CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
@@ -42,90 +40,57 @@ enum {
     FILES_MIN = 4096, /* open files that a server should be allowed */
 };
 
-#define PASS ADMIN_CHECK_PASS
-#define WARN ADMIN_CHECK_WARN
-#define FAIL ADMIN_CHECK_FAIL
+#define PASS CHECK_REPORT_PASS
+#define WARN CHECK_REPORT_WARN
+#define FAIL CHECK_REPORT_FAIL
 
+/* One run. */
 struct admin_check {
     struct pool_job job; /* must stay first */
-    struct rpc_call *call;
-    struct admin_api *api;
+    struct check_report report;
     const Presenced__Admin__V1__RunChecksRequest *ask;
     char *domain; /* NULL: not initialised */
     struct admin_status_nodes all;
     struct clusterhealth health;
-    Presenced__Admin__V1__Finding *findings[FINDINGS_MAX];
-    size_t count, hold_count;
 };
 
-struct admin_api *admin_check_api(const struct admin_check *c)
+static struct admin_check *admin_check_of(struct check_report *report)
 {
-    return c->api;
-}
-
-const Presenced__Admin__V1__RunChecksRequest *admin_check_request(const struct admin_check *c)
-{
-    return c->ask;
-}
-
-/* Runs where the check has the call on loan, so its arena is ours. */
-void admin_check_found(struct admin_check *c, const char *id,
-                       Presenced__Admin__V1__Finding__State state, const char *fix,
-                       const char *format, ...)
-{
-    if (c->count == FINDINGS_MAX)
-        return;
-    struct arena *arena = &c->call->arena;
-    char text[400];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof(text), format, args);
-    va_end(args);
-    utf8_repair(text);
-    Presenced__Admin__V1__Finding *finding = arena_zeroed(arena, sizeof(*finding));
-    presenced__admin__v1__finding__init(finding);
-    finding->id = (char *)(uintptr_t)id;
-    finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
-    finding->state = state;
-    finding->node = (char *)(uintptr_t)c->api->node->name;
-    finding->seen = arena_text(arena, span_text(text));
-    if (state != PASS && fix)
-        finding->fix = arena_text(arena, span_text(fix));
-    c->findings[c->count++] = finding;
+    return (void *)((char *)report - offsetof(struct admin_check, report));
 }
 
 /* ---- config --------------------------------------------------------------------------- */
 
-static void check_config(struct admin_check *c)
+static void check_config(struct check_report *c)
 {
     const struct node_config *node = c->api->node;
     struct node_config *fresh = NULL;
     CLEANUP(strbuf_done) struct strbuf faults = {0};
     if (node_config_read(node->file, &fresh, &faults) < 0) {
-        admin_check_found(c, "config.file", FAIL, "fix the file before the next start", "%.*s",
-                          (int)strcspn(faults.data ? faults.data : "", "\n"),
-                          faults.data ? faults.data : "");
+        check_report_add(c, "config.file", FAIL, "fix the file before the next start", "%.*s",
+                         (int)strcspn(faults.data ? faults.data : "", "\n"),
+                         faults.data ? faults.data : "");
     } else {
         CLEANUP(strbuf_done) struct strbuf then = {0};
         CLEANUP(strbuf_done) struct strbuf now = {0};
         node_config_print(node, &then);
         node_config_print(fresh, &now);
         if (span_equal(strbuf_span(&then), strbuf_span(&now)))
-            admin_check_found(c, "config.file", PASS, NULL,
-                              "%s matches the running configuration", node->file);
+            check_report_add(c, "config.file", PASS, NULL,
+                             "%s matches the running configuration", node->file);
         else
-            admin_check_found(c, "config.file", WARN, "restart the node to apply it",
-                              "%s has changed since the node started", node->file);
+            check_report_add(c, "config.file", WARN, "restart the node to apply it",
+                             "%s has changed since the node started", node->file);
     }
     node_config_free(fresh);
 
     struct stat info;
     if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
-        admin_check_found(c, "config.key_mode", WARN, "chmod o-rwx the key file",
-                          "%s is world-readable", node->tls.key);
+        check_report_add(c, "config.key_mode", WARN, "chmod o-rwx the key file",
+                         "%s is world-readable", node->tls.key);
     else
-        admin_check_found(c, "config.key_mode", PASS, NULL,
-                          "the private key is not world-readable");
+        check_report_add(c, "config.key_mode", PASS, NULL,
+                         "the private key is not world-readable");
 }
 
 /* ---- ports ---------------------------------------------------------------------------- */
@@ -179,23 +144,23 @@ static int port_try(const char *address, uint16_t port)
     return result;
 }
 
-static void check_port(struct admin_check *c, const char *id, const char *what,
+static void check_port(struct check_report *c, const char *id, const char *what,
                        const struct node_config_listener *listener, uint16_t port)
 {
     if (!listener->is_enabled || port == 0)
         return;
     const int rc = port_try(listener->address, port);
     if (rc == 0)
-        admin_check_found(c, id, PASS, NULL, "%s answers on %s port %u", what,
-                          listener->address, port);
+        check_report_add(c, id, PASS, NULL, "%s answers on %s port %u", what, listener->address,
+                         port);
     else
-        admin_check_found(c, id, FAIL,
-                          "check the log; ss -ltnp shows which process holds the port",
-                          "%s does not answer on %s port %u: %s", what, listener->address, port,
-                          strerror(rc));
+        check_report_add(c, id, FAIL,
+                         "check the log; ss -ltnp shows which process holds the port",
+                         "%s does not answer on %s port %u: %s", what, listener->address, port,
+                         strerror(rc));
 }
 
-static void check_ports(struct admin_check *c)
+static void check_ports(struct check_report *c)
 {
     const struct node_config *node = c->api->node;
     if (node->role == NODE_CONFIG_FULL) {
@@ -214,32 +179,33 @@ static void check_ports(struct admin_check *c)
 
 /* ---- clock, disk, limits -------------------------------------------------------------- */
 
-static void check_clock(struct admin_check *c)
+static void check_clock(struct check_report *c)
 {
+    const struct admin_check *run = admin_check_of(c);
     const int64_t wall_ms = (int64_t)(wallclock_us() - c->api->started_us) / 1000;
     const int64_t boot_ms = (int64_t)(monoclock_ms() - c->api->started_ms);
     const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
-    admin_check_found(c, "clock.jump",
-                      jump_ms > CLOCK_FAIL_MS   ? FAIL
-                      : jump_ms > CLOCK_WARN_MS ? WARN
-                                                : PASS,
-                      "run a time service such as chrony",
-                      "the clock has jumped by %lld ms since the node started",
-                      (long long)jump_ms);
+    check_report_add(c, "clock.jump",
+                     jump_ms > CLOCK_FAIL_MS   ? FAIL
+                     : jump_ms > CLOCK_WARN_MS ? WARN
+                                               : PASS,
+                     "run a time service such as chrony",
+                     "the clock has jumped by %lld ms since the node started",
+                     (long long)jump_ms);
 
-    const struct cluster_node *worst = &c->all.nodes[0];
-    for (size_t i = 1; i < c->all.count; i++)
-        if (llabs(c->all.nodes[i].clock_ahead_ms) > llabs(worst->clock_ahead_ms))
-            worst = &c->all.nodes[i];
+    const struct cluster_node *worst = &run->all.nodes[0];
+    for (size_t i = 1; i < run->all.count; i++)
+        if (llabs(run->all.nodes[i].clock_ahead_ms) > llabs(worst->clock_ahead_ms))
+            worst = &run->all.nodes[i];
     const long long apart_ms = llabs(worst->clock_ahead_ms);
-    if (c->all.count > 1)
-        admin_check_found(c, "clock.nodes",
-                          apart_ms > CLOCK_FAIL_MS   ? FAIL
-                          : apart_ms > CLOCK_WARN_MS ? WARN
-                                                     : PASS,
-                          "run a time service such as chrony on every node",
-                          "the node clocks differ by at most %lld ms (%s)", apart_ms,
-                          worst->name);
+    if (run->all.count > 1)
+        check_report_add(c, "clock.nodes",
+                         apart_ms > CLOCK_FAIL_MS   ? FAIL
+                         : apart_ms > CLOCK_WARN_MS ? WARN
+                                                    : PASS,
+                         "run a time service such as chrony on every node",
+                         "the node clocks differ by at most %lld ms (%s)", apart_ms,
+                         worst->name);
 }
 
 static int64_t synced_write_ms(const char *directory)
@@ -259,148 +225,152 @@ static int64_t synced_write_ms(const char *directory)
     return result < 0 ? result : (int64_t)(monoclock_ms() - before_ms);
 }
 
-static void check_disk(struct admin_check *c)
+static void check_disk(struct check_report *c)
 {
     const char *directory = c->api->node->data_dir;
     struct replica_status status;
     replica_status(c->api->replica, &status);
     const bool is_low = status.disk_free < status.free_space_min;
     const bool is_near = status.disk_free < status.free_space_min * 2;
-    admin_check_found(c, "disk.free",
-                      is_low    ? FAIL
-                      : is_near ? WARN
-                                : PASS,
-                      "free up disk space for data_dir",
-                      "%llu MiB free, writes stop below %llu MiB",
-                      (unsigned long long)status.disk_free >> 20,
-                      (unsigned long long)status.free_space_min >> 20);
+    check_report_add(c, "disk.free",
+                     is_low    ? FAIL
+                     : is_near ? WARN
+                               : PASS,
+                     "free up disk space for data_dir",
+                     "%llu MiB free, writes stop below %llu MiB",
+                     (unsigned long long)status.disk_free >> 20,
+                     (unsigned long long)status.free_space_min >> 20);
 
     const int64_t took_ms = synced_write_ms(directory);
     if (took_ms < 0)
-        admin_check_found(c, "disk.write", FAIL, "check the owner and mode of data_dir",
-                          "%s cannot be written: %s", directory, strerror((int)-took_ms));
+        check_report_add(c, "disk.write", FAIL, "check the owner and mode of data_dir",
+                         "%s cannot be written: %s", directory, strerror((int)-took_ms));
     else
-        admin_check_found(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
-                          "every write waits this long: use a faster disk",
-                          "a synced write takes %lld ms", (long long)took_ms);
+        check_report_add(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
+                         "every write waits this long: use a faster disk",
+                         "a synced write takes %lld ms", (long long)took_ms);
 
     struct statfs fs;
     const bool is_known = statfs(directory, &fs) == 0;
     if (is_known && (fs.f_type == TMPFS_MAGIC || fs.f_type == NFS_SUPER_MAGIC))
-        admin_check_found(c, "disk.kind", WARN, "put data_dir on a local disk",
-                          "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
+        check_report_add(c, "disk.kind", WARN, "put data_dir on a local disk",
+                         "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
     else
-        admin_check_found(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
+        check_report_add(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
 }
 
-static void check_limits(struct admin_check *c)
+static void check_limits(struct check_report *c)
 {
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);
-    admin_check_found(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
-                      "raise LimitNOFILE in the unit", "%llu open files allowed",
-                      (unsigned long long)files.rlim_cur);
+    check_report_add(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
+                     "raise LimitNOFILE in the unit", "%llu open files allowed",
+                     (unsigned long long)files.rlim_cur);
 }
 
 /* ---- raft, node: on the admin loop ---------------------------------------------------- */
 
 /* Whether changes can be made, and still could after one failure more. */
-static void check_quorum(struct admin_check *c)
+static void check_quorum(struct check_report *c)
 {
-    const size_t voters = c->health.voter_count, up = c->health.voters_up;
-    if (!c->domain || voters == 0)
+    const struct admin_check *run = admin_check_of(c);
+    const size_t voters = run->health.voter_count, up = run->health.voters_up;
+    if (!run->domain || voters == 0)
         return;
     const size_t needed = voters / 2 + 1;
-    admin_check_found(
-        c, "raft.quorum",
-        up < needed                  ? FAIL
-        : up == needed && voters > 2 ? WARN
-                                     : PASS,
-        up < needed ? c->health.worst.hint
-                    : "one more failure loses the quorum: restart the nodes that are down",
-        "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
-    if (c->all.count == 2 && up >= needed)
-        admin_check_found(c, "raft.failover", WARN,
-                          "add a third node, or a witness: presencectl node token",
-                          CLUSTERHEALTH_PAIR_TEXT);
+    check_report_add(c, "raft.quorum",
+                     up < needed                  ? FAIL
+                     : up == needed && voters > 2 ? WARN
+                                                  : PASS,
+                     up < needed
+                         ? run->health.worst.hint
+                         : "one more failure loses the quorum: restart the nodes that are down",
+                     "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
+    if (run->all.count == 2 && up >= needed)
+        check_report_add(c, "raft.failover", WARN,
+                         "add a third node, or a witness: presencectl node token",
+                         CLUSTERHEALTH_PAIR_TEXT);
 }
 
-static void check_spool(struct admin_check *c)
+static void check_spool(struct check_report *c)
 {
     const double count = metric_sum("presenced_spool_messages");
     if (count > 0)
-        admin_check_found(c, "raft.spool", WARN,
-                          "keep this node's data_dir until the quorum has returned",
-                          "%.0f messages (%.1f MiB) are only in this node's spool", count,
-                          metric_sum("presenced_spool_bytes") / (1 << 20));
+        check_report_add(c, "raft.spool", WARN,
+                         "keep this node's data_dir until the quorum has returned",
+                         "%.0f messages (%.1f MiB) are only in this node's spool", count,
+                         metric_sum("presenced_spool_bytes") / (1 << 20));
 }
 
-static void check_raft(struct admin_check *c)
+static void check_raft(struct check_report *c)
 {
+    const struct admin_check *run = admin_check_of(c);
     struct replica_status status;
     replica_status(c->api->replica, &status);
     if (status.is_failed)
-        admin_check_found(c, "raft.store", FAIL,
-                          "check the log, repair the disk, restart the node",
-                          "the store has failed");
-    admin_check_found(c, "raft.leader", status.is_ready ? PASS : FAIL, c->health.worst.hint,
-                      "%s",
-                      status.is_ready ? "there is a leader" : "no leader: changes are refused");
-    admin_check_found(c, "raft.cluster", c->domain ? PASS : FAIL,
-                      "presencectl cluster init --domain DOMAIN", "%s%s",
-                      c->domain ? "the cluster serves " : "the cluster is not initialised",
-                      c->domain ? c->domain : "");
+        check_report_add(c, "raft.store", FAIL,
+                         "check the log, repair the disk, restart the node",
+                         "the store has failed");
+    check_report_add(c, "raft.leader", status.is_ready ? PASS : FAIL, run->health.worst.hint,
+                     "%s",
+                     status.is_ready ? "there is a leader" : "no leader: changes are refused");
+    check_report_add(c, "raft.cluster", run->domain ? PASS : FAIL,
+                     "presencectl cluster init --domain DOMAIN", "%s%s",
+                     run->domain ? "the cluster serves " : "the cluster is not initialised",
+                     run->domain ? run->domain : "");
     check_quorum(c);
     check_spool(c);
 }
 
-static void check_others(struct admin_check *c)
+static void check_others(struct check_report *c)
 {
+    const struct admin_check *run = admin_check_of(c);
     const char *version = c->api->version;
     size_t healthy = 0;
-    for (size_t i = 0; i < c->all.count; i++) {
-        const struct cluster_node *node = &c->all.nodes[i];
-        const struct clusterhealth_node *health = &c->health.nodes[i];
+    for (size_t i = 0; i < run->all.count; i++) {
+        const struct cluster_node *node = &run->all.nodes[i];
+        const struct clusterhealth_node *health = &run->health.nodes[i];
         if (health->state == CLUSTERHEALTH_OK)
             healthy++;
         else if (!node->is_self)
-            admin_check_found(c, "node.others",
-                              health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
-                              health->why.hint, "%s: %s", node->name, health->why.text);
+            check_report_add(c, "node.others",
+                             health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
+                             health->why.hint, "%s: %s", node->name, health->why.text);
         if (node->report.version[0] && strcmp(node->report.version, c->api->version) != 0)
             version = node->report.version;
     }
-    if (c->all.count < 2)
+    if (run->all.count < 2)
         return;
-    if (healthy == c->all.count)
-        admin_check_found(c, "node.others", PASS, NULL, "all %zu nodes are healthy", healthy);
+    if (healthy == run->all.count)
+        check_report_add(c, "node.others", PASS, NULL, "all %zu nodes are healthy", healthy);
     if (version == c->api->version)
-        admin_check_found(c, "node.versions", PASS, NULL, "all nodes run %s", version);
+        check_report_add(c, "node.versions", PASS, NULL, "all nodes run %s", version);
     else
-        admin_check_found(c, "node.versions", WARN,
-                          "finish the upgrade: run one version on all nodes",
-                          "this node runs %s, another runs %s", c->api->version, version);
+        check_report_add(c, "node.versions", WARN,
+                         "finish the upgrade: run one version on all nodes",
+                         "this node runs %s, another runs %s", c->api->version, version);
 }
 
-static void check_node(struct admin_check *c)
+static void check_node(struct check_report *c)
 {
+    const struct admin_check *run = admin_check_of(c);
     check_others(c);
-    if (c->health.ungrouped.text[0])
-        admin_check_found(c, "node.groups", WARN, c->health.ungrouped.hint, "%s",
-                          c->health.ungrouped.text);
+    if (run->health.ungrouped.text[0])
+        check_report_add(c, "node.groups", WARN, run->health.ungrouped.hint, "%s",
+                         run->health.ungrouped.text);
     static const char *const fix = "check the log; restart the node if this persists";
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
     const struct admin_hooks *hooks = c->api->hooks;
     const size_t count =
         hooks->checks ? hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
     for (size_t i = 0; i < count; i++)
-        admin_check_found(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s",
-                          rows[i].name, rows[i].text[0] ? rows[i].text : "ok");
+        check_report_add(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s",
+                         rows[i].name, rows[i].text[0] ? rows[i].text : "ok");
 }
 
 /* ---- Running -------------------------------------------------------------------------- */
 
-static const struct admin_check_family families[] = {
+static const struct check_report_family families[] = {
     {"raft", check_raft, true},      {"node", check_node, true},
     {"config", check_config, false}, {"certs", check_certs_run, false},
     {"ports", check_ports, false},   {"dns", check_dns_run, false},
@@ -410,7 +380,7 @@ static const struct admin_check_family families[] = {
 enum { FAMILY_COUNT = sizeof(families) / sizeof(families[0]) };
 
 /* The nth family, those of the modules last; NULL after the last. */
-static const struct admin_check_family *check_family_at(size_t n)
+static const struct check_report_family *check_family_at(size_t n)
 {
     if (n < FAMILY_COUNT)
         return &families[n];
@@ -423,22 +393,22 @@ static const struct admin_check_family *check_family_at(size_t n)
     return NULL;
 }
 
-static bool check_is_wanted(const struct admin_check *c, const char *family)
+static bool check_is_wanted(const struct admin_check *run, const char *family)
 {
-    for (size_t i = 0; i < c->ask->n_families; i++)
-        if (strcmp(c->ask->families[i], family) == 0)
+    for (size_t i = 0; i < run->ask->n_families; i++)
+        if (strcmp(run->ask->families[i], family) == 0)
             return true;
-    return c->ask->n_families == 0;
+    return run->ask->n_families == 0;
 }
 
-static void check_run_those(struct admin_check *c, bool is_on_loop)
+static void check_run_those(struct admin_check *run, bool is_on_loop)
 {
-    const bool has_directory = c->domain && c->api->node->role == NODE_CONFIG_FULL;
-    const struct admin_check_family *family = NULL;
+    const bool has_directory = run->domain && run->report.api->node->role == NODE_CONFIG_FULL;
+    const struct check_report_family *family = NULL;
     for (size_t i = 0; (family = check_family_at(i)) && (i < FAMILY_COUNT || has_directory);
          i++)
-        if (family->is_on_loop == is_on_loop && check_is_wanted(c, family->name))
-            family->run(c);
+        if (family->is_on_loop == is_on_loop && check_is_wanted(run, family->name))
+            family->run(&run->report);
 }
 
 static void check_work(struct pool_job *job)
@@ -448,19 +418,32 @@ static void check_work(struct pool_job *job)
 
 static void check_worked(struct message *message, void *owner)
 {
-    struct admin_check *c = (struct admin_check *)(void *)message;
+    struct admin_check *run = (struct admin_check *)(void *)message;
     (void)owner;
     Presenced__Admin__V1__RunChecksResponse answer =
         PRESENCED__ADMIN__V1__RUN_CHECKS_RESPONSE__INIT;
-    answer.findings = c->findings;
-    answer.n_findings = c->count;
-    rpc_call_finish(c->call, &answer.base);
-    free(c);
+    answer.findings = run->report.findings;
+    answer.n_findings = run->report.count;
+    rpc_call_finish(run->report.call, &answer.base);
+    free(run);
 }
 
 static void check_discarded(struct message *message)
 {
     free(message);
+}
+
+/* The families on the loop have finished; the others run on the check thread. */
+static void check_submit(struct check_report *report)
+{
+    struct admin_check *run = admin_check_of(report);
+    struct rpc_call *call = report->call;
+    const int rc = pool_submit(report->api->check_pool, &run->job);
+    if (rc < 0) {
+        free(run);
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "the thread pool is busy: %s", err_name(rc));
+    }
 }
 
 void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
@@ -482,35 +465,18 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
         }
     }
     struct admin_api *api = admin_api_of(call);
-    struct admin_check *c = mem_zeroed(1, sizeof(*c));
-    c->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
-    c->job.work = check_work;
-    c->job.home = api->loop;
-    c->call = call;
-    c->api = api;
-    c->ask = ask;
-    c->domain = (char *)(uintptr_t)admin_api_domain(call);
-    admin_status_collect(call, &c->all);
-    clusterhealth_judge(c->all.nodes, c->all.count, c->all.leader_id != 0, &c->health);
-    admin_check_hold(c);
-    check_run_those(c, true);
-    admin_check_release(c);
-}
-
-void admin_check_hold(struct admin_check *c)
-{
-    c->hold_count++;
-}
-
-void admin_check_release(struct admin_check *c)
-{
-    struct rpc_call *call = c->call;
-    if (--c->hold_count > 0)
-        return;
-    const int rc = pool_submit(c->api->check_pool, &c->job);
-    if (rc < 0) {
-        free(c);
-        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
-                      "the thread pool is busy: %s", err_name(rc));
-    }
+    struct admin_check *run = mem_zeroed(1, sizeof(*run));
+    run->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
+    run->job.work = check_work;
+    run->job.home = api->loop;
+    run->report.call = call;
+    run->report.api = api;
+    run->report.released = check_submit;
+    run->ask = ask;
+    run->domain = (char *)(uintptr_t)admin_api_domain(call);
+    admin_status_collect(call, &run->all);
+    clusterhealth_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
+    check_report_hold(&run->report);
+    check_run_those(run, true);
+    check_report_release(&run->report);
 }

@@ -22,9 +22,9 @@ static void certs_free_context(SSL_CTX **context)
 
 /* With only the leaf, a client needs its issuer as a trust anchor. That is plausible if this
  * machine has it as one. */
-static void check_certs_chain(struct admin_check *c, SSL_CTX *context, X509 *leaf)
+static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *leaf)
 {
-    const struct node_config *node = admin_check_api(c)->node;
+    const struct node_config *node = c->api->node;
     STACK_OF(X509) *chain = NULL;
     if ((SSL_CTX_get0_chain_certs(context, &chain) == 1 && sk_X509_num(chain) > 0) ||
         X509_self_signed(leaf, 0) == 1)
@@ -39,37 +39,37 @@ static void check_certs_chain(struct admin_check *c, SSL_CTX *context, X509 *lea
     if (store && X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(context), leaf, NULL) == 1)
         (void)X509_STORE_CTX_get1_issuer(&issuer, store, leaf);
     if (!issuer || X509_self_signed(issuer, 0) != 1)
-        admin_check_found(
-            c, "certs.chain", ADMIN_CHECK_WARN, "append the issuer's certificate to tls.cert",
+        check_report_add(
+            c, "certs.chain", CHECK_REPORT_WARN, "append the issuer's certificate to tls.cert",
             "tls.cert has only the node's own certificate; an intermediate may be missing");
     X509_free(issuer);
     X509_STORE_CTX_free(store);
     ERR_clear_error();
 }
 
-static void check_expiry(struct admin_check *c, const X509 *certificate)
+static void check_expiry(struct check_report *c, const X509 *certificate)
 {
     int days = 0, seconds = 0;
     if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
-        admin_check_found(c, "certs.not_before", ADMIN_CHECK_FAIL,
-                          "set the clock, or make a new certificate",
-                          "the certificate is not valid yet");
+        check_report_add(c, "certs.not_before", CHECK_REPORT_FAIL,
+                         "set the clock, or make a new certificate",
+                         "the certificate is not valid yet");
         return;
     }
     (void)ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate));
     const char *fix = "renew the certificate; it is taken up without a restart";
     if (days < 0 || seconds < 0)
-        admin_check_found(c, "certs.expiry", ADMIN_CHECK_FAIL, fix,
-                          "the certificate has expired");
+        check_report_add(c, "certs.expiry", CHECK_REPORT_FAIL, fix,
+                         "the certificate has expired");
     else if (days < 1)
-        admin_check_found(c, "certs.expiry", ADMIN_CHECK_FAIL, fix,
-                          "the certificate expires within a day");
+        check_report_add(c, "certs.expiry", CHECK_REPORT_FAIL, fix,
+                         "the certificate expires within a day");
     else if (days < 7)
-        admin_check_found(c, "certs.expiry", ADMIN_CHECK_WARN, fix,
-                          "the certificate expires in %d days", days);
+        check_report_add(c, "certs.expiry", CHECK_REPORT_WARN, fix,
+                         "the certificate expires in %d days", days);
     else
-        admin_check_found(c, "certs.expiry", ADMIN_CHECK_PASS, NULL, "valid for %d days more",
-                          days);
+        check_report_add(c, "certs.expiry", CHECK_REPORT_PASS, NULL, "valid for %d days more",
+                         days);
 }
 
 static bool check_certs_covers(const struct admin_api *api, X509 *certificate, const char *host)
@@ -80,9 +80,9 @@ static bool check_certs_covers(const struct admin_api *api, X509 *certificate, c
 }
 
 /* With the setting upload.url, a proxy with its own certificate may serve the files. */
-static void check_certs_upload(struct admin_check *c, X509 *certificate, const char *domain)
+static void check_certs_upload(struct check_report *c, X509 *certificate, const char *domain)
 {
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
@@ -92,47 +92,47 @@ static void check_certs_upload(struct admin_check *c, X509 *certificate, const c
         return;
     strbuf_printf(&host, "upload.%s", domain);
     if (check_certs_covers(api, certificate, host.data))
-        admin_check_found(c, "certs.upload", ADMIN_CHECK_PASS, NULL, "a certificate covers %s",
-                          host.data);
+        check_report_add(c, "certs.upload", CHECK_REPORT_PASS, NULL, "a certificate covers %s",
+                         host.data);
     else
-        admin_check_found(c, "certs.upload", ADMIN_CHECK_WARN,
-                          "add the name to the certificate's subjectAltName, or set upload.url",
-                          "no certificate covers %s, so file uploads fail", host.data);
+        check_report_add(c, "certs.upload", CHECK_REPORT_WARN,
+                         "add the name to the certificate's subjectAltName, or set upload.url",
+                         "no certificate covers %s, so file uploads fail", host.data);
 }
 
-static void check_certs_rooms(struct admin_check *c, X509 *certificate, const char *domain)
+static void check_certs_rooms(struct check_report *c, X509 *certificate, const char *domain)
 {
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
     (void)cluster_settings_load(&settings, replica_view(api->replica));
     strbuf_printf(&host, READ_ROOM_SERVICE "%s", domain);
     if (settings.federation.is_enabled && !check_certs_covers(api, certificate, host.data))
-        admin_check_found(
-            c, "certs.rooms", ADMIN_CHECK_WARN,
-            "add the name to the certificate's subjectAltName",
-            "no certificate covers %s, so most other servers cannot use its rooms", host.data);
+        check_report_add(c, "certs.rooms", CHECK_REPORT_WARN,
+                         "add the name to the certificate's subjectAltName",
+                         "no certificate covers %s, so most other servers cannot use its rooms",
+                         host.data);
 }
 
 /* The default domain must be covered; a further one may be on its way. */
-static void check_certs_domains(struct admin_check *c, X509 *certificate)
+static void check_certs_domains(struct check_report *c, X509 *certificate)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct directory_domain_list domains =
         directory_domain_all(replica_view(api->replica), &arena);
 
     for (size_t i = 0; i < domains.count; i++) {
         const char *domain = domains.names[i];
         if (check_certs_covers(api, certificate, domain))
-            admin_check_found(c, "certs.domain", ADMIN_CHECK_PASS, NULL,
-                              "a certificate covers %s", domain);
+            check_report_add(c, "certs.domain", CHECK_REPORT_PASS, NULL,
+                             "a certificate covers %s", domain);
         else
-            admin_check_found(c, "certs.domain", i == 0 ? ADMIN_CHECK_FAIL : ADMIN_CHECK_WARN,
-                              "add the domain to the certificate's subjectAltName, or put one "
-                              "for it into tls.sni_dir",
-                              "no certificate covers %s", domain);
+            check_report_add(c, "certs.domain", i == 0 ? CHECK_REPORT_FAIL : CHECK_REPORT_WARN,
+                             "add the domain to the certificate's subjectAltName, or put one "
+                             "for it into tls.sni_dir",
+                             "no certificate covers %s", domain);
     }
     if (domains.count == 0)
         return;
@@ -140,22 +140,22 @@ static void check_certs_domains(struct admin_check *c, X509 *certificate)
     check_certs_rooms(c, certificate, domains.names[0]);
 }
 
-void check_certs_run(struct admin_check *c)
+void check_certs_run(struct check_report *c)
 {
-    const struct node_config *node = admin_check_api(c)->node;
+    const struct node_config *node = c->api->node;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     CLEANUP(certs_free_context) SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     if (!context)
         abort(); /* out of memory */
     if (tlspem_load_files(node->tls.cert, node->tls.key, context, &why) < 0) {
-        admin_check_found(c, strstr(why.data, "does not match") ? "certs.key" : "certs.files",
-                          ADMIN_CHECK_FAIL, "see tls.cert and tls.key in node.yaml", "%s",
-                          why.data);
+        check_report_add(c, strstr(why.data, "does not match") ? "certs.key" : "certs.files",
+                         CHECK_REPORT_FAIL, "see tls.cert and tls.key in node.yaml", "%s",
+                         why.data);
         return;
     }
     X509 *certificate = SSL_CTX_get0_certificate(context);
-    admin_check_found(c, "certs.key", ADMIN_CHECK_PASS, NULL,
-                      "the key belongs to the certificate");
+    check_report_add(c, "certs.key", CHECK_REPORT_PASS, NULL,
+                     "the key belongs to the certificate");
     check_certs_chain(c, context, certificate);
     check_expiry(c, certificate);
     if (node->kind == NODE_CONFIG_CENTRAL)

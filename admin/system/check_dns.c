@@ -28,7 +28,7 @@ static bool domain_is_private(const char *domain)
     return false;
 }
 
-static int check_dns_xmpp(struct admin_check *c, const char *servers, const char *domain,
+static int check_dns_xmpp(struct check_report *c, const char *servers, const char *domain,
                           size_t nodes)
 {
     struct dns_lookup_services found;
@@ -36,27 +36,27 @@ static int check_dns_xmpp(struct admin_check *c, const char *servers, const char
 
     if (rc < 0 && rc != ERR_NOT_FOUND)
         return rc;
-    admin_check_found(c, "dns.clients",
-                      found.count < nodes ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS,
-                      "add what presencectl dns prints to the zone",
-                      "_xmpp-client._tcp.%s names %zu of %zu nodes", domain,
-                      found.count < nodes ? found.count : nodes, nodes);
+    check_report_add(c, "dns.clients",
+                     found.count < nodes ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                     "add what presencectl dns prints to the zone",
+                     "_xmpp-client._tcp.%s names %zu of %zu nodes", domain,
+                     found.count < nodes ? found.count : nodes, nodes);
     return 0;
 }
 
 static void check_dns_uds_found(const char *text, const char *fix, void *arg)
 {
-    admin_check_found(arg, "dns.uds", fix ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS, fix, "%s",
-                      text);
+    check_report_add(arg, "dns.uds", fix ? CHECK_REPORT_WARN : CHECK_REPORT_PASS, fix, "%s",
+                     text);
 }
 
 static void check_dns_edge_found(const char *text, const char *fix, void *arg)
 {
-    admin_check_found(arg, "dns.edge", fix ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS, fix, "%s",
-                      text);
+    check_report_add(arg, "dns.edge", fix ? CHECK_REPORT_WARN : CHECK_REPORT_PASS, fix, "%s",
+                     text);
 }
 
-static int check_dns_edge(struct admin_check *c, const char *servers, const char *domain,
+static int check_dns_edge(struct check_report *c, const char *servers, const char *domain,
                           const Presenced__Admin__V1__RemoteAccess *edge)
 {
     const char *host = edge->host;
@@ -66,10 +66,10 @@ static int check_dns_edge(struct admin_check *c, const char *servers, const char
                          : 0;
 }
 
-void check_dns_run(struct admin_check *c)
+void check_dns_run(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
     const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &arena);
@@ -88,8 +88,8 @@ void check_dns_run(struct admin_check *c)
          i++) {
         const char *domain = domains.names[i];
         if (!servers[0] && domain_is_private(domain)) {
-            admin_check_found(c, "dns.clients", ADMIN_CHECK_PASS, NULL,
-                              "%s is not a public DNS name", domain);
+            check_report_add(c, "dns.clients", CHECK_REPORT_PASS, NULL,
+                             "%s is not a public DNS name", domain);
             continue;
         }
         if (uds.count > 0)
@@ -103,11 +103,11 @@ void check_dns_run(struct admin_check *c)
             rc = check_dns_xmpp(c, servers, domain, nodes.count);
     }
     if (rc < 0 && servers[0])
-        admin_check_found(c, "dns.clients", ADMIN_CHECK_WARN, "see the setting dns.servers",
-                          rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
-                                            : "%s does not answer",
-                          servers);
+        check_report_add(c, "dns.clients", CHECK_REPORT_WARN, "see the setting dns.servers",
+                         rc == ERR_INVALID ? "\"%s\" is not a list of DNS servers"
+                                           : "%s does not answer",
+                         servers);
     else if (rc < 0)
-        admin_check_found(c, "dns.clients", ADMIN_CHECK_PASS, NULL,
-                          "not looked at: no DNS server answers");
+        check_report_add(c, "dns.clients", CHECK_REPORT_PASS, NULL,
+                         "not looked at: no DNS server answers");
 }

@@ -24,7 +24,7 @@ enum {
 };
 
 struct audit {
-    struct admin_check *check;
+    struct check_report *check;
     struct arena arena;
     Presenced__Admin__V1__TelephonyCluster *cluster;
     uint64_t deadline_ms;
@@ -36,29 +36,29 @@ struct audit {
 
 static const struct statedb_view *audit_view(const struct audit *a)
 {
-    return replica_view(admin_check_api(a->check)->replica);
+    return replica_view(a->check->api->replica);
 }
 
 static void audit_end(struct audit *a)
 {
-    struct admin_check *check = a->check;
+    struct check_report *check = a->check;
     arena_wipe(&a->arena);
     free(a);
-    admin_check_release(check);
+    check_report_release(check);
 }
 
 static void audit_give_up(struct audit *a, const char *reason)
 {
-    admin_check_found(a->check, "telephony.users", ADMIN_CHECK_WARN,
-                      "run presencectl check on the telephony cluster",
-                      "%s: its users were not compared: %s", a->cluster->name, reason);
+    check_report_add(a->check, "telephony.users", CHECK_REPORT_WARN,
+                     "run presencectl check on the telephony cluster",
+                     "%s: its users were not compared: %s", a->cluster->name, reason);
     audit_end(a);
 }
 
 static void audit_ask(struct audit *a, const char *operation, const char *arguments,
                       telephony_remote_fn done)
 {
-    struct webclient *client = telephony_sync_client(admin_check_api(a->check));
+    struct webclient *client = telephony_sync_client(a->check->api);
     const uint64_t now_ms = monoclock_ms();
     if (!client || now_ms >= a->deadline_ms)
         audit_give_up(a, "the time ran out");
@@ -126,9 +126,9 @@ static void audit_report_users(struct audit *a)
         wrong += telephony_check_report(a->check, rows[i].id, rows[i].tally, a->cluster->name,
                                         rows[i].problem, rows[i].fix);
     if (wrong == 0)
-        admin_check_found(a->check, "telephony.users", ADMIN_CHECK_PASS, NULL,
-                          "%s: all %zu home users are enabled for IM here and not there",
-                          a->cluster->name, a->home_count);
+        check_report_add(a->check, "telephony.users", CHECK_REPORT_PASS, NULL,
+                         "%s: all %zu home users are enabled for IM here and not there",
+                         a->cluster->name, a->home_count);
     audit_end(a);
 }
 
@@ -205,8 +205,8 @@ static void audit_check_services(struct audit *a, const struct xml_node *service
         has_ours |= strcmp(telephony_remote_text(s, "serviceType"), "IM and Presence") == 0 &&
                     audit_may_be_ours(&topology, telephony_remote_text(s, "hostnameorip"));
     if (!has_ours)
-        admin_check_found(
-            a->check, "telephony.service", ADMIN_CHECK_WARN,
+        check_report_add(
+            a->check, "telephony.service", CHECK_REPORT_WARN,
             "on the telephony cluster: presencectl ucservice add NAME --host NODE, "
             "and name it in a service profile",
             "%s: no UC service points to a node of this central cluster", a->cluster->name);
@@ -224,10 +224,10 @@ static void audit_got_services(const struct telephony_remote_reply *reply, void 
     }
     (void)snprintf(fix, sizeof(fix), "correct the cause, then: presencectl telephony sync %s",
                    a->cluster->name);
-    admin_check_found(a->check, "telephony.status",
-                      reason[0] ? ADMIN_CHECK_WARN : ADMIN_CHECK_PASS, fix, "%s (%s): %s%s%s",
-                      a->cluster->name, a->cluster->address, status, reason[0] ? ": " : "",
-                      reason);
+    check_report_add(a->check, "telephony.status",
+                     reason[0] ? CHECK_REPORT_WARN : CHECK_REPORT_PASS, fix, "%s (%s): %s%s%s",
+                     a->cluster->name, a->cluster->address, status, reason[0] ? ": " : "",
+                     reason);
     if (reply->status != TELEPHONY_REMOTE_OK) {
         audit_end(a);
         return;
@@ -254,7 +254,7 @@ static bool audit_start(const void *object, void *arg)
     }
     a->has_default_profile = a->cluster->gets_profile;
     a->deadline_ms = monoclock_ms() + AUDIT_FIRST_MS;
-    admin_check_hold(a->check);
+    check_report_hold(a->check);
     audit_ask(a, "listUcService",
               "<searchCriteria><name>%</name></searchCriteria>"
               "<returnedTags><serviceType/><hostnameorip/></returnedTags>",
@@ -262,8 +262,8 @@ static bool audit_start(const void *object, void *arg)
     return true;
 }
 
-void telephony_audit_clusters(struct admin_check *c)
+void telephony_audit_clusters(struct check_report *c)
 {
-    (void)object_store_list(replica_view(admin_check_api(c)->replica), &kinds_telephony_cluster,
-                            SPAN(""), SPAN(""), audit_start, c);
+    (void)object_store_list(replica_view(c->api->replica), &kinds_telephony_cluster, SPAN(""),
+                            SPAN(""), audit_start, c);
 }

@@ -6,6 +6,6 @@
  * Threads: the admin loop. */
 #pragma once
 
-#include "admin/system/admin_check.h"
+#include "admin/core/check_report.h"
 
-void telephony_audit_clusters(struct admin_check *c);
+void telephony_audit_clusters(struct check_report *c);

@@ -25,26 +25,26 @@ void telephony_check_count(struct telephony_check_tally *tally, const char *name
     tally->named_count++;
 }
 
-size_t telephony_check_report(struct admin_check *c, const char *id,
+size_t telephony_check_report(struct check_report *c, const char *id,
                               const struct telephony_check_tally *tally, const char *place,
                               const char *problem, const char *fix)
 {
     if (tally->count > 0)
-        admin_check_found(c, id, ADMIN_CHECK_WARN, fix, "%s: %zu user%s %s: %s%s", place,
-                          tally->count, tally->count == 1 ? "" : "s", problem, tally->names,
-                          tally->count > tally->named_count ? ", ..." : "");
+        check_report_add(c, id, CHECK_REPORT_WARN, fix, "%s: %zu user%s %s: %s%s", place,
+                         tally->count, tally->count == 1 ? "" : "s", problem, tally->names,
+                         tally->count > tally->named_count ? ", ..." : "");
     return tally->count;
 }
 
-void telephony_check_listeners(struct admin_check *c)
+void telephony_check_listeners(struct check_report *c)
 {
-    const struct admin_hooks *hooks = admin_check_api(c)->hooks;
+    const struct admin_hooks *hooks = c->api->hooks;
     const char *warning = hooks->listener_warning ? hooks->listener_warning(hooks->arg) : "";
     if (warning[0])
-        admin_check_found(c, "ports.skipped", ADMIN_CHECK_WARN,
-                          "free the port, or move or disable the listener in node.yaml; then "
-                          "restart the node",
-                          "%s", warning);
+        check_report_add(c, "ports.skipped", CHECK_REPORT_WARN,
+                         "free the port, or move or disable the listener in node.yaml; then "
+                         "restart the node",
+                         "%s", warning);
 }
 
 struct user_census {
@@ -73,9 +73,9 @@ static bool census_add_user(const void *object, void *arg)
     return true;
 }
 
-void telephony_check_users(struct admin_check *c)
+void telephony_check_users(struct check_report *c)
 {
-    const struct admin_api *api = admin_check_api(c);
+    const struct admin_api *api = c->api;
     const struct statedb_view *view = replica_view(api->replica);
     CLEANUP(arena_done) struct arena arena = {0};
     struct service_profile_servers servers = {0};
@@ -90,8 +90,8 @@ void telephony_check_users(struct admin_check *c)
     if (rc == 0)
         rc = directory_user_list(view, SPAN(""), census_add_user, &census);
     if (rc < 0) {
-        admin_check_found(c, "telephony.users", ADMIN_CHECK_FAIL, "see the log",
-                          "the store cannot be read: %s", err_name(rc));
+        check_report_add(c, "telephony.users", CHECK_REPORT_FAIL, "see the log",
+                         "the store cannot be read: %s", err_name(rc));
         return;
     }
     size_t wrong = telephony_check_report(
@@ -104,7 +104,7 @@ void telephony_check_users(struct admin_check *c)
         "presencectl ucservice add NAME --host NODE; presencectl profile add NAME --im-primary "
         "NAME --default");
     if (wrong == 0)
-        admin_check_found(c, "telephony.users", ADMIN_CHECK_PASS, NULL,
-                          "all %zu home users are sent to a central cluster for IM",
-                          census.count);
+        check_report_add(c, "telephony.users", CHECK_REPORT_PASS, NULL,
+                         "all %zu home users are sent to a central cluster for IM",
+                         census.count);
 }

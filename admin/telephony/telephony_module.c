@@ -6,6 +6,7 @@
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/oauth/oauth_keys.h"
+#include "admin/object/object_edit.h"
 #include "admin/object/object_rpc.h"
 #include "admin/phone/phone_remote_trunk.h"
 #include "admin/phone/phone_setup.h"
@@ -240,7 +241,7 @@ static const struct object_hooks telephony_hooks[] = {
      .committed = telephony_committed},
 };
 
-static const struct admin_check_family telephony_checks[] = {
+static const struct check_report_family telephony_checks[] = {
     {"ports", telephony_check_listeners, true},
     {"telephony", telephony_audit_clusters, true},
     {"telephony", telephony_check_users, false},

@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "admin/admin_module.h"
+#include "admin/admin_methods.h"
 #include "admin/http/rest_request.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     ProtobufCMessage *message = NULL;
 
     if (!table.methods)
-        table = admin_module_methods(&methods);
+        table = admin_methods_table(&methods);
     if (httpmsg_set_target(&m, span_from(line, m.method.size + 1)) < 0)
         return 0;
     httpmsg_add_body(&m, span_from(all, line.size + 1));

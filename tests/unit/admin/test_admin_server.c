@@ -13,6 +13,7 @@
 
 #include "admin/admin_methods.h"
 #include "admin/core/admin_api.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "tests/support/adminbench.h"
 
@@ -99,14 +100,18 @@ static void a_socket_in_use_is_refused(void **state)
 static void every_method_has_types_role_and_handler(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < admin_methods_table.count; i++) {
-        const struct rpc_method *method = &admin_methods_table.methods[i];
-        assert_ptr_equal(rpc_table_find(&admin_methods_table, span_text(method->path)), method);
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct rpc_table table = admin_methods_table(&arena);
+    for (size_t i = 0; i < table.count; i++) {
+        const struct rpc_method *method = &table.methods[i];
+        assert_ptr_equal(rpc_table_find(&table, span_text(method->path)), method);
         assert_non_null(method->in);
         assert_non_null(method->out);
         assert_non_null(method->handle);
         assert_true(method->role != RPC_ROLE_UNSET);
         assert_true(method->role != RPC_ROLE_ANYONE ||
+                    strcmp(method->path, "/presenced.admin.v1.AuthService/Login") == 0 ||
+                    strcmp(method->path, "/presenced.admin.v1.AuthService/GetOptions") == 0 ||
                     strncmp(method->path, "/grpc.health.v1.", 16) == 0 ||
                     strncmp(method->path, "/presenced.admin.v1.ProbeService/", 33) == 0);
     }

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/bulk/bulk_module.h"
+
+#include "admin/bulk/bulk_contacts.h"
+#include "admin/bulk/bulk_credentials.h"
+#include "admin/bulk/bulk_export.h"
+#include "admin/bulk/bulk_insert.h"
+#include "admin/bulk/bulk_lines.h"
+#include "admin/bulk/bulk_rebalance.h"
+#include "admin/bulk/bulk_update.h"
+
+static const struct rpc_method bulk_methods[] = {
+    ADMIN_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
+                 bulk_update_submit),
+    ADMIN_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
+                 bulk_insert_submit),
+    ADMIN_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
+                 bulk_credentials_submit),
+    ADMIN_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
+                 bulk_lines_submit),
+    ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
+                 bulk_contacts_submit),
+    ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
+                 export_contacts_response, ADMIN, bulk_export_contacts),
+    ADMIN_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
+                 bulk_rebalance_submit),
+};
+
+static const struct job_type *const bulk_job_types[] = {
+    &bulk_update_type,      &bulk_insert_type, &bulk_contacts_type,
+    &bulk_credentials_type, &bulk_lines_type,  &bulk_rebalance_type,
+};
+
+const struct admin_module bulk_module = {
+    ADMIN_METHODS(bulk_methods),
+    ADMIN_JOB_TYPES(bulk_job_types),
+};
