@@ -9,6 +9,7 @@
 #include "admin/admin_metrics.h"
 #include "admin/admin_module.h"
 #include "admin/core/admin_api.h"
+#include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
 #include "admin/system/admin_setting.h"
 #include "base/event/loop.h"
@@ -42,7 +43,6 @@ struct admin_server {
     struct tlsctx *tls;
     struct admin_metrics *metrics;
     struct listener *tcp, *local;
-    uint16_t port;
     struct admin_conn_home home;
     struct metric *seconds;
     struct metric **totals; /* by method and status; NULL: none has ended so */
@@ -179,7 +179,7 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
         return rc;
     }
     s->home.tcp = s->tcp;
-    s->port = s->api.admin_port = listener_port(s->tcp);
+    s->api.admin_port = listener_port(s->tcp);
     return 0;
 }
 
@@ -210,6 +210,12 @@ static void server_holds_ended(struct admin_api *api)
         (struct admin_server *)(void *)((char *)api - offsetof(struct admin_server, api)));
 }
 
+static const char *server_listener_warning(const struct admin_api *api)
+{
+    const struct admin_hooks *hooks = api->hooks;
+    return hooks->listener_warning ? hooks->listener_warning(hooks->arg) : "";
+}
+
 static void server_release(struct admin_server **s)
 {
     admin_server_free(*s);
@@ -235,6 +241,7 @@ int admin_server_open(const struct admin_server_config *config,
         .started_ms = monoclock_ms(),
         .started_us = wallclock_us(),
         .released = server_holds_ended,
+        .listener_warning = server_listener_warning,
     };
     admin_methods_register_modules();
     s->table = admin_methods_table(&s->methods);
@@ -267,11 +274,6 @@ int admin_server_open(const struct admin_server_config *config,
     s->is_started = true;
     *ret_server = STEAL(s);
     return 0;
-}
-
-uint16_t admin_server_port(const struct admin_server *s)
-{
-    return s->port;
 }
 
 int admin_server_reload(struct admin_server *s, struct strbuf *why)

@@ -14,8 +14,6 @@
  * Threads: admin_server_open() and _close() on the main thread. */
 #pragma once
 
-#include <stdint.h>
-
 #include "base/util/strbuf.h"
 
 struct admin_api;
@@ -47,9 +45,6 @@ struct admin_server_config {
 int admin_server_open(const struct admin_server_config *config,
                       struct admin_server **ret_server, struct strbuf *why);
 
-/* Port of the TLS listener (chosen by the kernel if configured as 0); 0 when disabled. */
-uint16_t admin_server_port(const struct admin_server *s);
-
 /* Reloads the certificate, key and admin CA. If they are invalid, keeps the old ones and
  * appends a message to why. Any thread. */
 int admin_server_reload(struct admin_server *s, struct strbuf *why);
@@ -57,7 +52,7 @@ int admin_server_reload(struct admin_server *s, struct strbuf *why);
 /* The server's loop, for wake-ups and for the watchdog's loop_beat(). */
 struct loop *admin_server_loop(struct admin_server *s);
 
-/* For handlers of messages posted to the loop, whose owner is the server. Admin loop only. */
+/* The services' context, which lives as long as the server. Any thread may take the pointer. */
 struct admin_api *admin_server_api(struct admin_server *s);
 
 /* Executes an in-process call (admin_local_call.h). Admin loop only. */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/admin_server.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
 #include "admin/edge/edge_policy.h"
@@ -276,7 +277,8 @@ static void worker_opened(void *arg)
     w->level = cluster_settings_log_level(replica_view(w->config.replica),
                                           (enum log_level)node->log.level);
     w->credentials = credentials_context_new(w->config.credentials, w->config.loop);
-    auth_service_set_admin(credentials_auth(w->credentials), w->config.admin);
+    auth_service_set_services(credentials_auth(w->credentials),
+                              admin_server_api(w->config.admin));
     w->tokens = fast_token_new(w->config.replica, w->config.loop);
     const struct c2s_config c2s = {
         .loop = w->config.loop,

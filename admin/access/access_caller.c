@@ -6,6 +6,7 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 
+#include "admin/directory/directory_user.h"
 #include "admin/object/object_store.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
@@ -132,17 +133,6 @@ static void access_caller_token(const struct statedb_view *view, struct span tok
 
 /* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */
 
-enum rpc_role access_caller_user_role(const struct statedb_view *view, struct span user)
-{
-    Store__UserRow *row = NULL;
-    if (read_user(view, user, &row) < 1)
-        return RPC_ROLE_UNSET;
-    const enum rpc_role role =
-        row->is_disabled ? RPC_ROLE_UNSET : rpc_table_role_parse(span_text(row->role));
-    store__user_row__free_unpacked(row, NULL);
-    return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
-}
-
 /* It covers the version of the user's password, so a new one ends the session. */
 static bool access_caller_sign(const struct statedb_view *view, struct span user,
                                struct span claims, char ret_digits[ACCESS_MAC_SIZE])
@@ -198,8 +188,7 @@ static void access_caller_session(const struct statedb_view *view, struct span t
         access_caller_refuse(caller, "the session has ended: log in again", "");
         return;
     }
-    access_caller_accept(caller, access_caller_user_role(view, strbuf_span(&user)), "",
-                         user.data);
+    access_caller_accept(caller, directory_user_role(view, strbuf_span(&user)), "", user.data);
     (void)snprintf(caller->session, sizeof(caller->session), "%.*s", SPAN_ARG(nonce));
     if (caller->role == RPC_ROLE_ANYONE)
         access_caller_refuse(caller, "the user is disabled or has no role", "");

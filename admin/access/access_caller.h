@@ -31,9 +31,6 @@ void access_caller_identify(const struct statedb_view *view, struct access_trust
                             const SSL *ssl, const struct httpmsg *request,
                             struct rpc_caller *caller);
 
-/* The role of an enabled user, or RPC_ROLE_UNSET. */
-enum rpc_role access_caller_user_role(const struct statedb_view *view, struct span user);
-
 /* Appends a session token. False if the cluster has no CA yet, or the user is gone. */
 bool access_caller_new_session(const struct statedb_view *view, struct span user,
                                uint64_t expires_us, struct strbuf *out);

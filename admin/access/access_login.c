@@ -10,6 +10,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_user.h"
 #include "admin/object/object_batch.h"
 #include "admin/sso/sso_site.h"
 #include "base/sys/monoclock.h"
@@ -51,7 +52,7 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
     struct rpc_call *call = ((struct login_call *)check)->call;
     const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
     const enum rpc_role role =
-        status == 200 ? access_caller_user_role(view, span_text(text)) : RPC_ROLE_UNSET;
+        status == 200 ? directory_user_role(view, span_text(text)) : RPC_ROLE_UNSET;
     CLEANUP(strbuf_wipe) struct strbuf token = {0};
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, view);

@@ -2,7 +2,6 @@
 #include "admin/access/audit_request.h"
 
 #include "admin/core/cluster_settings.h"
-#include "admin/http/rest_request.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -29,7 +28,7 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
 {
     static const char *const words[] = {"password",   "secret", "token",
                                         "passphrase", "key",    "candidate"};
-    const struct object_kind *kind = rest_request_kind(type);
+    const struct object_kind *kind = object_kind_by_type(type);
     const struct object_field *rules =
         kind ? object_kind_field(kind, span_text(field->name)) : NULL;
     if (rules)

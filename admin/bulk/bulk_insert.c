@@ -6,6 +6,7 @@
 #include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_rows.h"
 #include "admin/core/admin_api.h"
+#include "admin/core/admin_password.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/directory/directory_user.h"
 #include "admin/jobs/job_api.h"
@@ -119,7 +120,7 @@ static void insert_replace_password(struct arena *arena, const struct admin_pass
                                     Presenced__Admin__V1__BulkRow *row)
 {
     if (password->rc < 0) {
-        row->error = arena_text(arena, span_text(admin_users_password_fault(password->rc)));
+        row->error = arena_text(arena, span_text(admin_password_error(password->rc)));
         return;
     }
     const Store__UserPut *put =

@@ -18,7 +18,6 @@ struct loop;
 struct node_config;
 struct pool;
 struct replica;
-struct statedb_view;
 
 /* The handlers' context; all borrowed. */
 struct admin_api {
@@ -37,7 +36,9 @@ struct admin_api {
     uint64_t call_count;                     /* open calls; maintained by the server */
     uint64_t hold_count;                     /* admin_api_hold() */
     void (*released)(struct admin_api *api); /* set by the server; the last hold has ended */
-    void **module_states;                    /* admin_module.h */
+    /* Set by the server. Names the default listeners that could not be opened; "" if none. */
+    const char *(*listener_warning)(const struct admin_api *api);
+    void **module_states; /* admin_module.h */
 };
 
 /* Background work holds the admin loop open while it waits for another thread. */
@@ -50,32 +51,11 @@ struct admin_api *admin_api_of(const struct rpc_call *call);
 /* Whether `cluster init` has been applied here. */
 bool admin_api_is_initialised(const struct admin_api *api);
 
-/* Copies the cluster's domain into the call's arena. NULL before `cluster init`. */
-const char *admin_api_domain(struct rpc_call *call);
-
 /* Whether this node has users and sessions. On a witness it fails the call. */
 bool admin_api_has_users(struct rpc_call *call);
 
 /* The same, and also requires an initialised cluster. */
 bool admin_api_has_directory(struct rpc_call *call);
-
-/* Converts a JID or user ID from an administrator to a normalized bare JID in the call's arena.
- * On error, fails the call and returns NULL. */
-const char *admin_api_user(struct rpc_call *call, const char *text);
-
-/* The same for several users, in order. */
-char **admin_api_users(struct rpc_call *call, char *const *texts, size_t count);
-
-/* Like admin_api_user(), but also fails the call if the user does not exist. */
-const char *admin_api_account(struct rpc_call *call, const char *text);
-
-/* Like admin_api_user() without a call. On error, returns NULL and a static error text. */
-const char *admin_api_user_of(const struct statedb_view *view, struct arena *arena,
-                              const char *text, const char **ret_wrong);
-
-/* The same within one domain, whether or not the cluster serves it. */
-const char *admin_api_user_in(struct arena *arena, const char *domain, const char *text,
-                              const char **ret_wrong);
 
 /* The key after which a page of a list begins: the page token, or for the first page the last
  * key that can precede the prefix. Empty: the list's start. In the call's arena. */

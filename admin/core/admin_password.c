@@ -5,6 +5,7 @@
 #include "base/sys/entropy.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "proto/auth/saslprep.h"
 
 struct admin_password_list {
     struct message start; /* done is never called from within the start */
@@ -123,4 +124,13 @@ struct admin_password_list *admin_password_derive(struct pool *pool, struct loop
 void admin_password_stop(struct admin_password_list *list)
 {
     list->rc = ERR_CLOSED;
+}
+
+const char *admin_password_error(int rc)
+{
+    if (rc == SASLPREP_MIXED_DIRECTION)
+        return "a password with right-to-left letters must begin and end with one, and have no "
+               "left-to-right letters (SASLprep, RFC 4013)";
+    return rc == ERR_TOO_BIG ? "the password is too long"
+                             : "the password is empty or contains invalid characters";
 }

@@ -39,3 +39,6 @@ struct admin_password_list *admin_password_derive(struct pool *pool, struct loop
 
 /* Cancels the list: starts no more jobs, and calls done when the running ones have finished. */
 void admin_password_stop(struct admin_password_list *list);
+
+/* The error text for a password whose derivation failed. */
+const char *admin_password_error(int rc);

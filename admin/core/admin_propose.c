@@ -2,7 +2,6 @@
 #include "admin/core/admin_propose.h"
 
 #include "admin/core/admin_api.h"
-#include "admin/system/clusterhealth.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -32,7 +31,7 @@ bool admin_propose_has_quorum(struct rpc_call *call)
     if (!nodes || !nodes->has_no_quorum)
         return true;
     rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
-                  "restart the nodes that are down; " CLUSTERHEALTH_RECOVERY_HINT,
+                  "restart the nodes that are down; " ADMIN_PROPOSE_RECOVERY_HINT,
                   "no quorum: the cluster has no leader and refuses changes");
     return false;
 }

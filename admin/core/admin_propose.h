@@ -8,6 +8,10 @@
 
 struct admin_api;
 
+/* What works without a quorum, besides restarting the missing nodes. */
+#define ADMIN_PROPOSE_RECOVERY_HINT                                                            \
+    "if permanently lost, stop this node and run: presenced --recover-lost-majority NODE_FILE"
+
 /* Proposes a command. Once it is applied here, done gets the borrowed result and must complete
  * the call. If it is refused or its outcome is unknown, the call fails instead. */
 void admin_propose(struct rpc_call *call, const Store__Command *command,

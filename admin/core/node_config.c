@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/core/host_port.h"
 #include "admin/core/node_yaml.h"
-#include "admin/peering/peer_info.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -229,8 +229,7 @@ static const char *config_judge(void *arg, const char *key, const char *value)
     if (strcmp(key, "domain") == 0 && address_domain(span_text(value), &part, &domain) < 0)
         return "is not a domain";
     CLEANUP(arena_done) struct arena arena = {0};
-    if (strcmp(key, "peering.advertise") == 0 && value[0] &&
-        !peer_info_parse_address(value, &arena))
+    if (strcmp(key, "peering.advertise") == 0 && value[0] && !host_port_parse(value, &arena))
         return "is not HOST, HOST:PORT or [IPV6]:PORT";
     if (size > 8 && strcmp(key + size - 8, ".address") == 0 && !is_ip_address(value))
         return "is not an IP address";

@@ -2,21 +2,7 @@
 #include "admin/directory/directory_appuser.h"
 
 #include "admin/core/admin_password.h"
-#include "base/util/err.h"
 #include "proto/auth/verifier_record.h"
-
-int directory_appuser_verifier(const Presenced__Admin__V1__AppUser *user,
-                               struct scram_verifier *ret_verifier)
-{
-    Store__Verifier *record =
-        store__verifier__unpack(NULL, user->verifier.len, user->verifier.data);
-
-    if (!record)
-        return ERR_CORRUPT;
-    const int rc = verifier_record_read(record, ret_verifier);
-    store__verifier__free_unpacked(record, NULL);
-    return rc;
-}
 
 bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role)
 {

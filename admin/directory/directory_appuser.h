@@ -6,10 +6,6 @@
 #include "proto/auth/scram_verifier.h"
 #include "proto/rpc/object/kinds_directory.h"
 
-/* The hash of the user's password. Returns 0 or ERR_CORRUPT. */
-int directory_appuser_verifier(const Presenced__Admin__V1__AppUser *user,
-                               struct scram_verifier *ret_verifier);
-
 /* role: "axl", "axl-read-only" or "presence-api". */
 bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role);
 

@@ -249,3 +249,14 @@ int directory_user_list(const struct statedb_view *view, struct span after,
     arena_done(&walk.arena);
     return rc < 0 || walk.rc >= 0 ? rc : walk.rc;
 }
+
+enum rpc_role directory_user_role(const struct statedb_view *view, struct span user)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(view, user, &row) < 1)
+        return RPC_ROLE_UNSET;
+    const enum rpc_role role =
+        row->is_disabled ? RPC_ROLE_UNSET : rpc_table_role_parse(span_text(row->role));
+    store__user_row__free_unpacked(row, NULL);
+    return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
+}

@@ -16,6 +16,7 @@
 
 #include "admin/object/object_store.h"
 #include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/rpc_table.h"
 
 /* By prepared bare IM address. */
 int directory_user_by_address(const struct statedb_view *view, struct span address,
@@ -49,3 +50,6 @@ static inline bool directory_user_has_im(const Presenced__Admin__V1__EndUser *us
 /* A user ID as the local part of an address (XEP-0106, then nodeprep), which is also the form
  * in which IDs are compared. NULL when it holds a character that no address can. */
 const char *directory_user_fold_id(struct span user_id, struct arena *arena);
+
+/* The role of an enabled user, or RPC_ROLE_UNSET. */
+enum rpc_role directory_user_role(const struct statedb_view *view, struct span user);

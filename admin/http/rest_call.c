@@ -57,7 +57,7 @@ static json_t *rest_call_document(const struct rest_call *c, struct span bytes)
     json_t *document = rpc_json_of(message), *list = json_object_get(document, "objects");
     protobuf_c_message_free_unpacked(message, NULL);
     const struct object_kind *kind =
-        rest_request_kind(list ? type->fields[0].descriptor : type);
+        object_kind_by_type(list ? type->fields[0].descriptor : type);
     if (kind && !list)
         rest_call_omit_secrets(document, kind);
     for (size_t i = 0; kind && i < json_array_size(list); i++)
@@ -140,7 +140,7 @@ static void rest_call_succeed(struct rest_call *c)
 {
     CLEANUP(strbuf_done) struct strbuf version = {0};
     const char *text = json_string_value(json_object_get(c->answer, "version"));
-    const bool has_version = text && rest_request_kind(c->method->out);
+    const bool has_version = text && object_kind_by_type(c->method->out);
     if (c->request.route->is_sliced)
         rest_call_slice(&c->request, c->answer);
     strbuf_printf(&version, "\"%s\"", has_version ? text : "");

@@ -27,14 +27,6 @@ rest_request_refuse(struct rest_request *r, int status, const char *format, ...)
     return false;
 }
 
-const struct object_kind *rest_request_kind(const ProtobufCMessageDescriptor *type)
-{
-    for (size_t n = 0; object_kind_at(n); n++)
-        if (object_kind_at(n)->type == type)
-            return object_kind_at(n);
-    return NULL;
-}
-
 /* ---- Routes ----------------------------------------------------------------------------- */
 
 /* Returns how many fixed characters of the pattern match, or 0 if the path does not. */
@@ -135,7 +127,7 @@ static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m
 static json_t *rest_request_wrap(struct rest_request *r, const struct httpmsg *m,
                                  const ProtobufCMessageDescriptor *type, json_t *object)
 {
-    const struct object_kind *kind = rest_request_kind(type);
+    const struct object_kind *kind = object_kind_by_type(type);
     const bool is_update = strcmp(r->route->verb, "PATCH") == 0;
     struct span version = httpmsg_find(m, "if-match");
     json_t *fields = json_array();

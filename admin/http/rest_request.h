@@ -33,6 +33,3 @@ bool rest_request_read(struct rest_request *r, const struct httpmsg *m,
                        const struct rpc_method *method);
 
 void rest_request_done(struct rest_request *r);
-
-/* The kind of configuration object that has this message type, or NULL. */
-const struct object_kind *rest_request_kind(const ProtobufCMessageDescriptor *type);

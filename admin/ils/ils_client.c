@@ -2,14 +2,14 @@
 #include "admin/ils/ils_client.h"
 
 #include "admin/core/admin_api.h"
+#include "admin/core/host_port.h"
 #include "admin/ils/ils_auth.h"
 #include "admin/ils/ils_message.h"
-#include "admin/peering/peer_info.h"
-#include "admin/telephony/telephony_remote.h"
 #include "base/net/tlsctx.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "cluster/link/nodecall.h"
 #include "cluster/link/nodeclient.h"
 #include "proto/rpc/rpc_message.h"
@@ -51,10 +51,9 @@ static void ils_client_closed(int rc, const char *why, void *arg)
     (void)rc;
 
     strbuf_printf(&text, "%s: %s",
-                  peer_info_format_address(c->config.to->host, c->config.to->port, &c->arena),
-                  why);
+                  host_port_format(c->config.to->host, c->config.to->port, &c->arena), why);
     if (c->done)
-        c->done(NULL, telephony_remote_printable(text.data, &c->arena), c->arg);
+        c->done(NULL, utf8_printable(text.data, &c->arena), c->arg);
     ils_client_release(c);
 }
 

@@ -5,6 +5,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/core/host_port.h"
 #include "admin/ils/ils_client.h"
 #include "admin/ils/ils_merge.h"
 #include "admin/ils/ils_message.h"
@@ -257,7 +258,7 @@ static void ils_link_connect(struct ils_link *l, const struct ils_network *netwo
     CLEANUP(arena_done) struct arena arena = {0};
     const Peering__Endpoint *server =
         ils_store_is_same(network->config->registered_at, l->name)
-            ? peer_info_parse_address(network->config->registration_server, &arena)
+            ? host_port_parse(network->config->registration_server, &arena)
             : NULL;
     const size_t count = member->n_endpoints + (server != NULL);
 

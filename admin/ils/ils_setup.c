@@ -3,6 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/core/host_port.h"
 #include "admin/core/node_config.h"
 #include "admin/ils/ils_auth.h"
 #include "admin/ils/ils_client.h"
@@ -49,8 +50,7 @@ static const char *ils_setup_fault(const Presenced__Admin__V1__IlsConfig *config
         return "ca_certificate holds no PEM certificate";
     if (config->password[0] && strlen(config->password) < ILS_PASSWORD_MIN)
         return "the password needs at least 12 characters";
-    if (config->registration_server[0] &&
-        !peer_info_parse_address(config->registration_server, arena))
+    if (config->registration_server[0] && !host_port_parse(config->registration_server, arena))
         return "the registration server must be HOST, HOST:PORT or [IPV6]:PORT";
     if (!ils_store_is_active(config->role))
         return NULL;
@@ -282,7 +282,7 @@ void ils_setup_approve(struct rpc_call *call, struct object_edit *edit)
         const struct ils_client_config client = {
             .config = config,
             .own = ils_setup_own(edit, &network)->member,
-            .to = peer_info_parse_address(config->registration_server, edit->arena),
+            .to = host_port_parse(config->registration_server, edit->arena),
             .is_join = true};
         struct ils_setup *setup = arena_zeroed(edit->arena, sizeof(*setup));
         *setup = (struct ils_setup){.call = call, .edit = edit};

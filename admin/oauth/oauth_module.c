@@ -5,6 +5,7 @@
 
 #include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_account.h"
 #include "admin/oauth/oauth_check.h"
 #include "admin/oauth/oauth_revocation.h"
 #include "admin/oauth/oauth_rotation.h"
@@ -53,7 +54,7 @@ static void oauth_revoke_tokens(struct rpc_call *call, const ProtobufCMessage *r
 {
     const Presenced__Admin__V1__RevokeOauthTokensRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
     call->user = arena_text(&call->arena, span_text(user));

@@ -9,7 +9,6 @@
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/object/object_edit.h"
-#include "admin/users/admin_users.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/object.pb-c.h"
@@ -207,7 +206,7 @@ static void object_call_hashed(int rc, void *arg)
                       "too many passwords are being hashed");
     } else if (c->password.rc < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "choose another password", "%s",
-                      admin_users_password_fault(c->password.rc));
+                      admin_password_error(c->password.rc));
     } else {
         c->edit.password = &c->password;
         object_call_attempt(call);

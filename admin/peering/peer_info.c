@@ -2,9 +2,9 @@
 #include "admin/peering/peer_info.h"
 
 #include "admin/core/cluster_settings.h"
+#include "admin/core/host_port.h"
 #include "admin/core/node_config.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "cluster/pki/cluster_ca.h"
 #include "proto/auth/address.h"
@@ -17,12 +17,7 @@
 
 #define INFO_ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
-enum {
-    INFO_DOMAINS_MAX = 256,
-    INFO_ENDPOINTS_MAX = 64,
-    INFO_HOST_MAX = 253,
-    INFO_CA_MAX = 8192
-};
+enum { INFO_DOMAINS_MAX = 256, INFO_ENDPOINTS_MAX = 64, INFO_CA_MAX = 8192 };
 
 struct info_builder {
     Peering__ClusterInfo *info;
@@ -101,7 +96,7 @@ Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct are
 {
     const char *address = node->listeners.peering.address;
     const bool is_wildcard = strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
-    Peering__Endpoint *endpoint = peer_info_parse_address(node->peering.advertise, arena);
+    Peering__Endpoint *endpoint = host_port_parse(node->peering.advertise, arena);
 
     if (!endpoint) {
         endpoint = arena_zeroed(arena, sizeof(*endpoint));
@@ -126,12 +121,6 @@ uint64_t peer_info_id(const char *authority)
     return keyspace_tail_u64(span_of(fingerprint, sizeof(fingerprint)), sizeof(fingerprint));
 }
 
-static bool info_is_host(const char *host)
-{
-    const size_t size = strlen(host);
-    return size <= INFO_HOST_MAX && strspn(host, INFO_ALPHANUMERIC ".-:") == size;
-}
-
 const char *peer_info_fault(const Peering__ClusterInfo *info)
 {
     if (!info)
@@ -151,11 +140,12 @@ const char *peer_info_fault(const Peering__ClusterInfo *info)
     }
     for (size_t i = 0; i < info->n_endpoints; i++) {
         const Peering__Endpoint *at = info->endpoints[i];
-        if (!at->host[0] || !info_is_host(at->host) || !info_is_host(at->client_host) ||
+        if (!at->host[0] || !host_port_is_host(at->host) ||
+            !host_port_is_host(at->client_host) ||
             (at->port | at->xmpp_port | at->xmpps_port | at->services_port) > UINT16_MAX)
             return "an endpoint is malformed";
     }
-    return strlen(info->name) > INFO_HOST_MAX ? "the name is too long" : NULL;
+    return strlen(info->name) > HOST_PORT_HOST_MAX ? "the name is too long" : NULL;
 }
 
 bool peer_info_is_name(const char *name)
@@ -182,35 +172,6 @@ char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo
     if (is_taken)
         strbuf_printf(&name, "-%04x", (unsigned)(id >> 48));
     return arena_text(arena, strbuf_span(&name));
-}
-
-Peering__Endpoint *peer_info_parse_address(const char *text, struct arena *arena)
-{
-    const char *colon = strrchr(text, ':'), *bracket = strchr(text, ']');
-    struct span host = span_text(text);
-    uint64_t port = PEER_INFO_PORT;
-
-    if (colon && (bracket ? colon == bracket + 1 : colon == strchr(text, ':'))) {
-        if (decimal_u64(span_text(colon + 1), &port) < 0)
-            return NULL;
-        host = span_first(host, (size_t)(colon - text));
-    }
-    if (host.size > 2 && text[0] == '[' && host.ptr[host.size - 1] == ']')
-        host = span_of(text + 1, host.size - 2);
-    Peering__Endpoint *endpoint = arena_zeroed(arena, sizeof(*endpoint));
-    peering__endpoint__init(endpoint);
-    endpoint->host = arena_text(arena, host);
-    endpoint->port = (uint32_t)port;
-    return host.size > 0 && info_is_host(endpoint->host) && port > 0 && port <= UINT16_MAX
-               ? endpoint
-               : NULL;
-}
-
-char *peer_info_format_address(const char *host, uint32_t port, struct arena *arena)
-{
-    CLEANUP(strbuf_done) struct strbuf text = {0};
-    strbuf_printf(&text, strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
-    return arena_text(arena, strbuf_span(&text));
 }
 
 const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,

@@ -17,7 +17,7 @@ struct statedb_view;
 
 #define PEER_INFO_SERVICE "/presenced.peering.v1.PeeringService/"
 
-enum { PEER_INFO_VERSION = 1, PEER_INFO_PORT = 7400, PEER_INFO_NAME_MAX = 63 };
+enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63 };
 
 /* This cluster. NULL: it has no peering CA yet. */
 Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena);
@@ -35,10 +35,6 @@ bool peer_info_is_name(const char *name);
 /* The name under which a cluster is added if the administrator gives none. */
 char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo *info,
                      struct arena *arena);
-
-/* HOST, HOST:PORT, an IPv6 address or [IPV6]:PORT. NULL: malformed. */
-Peering__Endpoint *peer_info_parse_address(const char *text, struct arena *arena);
-char *peer_info_format_address(const char *host, uint32_t port, struct arena *arena);
 
 /* A node of the peer for a user's client, or NULL. */
 const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,

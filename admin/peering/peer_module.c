@@ -3,6 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_account.h"
 #include "admin/peering/peer_info.h"
 #include "admin/peering/peer_setup.h"
 #include "admin/peering/peer_status.h"
@@ -139,7 +140,8 @@ static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *
     static const char *const states[] = {"offered", "sent", "done", "declined", "incoming"};
     const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
     Presenced__Admin__V1__UserMove answer = PRESENCED__ADMIN__V1__USER_MOVE__INIT;
-    const char *user = admin_api_has_directory(call) ? admin_api_user(call, ask->user) : NULL;
+    const char *user =
+        admin_api_has_directory(call) ? directory_account_jid(call, ask->user) : NULL;
 
     if (!user)
         return;
@@ -172,7 +174,7 @@ static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *requ
 {
     const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
     const Store__PeerRow *row = peer_named(call, ask->peer);
-    const char *user = row ? admin_api_user(call, ask->user) : NULL;
+    const char *user = row ? directory_account_jid(call, ask->user) : NULL;
     bool is_served = false;
 
     if (!user)

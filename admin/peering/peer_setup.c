@@ -3,6 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/core/host_port.h"
 #include "admin/core/node_config.h"
 #include "admin/peering/peer_info.h"
 #include "admin/peering/peer_status.h"
@@ -158,7 +159,7 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
     jointoken_format(&setup->token, &text);
     answer.token = text.data;
     answer.expires_us = setup->expires_us;
-    answer.address = peer_info_format_address(own->host, own->port, &call->arena);
+    answer.address = host_port_format(own->host, own->port, &call->arena);
     rpc_call_finish(call, &answer.base);
 }
 
@@ -302,7 +303,7 @@ void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
 
     if (!setup)
         return;
-    setup->address = peer_info_parse_address(ask->address, &call->arena);
+    setup->address = host_port_parse(ask->address, &call->arena);
     if (!setup->address)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the address must be HOST, HOST:PORT or [IPV6]:PORT");

@@ -4,7 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/check_report.h"
 #include "admin/core/cluster_settings.h"
-#include "admin/peering/peer_info.h"
+#include "admin/core/host_port.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/pki/cluster_ca.h"
@@ -51,7 +51,7 @@ Presenced__Admin__V1__Peer *peer_status_of(const struct statedb_view *view,
     peer->n_domains = row->cluster->n_domains;
     peer->addresses = arena_zeroed(arena, (row->cluster->n_endpoints + 1) * sizeof(void *));
     for (size_t i = 0; i < row->cluster->n_endpoints; i++)
-        peer->addresses[peer->n_addresses++] = peer_info_format_address(
+        peer->addresses[peer->n_addresses++] = host_port_format(
             row->cluster->endpoints[i]->host, row->cluster->endpoints[i]->port, arena);
     (void)cluster_ca_fingerprint(span_text(row->cluster->authority), fingerprint);
     for (size_t i = 0; i < sizeof(fingerprint); i++)

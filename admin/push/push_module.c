@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/directory/directory_account.h"
 #include "admin/object/object_edit.h"
 #include "admin/push/push_device.h"
 #include "admin/push/push_provider.h"
@@ -46,7 +47,7 @@ static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *
                                                                const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__PushDevicesRequest *ask = (const void *)request;
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
 
     if (!user)
         return NULL;

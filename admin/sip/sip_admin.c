@@ -3,6 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
+#include "admin/directory/directory_account.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "presenced/admin/v1/sip.pb-c.h"
@@ -108,7 +109,7 @@ static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request
     const struct admin_api *api = admin_api_of(call);
     const char *user = NULL;
     if (!admin_api_has_users(call) ||
-        (ask->user[0] && !(user = admin_api_user(call, ask->user))))
+        (ask->user[0] && !(user = directory_account_jid(call, ask->user))))
         return;
     struct sip_admin_query *query = mem_zeroed(1, sizeof(*query));
     query->list = list;

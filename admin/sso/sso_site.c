@@ -3,7 +3,6 @@
 
 #include <strings.h>
 
-#include "admin/access/access_caller.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
 #include "admin/ldap/ldapauth.h"
@@ -156,7 +155,7 @@ bool sso_site_is_recovery_user(const struct statedb_view *view, struct span addr
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Presenced__Admin__V1__EndUser *user = NULL;
-    return access_caller_user_role(view, address) == RPC_ROLE_ADMIN &&
+    return directory_user_role(view, address) == RPC_ROLE_ADMIN &&
            directory_user_by_address(view, address, &arena, &user) == 1 &&
            !(user->ldap_directory[0] && ldapauth_is_enabled(view, user->ldap_directory));
 }

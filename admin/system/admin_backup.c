@@ -2,6 +2,7 @@
 #include "admin/system/admin_backup.h"
 
 #include "admin/core/admin_api.h"
+#include "admin/directory/directory_account.h"
 #include "admin/object/object_store.h"
 #include "base/event/loop.h"
 #include "base/event/wheel.h"
@@ -103,7 +104,7 @@ static void backup_describe(struct backup_ask *ask)
 {
     struct rpc_call *call = ask->call;
     const struct span manifest = strbuf_span(&ask->question.bytes);
-    const char *domain = admin_api_domain(call);
+    const char *domain = directory_account_domain(call);
     CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
     Presenced__Admin__V1__Backup answer = PRESENCED__ADMIN__V1__BACKUP__INIT;
     if (!domain || checkpoint_parse(manifest, &c) < 0) {

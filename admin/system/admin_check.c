@@ -17,6 +17,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/core/check_report.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
 #include "admin/system/check_dns.h"
@@ -473,7 +474,7 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
     run->report.api = api;
     run->report.released = check_submit;
     run->ask = ask;
-    run->domain = (char *)(uintptr_t)admin_api_domain(call);
+    run->domain = (char *)(uintptr_t)directory_account_domain(call);
     admin_status_collect(call, &run->all);
     clusterhealth_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
     check_report_hold(&run->report);

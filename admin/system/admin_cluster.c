@@ -6,6 +6,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/core/admin_wait.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -33,7 +34,7 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
     const struct admin_api *api = admin_api_of(call);
     struct cluster_init *init = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        const char *domain = admin_api_domain(call);
+        const char *domain = directory_account_domain(call);
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl cluster status",
                       "the cluster is already initialised for %s",
                       domain ? domain : "another domain");

@@ -5,6 +5,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_account.h"
 #include "admin/directory/directory_domain.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
@@ -83,7 +84,7 @@ static const char *component_fault(struct rpc_call *call, struct span domain)
 {
     struct address_part part;
     struct span prepared;
-    const char *ours = admin_api_domain(call);
+    const char *ours = directory_account_domain(call);
     if (address_domain(domain, &part, &prepared) < 0 || !span_equal(prepared, domain))
         return "the component name must be a lower-case domain";
     if (ours && (component_is_ours(domain, span_text(ours)) ||

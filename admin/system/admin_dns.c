@@ -6,6 +6,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/cluster_settings.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "admin/directory/directory_domain.h"
 #include "admin/edge/edge_policy.h"
 #include "base/net/uds_srv_check.h"
@@ -244,7 +245,7 @@ static void dns_add_edge(struct dns_list *list, const struct directory_domain_li
 
 void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    struct dns_list list = {.call = call, .domain = admin_api_domain(call)};
+    struct dns_list list = {.call = call, .domain = directory_account_domain(call)};
     struct redirect s;
     (void)request;
     if (!list.domain) {

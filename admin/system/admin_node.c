@@ -9,6 +9,7 @@
 #include "admin/core/admin_propose.h"
 #include "admin/core/admin_wait.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/clusterhealth.h"
 #include "base/event/loop.h"
@@ -194,7 +195,7 @@ static bool join_add_addresses(const Presenced__Admin__V1__JoinNodeRequest *ask,
 /* Whether the node is free to join; else the call has been failed. */
 static bool join_is_possible(struct rpc_call *call)
 {
-    const char *domain = admin_api_domain(call);
+    const char *domain = directory_account_domain(call);
     if (domain)
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION,

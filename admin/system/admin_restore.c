@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_wait.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "admin/system/admin_cluster.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -136,7 +137,7 @@ static void restore_take(struct restore_piece *piece)
 /* Whether this node can begin anew with a backup; else the call has failed. */
 static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
 {
-    const char *domain = admin_api_domain(call);
+    const char *domain = directory_account_domain(call);
     if (!admin_api_has_users(call))
         return false;
     if (domain) {

@@ -18,9 +18,6 @@ enum {
     CLUSTERHEALTH_NOTES_MAX = 3,
 };
 
-/* What works without a quorum, besides restarting the missing nodes. */
-#define CLUSTERHEALTH_RECOVERY_HINT                                                            \
-    "if permanently lost, stop this node and run: presenced --recover-lost-majority NODE_FILE"
 #define CLUSTERHEALTH_PAIR_TEXT                                                                \
     "two nodes: failover is not automatic for changes; when one is down, the other serves "    \
     "logins, "                                                                                 \

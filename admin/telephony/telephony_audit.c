@@ -14,6 +14,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/replica.h"
 
@@ -79,7 +80,7 @@ static void audit_compare_user(struct audit *a, const struct xml_node *record,
 {
     const char *id = telephony_remote_text(record, "userid");
     const char *uri = telephony_remote_text(record, "directoryUri");
-    const char *name = telephony_remote_printable(id, arena);
+    const char *name = utf8_printable(id, arena);
     Presenced__Admin__V1__EndUser *ours = NULL;
     if (!audit_flag(record, "homeCluster") ||
         strcmp(telephony_remote_text(record, "status"), "2") == 0)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "admin/core/admin_api.h"
-#include "admin/core/admin_hooks.h"
 #include "admin/core/node_config.h"
 #include "admin/directory/directory_user.h"
 #include "admin/telephony/service_profile.h"
@@ -38,8 +37,7 @@ size_t telephony_check_report(struct check_report *c, const char *id,
 
 void telephony_check_listeners(struct check_report *c)
 {
-    const struct admin_hooks *hooks = c->api->hooks;
-    const char *warning = hooks->listener_warning ? hooks->listener_warning(hooks->arg) : "";
+    const char *warning = c->api->listener_warning(c->api);
     if (warning[0])
         check_report_add(c, "ports.skipped", CHECK_REPORT_WARN,
                          "free the port, or move or disable the listener in node.yaml; then "

@@ -9,6 +9,7 @@
 #include "admin/telephony/telephony_remote.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utf8.h"
 #include "proto/rpc/object/object_rules.h"
 
 enum { LEARNED_OPS_FULL = 400 }; /* a further cluster may bring 500 revocations */
@@ -108,9 +109,8 @@ learned_entry(const struct learned_sync *s,
     entry->name = entry->cluster_id =
         arena_text(arena, span_text(telephony_remote_text(element, "clusterId")));
     entry->address = arena_text(arena, span_text(telephony_remote_text(element, "address")));
-    entry->ils_role = telephony_remote_printable(telephony_remote_text(element, "role"), arena);
-    entry->remote_version =
-        telephony_remote_printable(telephony_remote_text(element, "version"), arena);
+    entry->ils_role = utf8_printable(telephony_remote_text(element, "role"), arena);
+    entry->remote_version = utf8_printable(telephony_remote_text(element, "version"), arena);
     entry->learned_from = s->hub->cluster_id;
     entry->axl_user = entry->axl_password = entry->name; /* only for the field rules */
     if (!object_value_parse(entry, "port", span_text(telephony_remote_text(element, "port")),
@@ -152,7 +152,7 @@ static void learned_stage_keys(const struct learned_sync *s,
     }
     entry->status =
         arena_text(&s->batch->arena, span_text(telephony_remote_status_name(status)));
-    entry->reason = telephony_remote_printable(strbuf_span(&why).ptr, &s->batch->arena);
+    entry->reason = utf8_printable(strbuf_span(&why).ptr, &s->batch->arena);
 }
 
 static void learned_stage_cluster(const struct learned_sync *s, const struct xml_node *element)

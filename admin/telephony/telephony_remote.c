@@ -9,7 +9,6 @@
 
 enum {
     REMOTE_RESPONSE_MAX = 9 << 20, /* AXL's limit and an envelope */
-    REMOTE_TEXT_MAX = 240,
 };
 
 /* The oldest schema that has every standard operation used here. */
@@ -33,21 +32,6 @@ const char *telephony_remote_text(const struct xml_node *parent, const char *nam
     const struct xml_node *child = xml_node_child(parent, name, NULL);
     const struct span text = child ? xml_node_first_text(child) : SPAN_NONE;
     return text.size > 0 ? text.ptr : "";
-}
-
-char *telephony_remote_printable(const char *text, struct arena *arena)
-{
-    char *copy = arena_text(arena, span_first(span_text(text), REMOTE_TEXT_MAX));
-    for (char *c = copy; *c; c++) {
-        const bool is_c1 =
-            (uint8_t)c[0] == 0xc2 && (uint8_t)c[1] >= 0x80 && (uint8_t)c[1] < 0xa0;
-        if (is_c1)
-            c[1] = ' ';
-        if (is_c1 || (uint8_t)*c < ' ' || *c == 0x7f)
-            *c = ' ';
-    }
-    utf8_repair(copy);
-    return copy;
 }
 
 static enum telephony_remote_status remote_judge_transport(const struct webclient_response *r,
@@ -98,7 +82,7 @@ struct telephony_remote_reply telephony_remote_read(const struct webclient_respo
                           operation, response->status);
         reply.status = reply.result ? TELEPHONY_REMOTE_OK : TELEPHONY_REMOTE_UNSUPPORTED;
     }
-    reply.reason = telephony_remote_printable(strbuf_span(&reason).ptr, arena);
+    reply.reason = utf8_printable(strbuf_span(&reason).ptr, arena);
     return reply;
 }
 

@@ -37,8 +37,5 @@ struct telephony_remote_reply telephony_remote_read(const struct webclient_respo
 /* The text of a child element; "" if there is none. */
 const char *telephony_remote_text(const struct xml_node *parent, const char *name);
 
-/* A copy of a remote cluster's text that is safe to store and print. */
-char *telephony_remote_printable(const char *text, struct arena *arena);
-
 /* "Synchronized", "Unreachable", "Refused" or "Not synchronized". */
 const char *telephony_remote_status_name(enum telephony_remote_status status);

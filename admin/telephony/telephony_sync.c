@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "admin/admin_server.h"
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/node_config.h"
@@ -20,6 +19,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "base/util/utf8.h"
 #include "proto/xml/xml_builder.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -144,12 +144,9 @@ keysync_take_keys(const struct statedb_view *view, const struct xml_node *result
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct arena *arena = &batch->arena;
-    cluster->cluster_id =
-        telephony_remote_printable(telephony_remote_text(result, "clusterId"), arena);
-    cluster->remote_version =
-        telephony_remote_printable(telephony_remote_text(result, "version"), arena);
-    cluster->ils_role =
-        telephony_remote_printable(telephony_remote_text(result, "ilsRole"), arena);
+    cluster->cluster_id = utf8_printable(telephony_remote_text(result, "clusterId"), arena);
+    cluster->remote_version = utf8_printable(telephony_remote_text(result, "version"), arena);
+    cluster->ils_role = utf8_printable(telephony_remote_text(result, "ilsRole"), arena);
     if (strcmp(telephony_remote_text(result, "clusterKind"), "central") == 0) {
         strbuf_add_text(reason, "unsupported: it is a central cluster");
         return TELEPHONY_REMOTE_UNSUPPORTED;
@@ -247,7 +244,7 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
             strcmp(telephony_remote_text(reply->result, "writable"), "true") == 0 &&
             keysync_send_profile(run->sync, old, &arena);
     now.status = arena_text(&arena, span_text(telephony_remote_status_name(status)));
-    now.reason = telephony_remote_printable(strbuf_span(&reason).ptr, &arena);
+    now.reason = utf8_printable(strbuf_span(&reason).ptr, &arena);
     if (status == TELEPHONY_REMOTE_OK)
         now.synchronized_us = wallclock_us();
     metric_add(run->sync->totals[status], 1);
@@ -385,6 +382,7 @@ static void keysync_tick(struct wheel_timer *timer, void *arg)
 
 struct keysync_message {
     struct message message; /* must stay first */
+    struct admin_api *api;
     char uuid[KEYSYNC_UUID_SIZE];
 };
 
@@ -395,25 +393,27 @@ static void keysync_discard(struct message *message)
 
 static void keysync_requested(struct message *message, void *owner)
 {
-    struct keysync *sync = keysync_of(admin_server_api(owner));
-    const char *uuid = ((struct keysync_message *)message)->uuid;
+    const struct keysync_message *m = (struct keysync_message *)message;
+    struct keysync *sync = keysync_of(m->api);
+    (void)owner;
     bool is_new = !sync->schedules;
     for (const struct keysync_schedule *s = sync->schedules; s; s = s->next)
         is_new |= !s->is_wanted;
     if (sync->client && is_new) {
-        keysync_look(sync, uuid);
+        keysync_look(sync, m->uuid);
         keysync_tick_within(sync, KEYSYNC_TICK_MS / 10);
     }
     free(message);
 }
 
-void telephony_sync_request(struct admin_server *admin, struct span uuid)
+void telephony_sync_request(struct admin_api *api, struct span uuid)
 {
     struct keysync_message *m = mem_zeroed(1, sizeof(*m));
     m->message = (struct message){.deliver = keysync_requested, .discard = keysync_discard};
+    m->api = api;
     if (uuid.size > 0)
         (void)snprintf(m->uuid, sizeof(m->uuid), "%.*s", SPAN_ARG(uuid));
-    if (loop_post(admin_server_loop(admin), &m->message) < 0)
+    if (loop_post(api->loop, &m->message) < 0)
         free(m);
 }
 

@@ -11,13 +11,12 @@
 #include "base/util/span.h"
 
 struct admin_api;
-struct admin_server;
 struct object_error;
 struct webclient;
 
 /* Asks for a sync of the cluster with this uuid (empty: of all) as soon as the rate limit
  * allows. Any thread. */
-void telephony_sync_request(struct admin_server *admin, struct span uuid);
+void telephony_sync_request(struct admin_api *api, struct span uuid);
 
 /* error is NULL if the status of the cluster is stored, whatever that status is. */
 typedef void (*telephony_sync_done_fn)(const struct object_error *error, void *arg);

@@ -1,51 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_archive.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/archive_policy.h"
+#include "admin/directory/directory_account.h"
 #include "base/sys/monoclock.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
 
-enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_DAYS_MAX = 36500, ARCHIVE_STEP_ROWS = 1000 };
-
-static const char *const policies[] = {
-    [STORE__ARCHIVE_POLICY__KIND__STANDARD] = "standard",
-    [STORE__ARCHIVE_POLICY__KIND__OFF] = "off",
-    [STORE__ARCHIVE_POLICY__KIND__FOREVER] = "forever",
-    [STORE__ARCHIVE_POLICY__KIND__HOLD] = "hold",
-};
-
-char *admin_archive_policy(struct arena *arena, const Store__ArchivePolicy *policy)
-{
-    char days[16];
-    if (policy->kind != STORE__ARCHIVE_POLICY__KIND__DAYS)
-        return arena_text(arena, span_text(policies[policy->kind]));
-    (void)snprintf(days, sizeof(days), "%u", policy->days);
-    return arena_text(arena, span_text(days));
-}
+enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 1000 };
 
 /* ---- Keep ----------------------------------------------------------------------------- */
 
-static bool archive_policy_parse(const char *text, Store__ArchivePolicy *ret_policy)
-{
-    char *end = NULL;
-    for (size_t i = 0; i < sizeof(policies) / sizeof(policies[0]); i++)
-        if (policies[i] && strcmp(text, policies[i]) == 0) {
-            ret_policy->kind = (Store__ArchivePolicy__Kind)i;
-            return true;
-        }
-    const unsigned long days = text[0] >= '1' && text[0] <= '9' ? strtoul(text, &end, 10) : 0;
-    ret_policy->kind = STORE__ARCHIVE_POLICY__KIND__DAYS;
-    ret_policy->days = (uint32_t)days;
-    return days > 0 && days <= ARCHIVE_DAYS_MAX && *end == '\0';
-}
-
-static void archive_policy_set(struct rpc_call *call, const Store__Result *result)
+static void archive_keep_applied(struct rpc_call *call, const Store__Result *result)
 {
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list, team list",
@@ -70,7 +38,7 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
                       "a policy and 1 to %d users or teams are needed", (int)ARCHIVE_USERS_MAX);
         return;
     }
-    body.users = admin_api_users(call, ask->users, ask->n_users);
+    body.users = directory_account_jids(call, ask->users, ask->n_users);
     if (!body.users)
         return;
     body.n_users = ask->n_users;
@@ -79,7 +47,7 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     body.policy = &policy;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
     command.archive_policy_set = &body;
-    admin_propose(call, &command, archive_policy_set);
+    admin_propose(call, &command, archive_keep_applied);
 }
 
 /* ---- Purge ---------------------------------------------------------------------------- */
@@ -127,7 +95,7 @@ static void archive_purge_next(struct rpc_call *call)
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__PurgeArchiveRequest *ask = (const void *)request;
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
     struct archive_purge *purge = arena_zeroed(&call->arena, sizeof(*purge));

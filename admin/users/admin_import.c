@@ -7,6 +7,7 @@
 #include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/directory/directory_account.h"
 #include "admin/users/admin_users.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
@@ -93,7 +94,7 @@ static void import_derived(int rc, void *arg)
     for (size_t i = 0; i < import->count; i++) {
         if (import->passwords[i].rc < 0) {
             import_refuse(call, import->lines[i], import->users[i], RPC_STATUS_INVALID_ARGUMENT,
-                          admin_users_password_fault(import->passwords[i].rc));
+                          admin_password_error(import->passwords[i].rc));
             continue;
         }
         import->proposed[import->proposed_count++] = i;
@@ -135,7 +136,7 @@ static bool import_check_row(struct rpc_call *call, const struct statedb_view *v
     OPENSSL_cleanse(&prepared, sizeof(prepared));
     if (rc < 0)
         import_refuse(call, row->line, user, RPC_STATUS_INVALID_ARGUMENT,
-                      admin_users_password_fault(rc));
+                      admin_password_error(rc));
     return rc == 0;
 }
 
@@ -147,7 +148,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
     for (size_t i = 0; i < import->ask->n_rows; i++) {
         const Presenced__Admin__V1__ImportRow *row = import->ask->rows[i];
         const char *wrong = NULL;
-        const char *user = admin_api_user_of(view, &call->arena, row->user, &wrong);
+        const char *user = directory_account_resolve(view, &call->arena, row->user, &wrong);
         if (!user) {
             import_refuse(call, row->line, row->user, RPC_STATUS_INVALID_ARGUMENT, wrong);
             continue;

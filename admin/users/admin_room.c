@@ -3,6 +3,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_account.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
@@ -41,10 +42,10 @@ static char *room_address(struct rpc_call *call, const char *text)
 
     if (!admin_api_has_users(call))
         return NULL;
-    const char *domain = admin_api_domain(call);
+    const char *domain = directory_account_domain(call);
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", domain ? domain : "");
     const char *room =
-        domain ? admin_api_user_in(&call->arena, service.data, text, &wrong) : NULL;
+        domain ? directory_account_in_domain(&call->arena, service.data, text, &wrong) : NULL;
     if (!room)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl room list",
                       "invalid room: give NAME or NAME@%s", service.data);
@@ -226,7 +227,7 @@ void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
     change.room = room_address(call, ask->room);
     if (!change.room)
         return;
-    owner.address = (char *)(uintptr_t)admin_api_account(call, ask->owner);
+    owner.address = (char *)(uintptr_t)directory_account_existing(call, ask->owner);
     if (!owner.address)
         return;
     entropy_fill(secret, sizeof(secret));
@@ -259,7 +260,7 @@ void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request
     change.room = room_address(call, ask->room);
     if (!change.room)
         return;
-    step.address = (char *)(uintptr_t)admin_api_account(call, ask->user);
+    step.address = (char *)(uintptr_t)directory_account_existing(call, ask->user);
     if (!step.address)
         return;
     step.affiliation = (Store__RoomAffiliation)affiliation;

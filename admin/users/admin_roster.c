@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
@@ -72,13 +73,13 @@ static void roster_link_next(struct rpc_call *call)
 void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__LinkRosterRequest *ask = (const void *)request;
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
-    const char *contact = admin_api_user(call, ask->contact);
+    const char *contact = directory_account_jid(call, ask->contact);
     const bool is_remote = contact && read_peer_home(replica_view(admin_api_of(call)->replica),
                                                      span_text(contact));
-    if (!contact || (!is_remote && !admin_api_account(call, ask->contact)))
+    if (!contact || (!is_remote && !directory_account_existing(call, ask->contact)))
         return;
     if (span_is(span_text(user), contact)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "name two users",
@@ -141,7 +142,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
 void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListRosterRequest *ask = (const void *)request;
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
     const bool is_small = ask->page_size > 0 && ask->page_size < ROSTER_PAGE_MAX;

@@ -5,6 +5,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/node_config.h"
+#include "admin/directory/directory_account.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -173,7 +174,7 @@ void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
     if (!admin_api_has_users(call))
         return;
     if (ask->user[0]) {
-        user = admin_api_user(call, ask->user);
+        user = directory_account_jid(call, ask->user);
         if (!user)
             return;
     }
@@ -280,7 +281,7 @@ static void session_revoke_tokens(struct rpc_call *call, const char *user)
 void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__EndSessionsRequest *ask = (const void *)request;
-    const char *user = admin_api_user(call, ask->user);
+    const char *user = directory_account_jid(call, ask->user);
     if (!user)
         return;
     struct session_ending *ending = arena_zeroed(&call->arena, sizeof(*ending));

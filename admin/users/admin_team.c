@@ -3,7 +3,8 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_propose.h"
-#include "admin/users/admin_archive.h"
+#include "admin/directory/archive_policy.h"
+#include "admin/directory/directory_account.h"
 #include "presenced/admin/v1/team.pb-c.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
@@ -24,7 +25,7 @@ static Presenced__Admin__V1__Team *team_make(struct arena *arena, struct span na
     presenced__admin__v1__team__init(team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
-    team->archive = admin_archive_policy(arena, row->archive ? row->archive : &standard);
+    team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
     return team;
 }
 
@@ -72,11 +73,11 @@ void admin_team_change(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__ChangeTeamRequest *ask = (const void *)request;
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     change.team = ask->team;
-    change.joining = admin_api_users(call, ask->joining, ask->n_joining);
+    change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
     change.n_joining = ask->n_joining;
     if (!change.joining)
         return;
-    change.leaving = admin_api_users(call, ask->leaving, ask->n_leaving);
+    change.leaving = directory_account_jids(call, ask->leaving, ask->n_leaving);
     change.n_leaving = ask->n_leaving;
     if (!change.leaving)
         return;
@@ -228,7 +229,7 @@ void admin_team_fill(struct rpc_call *call, Presenced__Admin__V1__User *user)
         .arena = &call->arena, .last = "", .next = "", .items = names, .max = TEAM_PAGE_MAX};
     Store__ArchivePolicy policy;
     (void)read_account_policy(team_view(call), span_text(user->user), &policy);
-    user->archive = admin_archive_policy(&call->arena, &policy);
+    user->archive = archive_policy_format(&call->arena, &policy);
     (void)read_team_of(team_view(call), span_text(user->user), team_add_name, &page);
     user->teams = arena_zeroed(&call->arena, (page.count + 1) * sizeof(char *));
     memcpy(user->teams, names, page.count * sizeof(char *));

@@ -7,6 +7,7 @@
 
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
+#include "admin/directory/directory_account.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -213,7 +214,7 @@ void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
     if (!admin_api_has_users(call))
         return;
     if (!is_id) {
-        user = admin_api_account(call, ask->subject);
+        user = directory_account_existing(call, ask->subject);
         if (!user)
             return;
     }

@@ -4,8 +4,10 @@
 #include <openssl/crypto.h>
 
 #include "admin/core/admin_api.h"
+#include "admin/core/admin_password.h"
 #include "admin/core/admin_propose.h"
 #include "admin/core/cluster_settings.h"
+#include "admin/directory/directory_account.h"
 #include "admin/directory/directory_user.h"
 #include "admin/object/object_edit.h"
 #include "admin/users/admin_team.h"
@@ -13,7 +15,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "presenced/admin/v1/admin.pb-c.h"
-#include "proto/auth/saslprep.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -88,7 +89,7 @@ static void user_answer(struct rpc_call *call, const char *name)
 void admin_users_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__GetUserRequest *ask = (const void *)request;
-    const char *name = admin_api_user(call, ask->user);
+    const char *name = directory_account_jid(call, ask->user);
     if (name)
         user_answer(call, name);
 }
@@ -152,12 +153,12 @@ void admin_users_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 /* ---- Create and SetPassword ----------------------------------------------------------- */
 
-/* admin_api_user() of an account that may be there. Nobody changes that of somebody who may do
- * more: who sets a password can sign in with it, and has the role. */
+/* directory_account_jid() of an account that may be there. Nobody changes that of somebody who
+ * may do more: who sets a password can sign in with it, and has the role. */
 static const char *user_to_change(struct rpc_call *call, const char *text)
 {
     CLEANUP(user_row_free) Store__UserRow *row = NULL;
-    const char *name = admin_api_user(call, text);
+    const char *name = directory_account_jid(call, text);
     if (!name)
         return NULL;
     const int found =
@@ -178,15 +179,6 @@ struct user_change {
     const char *name;
     struct admin_password password;
 };
-
-const char *admin_users_password_fault(int rc)
-{
-    if (rc == SASLPREP_MIXED_DIRECTION)
-        return "a password with right-to-left letters must begin and end with one, and have no "
-               "left-to-right letters (SASLprep, RFC 4013)";
-    return rc == ERR_TOO_BIG ? "the password is too long"
-                             : "the password is empty or contains invalid characters";
-}
 
 Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
                                 const char *user, const struct admin_password *password)
@@ -265,7 +257,7 @@ static void user_derived(int rc, void *arg)
     }
     if (change->password.rc < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "choose another password", "%s",
-                      admin_users_password_fault(change->password.rc));
+                      admin_password_error(change->password.rc));
         return;
     }
     Store__Command command = STORE__COMMAND__INIT;
@@ -280,7 +272,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
 {
     struct admin_api *api = admin_api_of(call);
     /* Who makes an account learns of one that is there no more than that. */
-    const char *name = mode == STORE__USER_PUT__MODE__CREATE ? admin_api_user(call, user)
+    const char *name = mode == STORE__USER_PUT__MODE__CREATE ? directory_account_jid(call, user)
                                                              : user_to_change(call, user);
     if (!name)
         return;
@@ -369,7 +361,7 @@ void admin_users_set_role(struct rpc_call *call, const ProtobufCMessage *request
                       "\"%.40s\" is not a valid role", ask->role);
         return;
     }
-    const char *name = admin_api_user(call, ask->user);
+    const char *name = directory_account_jid(call, ask->user);
     if (!name)
         return;
     Store__UserOffice office = STORE__USER_OFFICE__INIT;

@@ -21,6 +21,3 @@ void admin_users_remove_account(struct rpc_call *call, const char *user,
 /* Builds a UserPut with derived credentials, entirely in the arena. */
 Store__UserPut *admin_users_row(struct arena *arena, Store__UserPut__Mode mode,
                                 const char *user, const struct admin_password *password);
-
-/* The error text for a password whose derivation failed. */
-const char *admin_users_password_fault(int rc);

@@ -4,6 +4,7 @@
 #include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/core/admin_propose.h"
+#include "admin/directory/directory_account.h"
 #include "admin/directory/directory_domain.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -18,7 +19,7 @@ void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request
 {
     const Presenced__Admin__V1__ExportUserRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = admin_api_of(call)->hooks;
-    const char *user = admin_api_account(call, ask->user);
+    const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
     struct admin_hooks_piece piece = {.user = span_text(user),
@@ -176,8 +177,8 @@ static bool portable_find_user(struct rpc_call *call,
                       "the cluster does not serve the domain %.*s", SPAN_ARG(address.domain));
         return false;
     }
-    piece->user = ask->is_new || ask->is_dry_run ? admin_api_user(call, ask->user)
-                                                 : admin_api_account(call, ask->user);
+    piece->user = ask->is_new || ask->is_dry_run ? directory_account_jid(call, ask->user)
+                                                 : directory_account_existing(call, ask->user);
     if (!piece->user)
         return false;
     const bool is_stored = read_user(piece->view, span_text(piece->user), &row) == 1;

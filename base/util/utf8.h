@@ -7,6 +7,8 @@
 #include "base/util/span.h"
 #include "base/util/utf8char.h"
 
+struct arena;
+
 /* Whether all of it is UTF-8. A NUL byte is a character like any other here. */
 static inline bool utf8_is_valid(struct span text)
 {
@@ -49,3 +51,9 @@ static inline void utf8_repair(char *text)
         rest = span_from(rest, size ? size : 1);
     }
 }
+
+enum { UTF8_PRINTABLE_MAX = 240 };
+
+/* Copies the first UTF8_PRINTABLE_MAX bytes of another server's text so that they are safe to
+ * store and print: control characters become spaces, and invalid bytes '?'. */
+char *utf8_printable(const char *text, struct arena *arena);

@@ -27,9 +27,9 @@ struct auth_service *auth_service_new(struct credentials *credentials, struct lo
     return s;
 }
 
-void auth_service_set_admin(struct auth_service *service, struct admin_server *admin)
+void auth_service_set_services(struct auth_service *service, struct admin_api *api)
 {
-    service->admin = admin;
+    service->api = api;
 }
 
 struct auth_keyring *auth_service_keyring(struct auth_service *service)

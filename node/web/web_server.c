@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/web/web_server.h"
 
+#include "admin/admin_server.h"
 #include "admin/core/node_config.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
@@ -81,7 +82,7 @@ static int web_add_thread(struct web_server *server, const struct web_context *c
         return rc;
     server->thread_count++;
     thread->context.auth = auth_service_new(context->credentials, thread->context.loop);
-    auth_service_set_admin(thread->context.auth, context->admin);
+    auth_service_set_services(thread->context.auth, admin_server_api(context->admin));
     for (; *services; services++) {
         const struct web_service *s = *services;
         if (s->is_central_only && context->node->kind != NODE_CONFIG_CENTRAL)

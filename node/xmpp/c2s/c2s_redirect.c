@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_redirect.h"
 
+#include "admin/core/host_port.h"
 #include "admin/edge/edge_policy.h"
 #include "admin/peering/peer_info.h"
 #include "base/event/loop.h"
@@ -55,7 +56,7 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     const uint32_t port = !node ? 0 : c->is_direct_tls ? node->xmpps_port : node->xmpp_port;
 
     if (port)
-        strbuf_add_text(ret_host, peer_info_format_address(node->client_host, port, &arena));
+        strbuf_add_text(ret_host, host_port_format(node->client_host, port, &arena));
     return port != 0;
 }
 

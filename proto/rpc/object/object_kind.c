@@ -44,6 +44,14 @@ const struct object_kind *object_kind_by_id(uint32_t id)
     return kind;
 }
 
+const struct object_kind *object_kind_by_type(const ProtobufCMessageDescriptor *type)
+{
+    for (size_t n = 0; object_kind_at(n); n++)
+        if (object_kind_at(n)->type == type)
+            return object_kind_at(n);
+    return NULL;
+}
+
 const struct object_field *object_kind_field(const struct object_kind *kind, struct span name)
 {
     for (size_t i = 0; i < kind->field_count; i++)

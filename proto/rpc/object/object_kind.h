@@ -94,6 +94,7 @@ const struct object_kind *object_kind_at(size_t n);
 
 /* NULL when there is none. */
 const struct object_kind *object_kind_by_id(uint32_t id);
+const struct object_kind *object_kind_by_type(const ProtobufCMessageDescriptor *type);
 const struct object_field *object_kind_field(const struct object_kind *kind, struct span name);
 
 static inline bool object_kind_is_singleton(const struct object_kind *kind)

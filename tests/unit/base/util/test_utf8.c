@@ -2,6 +2,8 @@
 /* utf8.h: the first and last text of each length, and every kind of broken one. */
 #include "tests/support/unit.h"
 
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 
 struct utf8_case {
@@ -46,13 +48,28 @@ static void utf8_case_holds(void **state)
     assert_int_equal(utf8_is_valid(t->text), t->is_valid);
 }
 
+static void printable_replaces_controls_and_cuts(void **state)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    char text[UTF8_PRINTABLE_MAX + 2] = {0};
+    (void)state;
+
+    assert_string_equal(utf8_printable("a\033[1m\n\177\302\233\303\251\377", &arena),
+                        "a [1m    \303\251?");
+    memset(text, 'x', UTF8_PRINTABLE_MAX - 1);
+    memcpy(text + UTF8_PRINTABLE_MAX - 1, "\303\251", 3);
+    assert_string_equal(utf8_printable(text, &arena) + UTF8_PRINTABLE_MAX - 2, "x?");
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(utf8_cases)];
+    struct CMUnitTest tests[COUNT_OF(utf8_cases) + 1];
 
     for (size_t i = 0; i < COUNT_OF(utf8_cases); i++)
         tests[i] = (struct CMUnitTest){.name = utf8_cases[i].name,
                                        .test_func = utf8_case_holds,
                                        .initial_state = (void *)&utf8_cases[i]};
+    tests[COUNT_OF(utf8_cases)] =
+        (struct CMUnitTest)cmocka_unit_test(printable_replaces_controls_and_cuts);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
