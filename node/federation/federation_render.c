@@ -6,7 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im.h"
-#include "node/im/message/delivery.h"
+#include "node/im/core/packet.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_render.h"
@@ -244,7 +244,7 @@ void federation_render_item(const struct statedb_view *view, const Peering__Item
         export_room_update(view, item->room_update, out);
     } else if (item->body_case == PEERING__ITEM__BODY_BOUNCE) {
         struct packet *p = remote_peer_packet_of(item->bounce->stanza, 0);
-        (void)federation_render_packet(p, delivery_refusal(item->bounce->reason), out);
+        (void)federation_render_packet(p, packet_refusal(item->bounce->reason), out);
         packet_unref(p);
     }
 }

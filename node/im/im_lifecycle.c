@@ -13,17 +13,18 @@
 #include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/sync/feed.h"
 #include "node/im/sync/session_mirror.h"
 
 int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
-    im_worker_load_settings(w);
+    feed_load_settings(w);
     drain_open(&w->drain, w);
-    im_worker_load_nodes(w);
-    for (int i = 0; i < IM_WORKER_GAUGES; i++)
-        w->gauges[i] = im_worker_gauge((enum im_worker_gauge)i);
+    feed_load_nodes(w);
+    for (int i = 0; i < IM_GAUGE_COUNT; i++)
+        w->gauges[i] = im_gauge((enum im_gauge)i);
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
     sendmarks_open(&w->marks, w);
     progress_open(&w->progress, w);

@@ -169,12 +169,25 @@ struct im_worker *im_worker_for(struct im *im, struct span address)
     return im_worker_of(im, im_actor(im, address, key));
 }
 
+struct metric *im_gauge(enum im_gauge which)
+{
+    switch (which) {
+    case IM_GAUGE_USERS:
+        return metric_gauge("users_online", "Users with at least one session.");
+    case IM_GAUGE_SESSIONS:
+        return metric_gauge("sessions_bound", "Sessions, including disconnected ones.");
+    case IM_GAUGE_DETACHED:
+        return metric_gauge("sessions_detached", "Disconnected sessions awaiting resumption.");
+    }
+    return NULL;
+}
+
 void im_counts(const struct im *im, struct im_counts *ret_counts)
 {
     (void)im;
     *ret_counts = (struct im_counts){
-        .users = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_USERS)),
-        .sessions = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_SESSIONS)),
-        .detached = (uint64_t)metric_value(im_worker_gauge(IM_WORKER_DETACHED)),
+        .users = (uint64_t)metric_value(im_gauge(IM_GAUGE_USERS)),
+        .sessions = (uint64_t)metric_value(im_gauge(IM_GAUGE_SESSIONS)),
+        .detached = (uint64_t)metric_value(im_gauge(IM_GAUGE_DETACHED)),
     };
 }

@@ -117,3 +117,10 @@ struct im_counts {
     uint64_t users, sessions, detached;
 };
 void im_counts(const struct im *im, struct im_counts *ret_counts);
+
+struct metric;
+enum im_gauge { IM_GAUGE_USERS, IM_GAUGE_SESSIONS, IM_GAUGE_DETACHED };
+enum { IM_GAUGE_COUNT = 3 };
+
+/* The process-wide gauge. */
+struct metric *im_gauge(enum im_gauge which);

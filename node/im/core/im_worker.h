@@ -31,9 +31,6 @@
 struct hub_link;
 struct metric;
 
-enum im_worker_gauge { IM_WORKER_USERS, IM_WORKER_SESSIONS, IM_WORKER_DETACHED };
-enum { IM_WORKER_GAUGES = 3 };
-
 struct im {
     struct im_config config;
     char *domain;
@@ -70,7 +67,7 @@ struct im_worker {
     struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
     size_t pending; /* proposals in flight, and objects that wait for them */
-    struct metric *gauges[IM_WORKER_GAUGES];
+    struct metric *gauges[IM_GAUGE_COUNT];
     struct recent_changes recent;
     struct push_trigger unreached;
     struct hashmap rooms; /* JID to struct occupancy_room, for rooms with local occupants */
@@ -90,15 +87,10 @@ struct im_worker {
 
 /* Call when a pending operation finishes; this may complete the shutdown. */
 void im_worker_settled(struct im_worker *w);
-/* Schedules user_evict() for the end of the loop iteration. */
-void im_worker_evict_later(struct im_worker *w);
-void im_worker_load_settings(struct im_worker *w);
-void im_worker_load_nodes(struct im_worker *w); /* updates is_alone, has_spool and drain */
 uint64_t im_worker_now_ms(const struct im_worker *w);
 
-/* The process-wide gauge, and a change to this worker's share of it. */
-struct metric *im_worker_gauge(enum im_worker_gauge which);
-void im_worker_count(struct im_worker *w, enum im_worker_gauge which, int change);
+/* Changes this worker's share of a gauge. */
+void im_worker_count(struct im_worker *w, enum im_gauge which, int change);
 
 /* Whether the JID is local, or belongs to a peer cluster or a reachable domain. */
 bool im_worker_reaches(const struct im_worker *w, struct span address);

@@ -8,7 +8,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
-#include "node/im/message/delivery.h"
 
 enum { SPANS = 9 }; /* span fields in a packet */
 
@@ -92,7 +91,7 @@ struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
         .body = span_of(row->body.data ? (const char *)row->body.data : "", row->body.len),
         .index = index,
         .stamp_us = row->stamp_us,
-        .refusal = row->refusal[0] ? delivery_refusal(row->refusal) : NULL,
+        .refusal = row->refusal[0] ? packet_refusal(row->refusal) : NULL,
         .n = row->session_id.len == PACKET_SENDER_SIZE ? row->n : 0,
         .early = early.size ? strbuf_span(&early) : SPAN_NONE,
     };
@@ -170,4 +169,26 @@ const char *packet_reason(const char *word)
         if (strcmp(word, reasons[i]) == 0)
             return reasons[i];
     return "service-unavailable";
+}
+
+const char *packet_refusal(const char *reason)
+{
+    static const char *const errors[][2] = {
+        {"blocked-by-sender", "blocked"},
+        {"remote-server-not-found", "remote-server-not-found"},
+        {"remote-server-timeout", "remote-server-timeout"},
+        {"queue-full", "resource-constraint"},
+        {"forbidden", "forbidden"},
+        {"not-occupant", "not-acceptable"},
+        {"no-such-room", "item-not-found"},
+        {"no-such-occupant", "item-not-found"},
+        {"no-voice", "forbidden"},
+        {"not-allowed", "forbidden"},
+        {"banned", "forbidden"},
+        {"too-many-members", "resource-constraint"},
+    };
+    for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++)
+        if (strcmp(reason, errors[i][0]) == 0)
+            return errors[i][1];
+    return "service-unavailable"; /* an unknown user looks like a block (M7) */
 }

@@ -133,3 +133,6 @@ static inline bool packet_is_message(const struct packet *p)
 /* Maps a reason received from another node to the static string of frontend.h. Unknown reasons
  * become "service-unavailable". */
 const char *packet_reason(const char *word);
+
+/* Maps the applier's reason code to the stanza error for the sender. */
+const char *packet_refusal(const char *reason);

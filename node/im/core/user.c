@@ -113,6 +113,45 @@ static int user_load(struct user *u)
     return rc;
 }
 
+static void user_unload(struct user *u)
+{
+    user_clear_map(&u->roster);
+    user_clear_map(&u->blocks);
+    u->is_loaded = false;
+}
+
+static void user_evict(struct message *m, void *owner)
+{
+    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, evict));
+    (void)owner;
+    w->is_evict_asked = false;
+    while (w->evicting) {
+        struct user *u = w->evicting;
+        w->evicting = u->evict_next;
+        u->is_evicting = false;
+        if (!u->sessions && !u->requests)
+            user_unload(u);
+        user_release(u);
+    }
+}
+
+static void user_evict_discard(struct message *m)
+{
+    ((struct im_worker *)((char *)m - offsetof(struct im_worker, evict)))->is_evict_asked =
+        false;
+}
+
+/* Evicts the caches of w->evicting at the end of the loop iteration. */
+static void user_evict_later(struct im_worker *w)
+{
+    if (w->is_evict_asked)
+        return;
+    w->is_evict_asked = true;
+    w->evict.deliver = user_evict;
+    w->evict.discard = user_evict_discard;
+    loop_at_turn_end(w->loop, &w->evict);
+}
+
 /* Loads the caches of a user without a local session until the end of the loop iteration. */
 static void user_load_for_turn(struct user *u)
 {
@@ -127,26 +166,7 @@ static void user_load_for_turn(struct user *u)
     u->is_evicting = true;
     u->evict_next = w->evicting;
     w->evicting = u;
-    im_worker_evict_later(w);
-}
-
-static void user_unload(struct user *u)
-{
-    user_clear_map(&u->roster);
-    user_clear_map(&u->blocks);
-    u->is_loaded = false;
-}
-
-void user_evict(struct im_worker *w)
-{
-    while (w->evicting) {
-        struct user *u = w->evicting;
-        w->evicting = u->evict_next;
-        u->is_evicting = false;
-        if (!u->sessions && !u->requests)
-            user_unload(u);
-        user_release(u);
-    }
+    user_evict_later(w);
 }
 
 struct user_contact user_contact(struct user *u, struct span contact)
@@ -210,7 +230,7 @@ bool user_may_be_here(const struct im *im, struct span name)
 
 static void user_set_here(const struct user *u, bool is_here)
 {
-    im_worker_count(u->worker, IM_WORKER_USERS, is_here ? 1 : -1);
+    im_worker_count(u->worker, IM_GAUGE_USERS, is_here ? 1 : -1);
     commit_interest_set(replica_interest(im_replica(u->worker->im)), hashmap_hash(user_name(u)),
                         is_here);
 }

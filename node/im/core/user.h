@@ -73,8 +73,6 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user);
 void user_release(struct user *u);
 /* Call at worker shutdown. */
 void user_free(struct user *u);
-/* Evicts caches that no local session needs. */
-void user_evict(struct im_worker *w);
 
 struct span user_name(const struct user *u);
 void user_add_session(struct user *u, struct session *s);

@@ -7,9 +7,9 @@
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
+#include "node/im/core/packet.h"
 #include "node/im/core/user.h"
 #include "node/im/hub/im_hub_core.h"
-#include "node/im/message/delivery.h"
 #include "node/im/spool/spool_send.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
@@ -52,7 +52,7 @@ static void hub_send_answered(struct proposal *p, void *owner)
     if (p->rc < 0)
         hub_send_finish(c, p->rc == ERR_UNKNOWN ? ERR_UNKNOWN : ERR_FULL, NULL);
     else if (p->result->outcome == STORE__RESULT__OUTCOME__REFUSED)
-        hub_send_finish(c, ERR_DENIED, delivery_refusal(p->result->reason));
+        hub_send_finish(c, ERR_DENIED, packet_refusal(p->result->reason));
     else
         hub_send_finish(c, hub_send_outcome(w, c->packet), NULL);
     w->pending--;

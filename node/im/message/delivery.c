@@ -266,25 +266,3 @@ void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
             session_output_packet(l->session, p, PACKET_WRAP_CARBON_SENT, false, false);
     }
 }
-
-const char *delivery_refusal(const char *word)
-{
-    static const char *const words[][2] = {
-        {"blocked-by-sender", "blocked"},
-        {"remote-server-not-found", "remote-server-not-found"},
-        {"remote-server-timeout", "remote-server-timeout"},
-        {"queue-full", "resource-constraint"},
-        {"forbidden", "forbidden"},
-        {"not-occupant", "not-acceptable"},
-        {"no-such-room", "item-not-found"},
-        {"no-such-occupant", "item-not-found"},
-        {"no-voice", "forbidden"},
-        {"not-allowed", "forbidden"},
-        {"banned", "forbidden"},
-        {"too-many-members", "resource-constraint"},
-    };
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-        if (strcmp(word, words[i][0]) == 0)
-            return words[i][1];
-    return "service-unavailable"; /* an unknown user looks like a block (M7) */
-}

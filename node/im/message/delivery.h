@@ -66,6 +66,3 @@ void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason);
 /* Delivers a bounce to a user of this worker. */
 void delivery_bounced(struct im_worker *w, struct span user, struct packet *p,
                       const char *reason);
-
-/* Maps the applier's reason code to the stanza error for the sender. */
-const char *delivery_refusal(const char *word);

@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/message/delivery.h"
 #include "node/im/stream/session_input.h"
@@ -67,7 +68,7 @@ static const char *remote_input_refusal(const struct proposal *p)
     if (p->rc < 0) /* after ERR_UNKNOWN it may still commit */
         return p->rc == ERR_UNKNOWN ? NULL : "resource-constraint";
     return p->result->outcome == STORE__RESULT__OUTCOME__REFUSED
-               ? delivery_refusal(p->result->reason)
+               ? packet_refusal(p->result->reason)
                : NULL;
 }
 

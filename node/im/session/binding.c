@@ -91,7 +91,7 @@ static void binding_add(struct session *s)
     struct im_worker *w = s->worker;
     user_add_session(s->user, s);
     hashmap_set(&w->sessions, session_info_id(s), s);
-    im_worker_count(w, IM_WORKER_SESSIONS, 1);
+    im_worker_count(w, IM_GAUGE_SESSIONS, 1);
 }
 
 /* Whether the new session replaces `former` now. A cancelled bind does not displace a connected
@@ -126,7 +126,7 @@ static void binding_bound(struct session_request *r)
     if (w->is_closing) {
         /* The worker has already ended its other sessions, and this one was never announced. */
         s->frontend = NULL;
-        im_worker_count(w, IM_WORKER_DETACHED, 1);
+        im_worker_count(w, IM_GAUGE_DETACHED, 1);
         session_teardown_end(s, SESSION_END_SHUTDOWN);
         claim_answer_bind(r, ERR_CLOSED, NULL);
         return;

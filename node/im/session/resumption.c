@@ -47,7 +47,7 @@ void resumption_complete(struct session *s)
     s->arg = r->arg;
     s->live.has_client = true;
     live_send_tell(s, 0, NULL);
-    im_worker_count(s->worker, IM_WORKER_DETACHED, -1);
+    im_worker_count(s->worker, IM_GAUGE_DETACHED, -1);
     s->is_window_closed = false;
     s->safe_told = session_info_safe(s);
     outbound_queue_set_active(&s->outbound, true); /* XEP-0352: not restored */

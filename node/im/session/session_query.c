@@ -11,6 +11,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/sync/feed.h"
 
 /* A query in progress. It has its own message instead of using the request's, because deliver()
  * needs the struct im. */
@@ -90,7 +91,7 @@ static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *
 {
     if (ask->verb == ADMIN_HOOKS_RELOAD) {
         if (w->is_open)
-            im_worker_load_settings(w);
+            feed_load_settings(w);
         return;
     }
     void *value = NULL;

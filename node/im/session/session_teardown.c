@@ -162,7 +162,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
         w->leaving->leaving_where = &s->leaving_next;
     w->leaving = s;
     if (!s->frontend)
-        im_worker_count(w, IM_WORKER_DETACHED, -1);
+        im_worker_count(w, IM_GAUGE_DETACHED, -1);
     hashmap_remove(&w->sessions, session_info_id(s));
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     s->timer.expired = session_teardown_over;
@@ -182,7 +182,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     hold_queue_stop_telling(s);
     session_input_abandon(s);
     occupancy_forget(s);
-    im_worker_count(w, IM_WORKER_SESSIONS, -1);
+    im_worker_count(w, IM_GAUGE_SESSIONS, -1);
 }
 
 /* Whether a fenced session resumes on another node. That node may have announced it before its
@@ -269,7 +269,7 @@ void session_teardown_close(struct session *s)
     if (s->is_ending)
         return;
     if (s->frontend)
-        im_worker_count(s->worker, IM_WORKER_DETACHED,
+        im_worker_count(s->worker, IM_GAUGE_DETACHED,
                         1); /* session_teardown_leave() decrements it */
     s->frontend = NULL;
     s->arg = NULL;
@@ -300,7 +300,7 @@ void session_teardown_detach(struct session *s)
     s->frontend = NULL;
     s->arg = NULL;
     s->live.has_client = false;
-    im_worker_count(s->worker, IM_WORKER_DETACHED, 1);
+    im_worker_count(s->worker, IM_GAUGE_DETACHED, 1);
     outbound_queue_freeze(&s->outbound);
     const bool is_provisional = s->live.epoch == 0; /* no node could resume it */
     if (!s->is_resumable || !s->outbound.has_acks || is_provisional) {

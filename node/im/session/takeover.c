@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
+#include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
@@ -50,8 +51,8 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     w->pending++;
     user_add_session(u, s);
     hashmap_set(&w->sessions, session_info_id(s), s);
-    im_worker_count(w, IM_WORKER_SESSIONS, 1);
-    im_worker_count(w, IM_WORKER_DETACHED, 1);
+    im_worker_count(w, IM_GAUGE_SESSIONS, 1);
+    im_worker_count(w, IM_GAUGE_DETACHED, 1);
     return s;
 }
 
@@ -142,7 +143,7 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
     struct packet *p = packet_of_row(message, index);
     store__message_row__free_unpacked(message, NULL);
     if (is_bounce)
-        session_output_bounce(s, p, delivery_refusal(row->reason), index);
+        session_output_bounce(s, p, packet_refusal(row->reason), index);
     else
         delivery_stored_to(s, p);
     packet_unref(p);

@@ -7,7 +7,9 @@
 #include "base/event/wakeup.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
+#include "cluster/ha/failover.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/core/packet.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/announcement.h"
@@ -24,6 +26,7 @@
 #include "replication/commit_interest.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 enum { ROWS_A_TURN_MAX = 1024 };
@@ -38,6 +41,54 @@ static struct span feed_session_id(const Store__FeedRow *row)
 static struct session *feed_session(const struct im_worker *w, const Store__FeedRow *row)
 {
     return hashmap_find(&w->sessions, feed_session_id(row));
+}
+
+void feed_load_settings(struct im_worker *w)
+{
+    const struct im_config *config = &w->im->config;
+    const bool showed_offline_phone = w->settings.shows_offline_phone;
+    im_settings_init(&w->settings);
+    if (config->load_settings)
+        config->load_settings(&w->settings, config->arg);
+    if (w->settings.shows_offline_phone != showed_offline_phone)
+        presentity_all_changed(w);
+}
+
+struct feed_nodes {
+    uint64_t self;
+    bool has_other;           /* another full node exists, up or down */
+    bool has_failover_target; /* another full node is up and serving */
+    bool is_drained;
+};
+
+static bool feed_add_node(const Store__NodeRow *row, void *arg)
+{
+    struct feed_nodes *nodes = arg;
+    const enum failover_state state = (enum failover_state)row->condition;
+    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL)
+        return true;
+    if (row->node_id == nodes->self) {
+        nodes->is_drained = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
+        return true;
+    }
+    nodes->has_other = true;
+    nodes->has_failover_target =
+        nodes->has_failover_target || (!row->is_down && failover_is_serving(state));
+    return true;
+}
+
+void feed_load_nodes(struct im_worker *w)
+{
+    const struct im_config *config = &w->im->config;
+    struct feed_nodes nodes = {.self = config->node_id};
+    if (config->post)
+        (void)read_node_table(im_view(w->im), feed_add_node, &nodes);
+    w->is_alone = !nodes.has_other;
+    uint32_t level = 0;
+    w->has_spool = config->spool && read_node_level(im_view(w->im), &level) == 0 && level >= 1;
+    drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
+    if (config->nodes_changed)
+        config->nodes_changed(config->arg);
 }
 
 /* p: NULL if the message was erased meanwhile. */
@@ -55,7 +106,7 @@ static void feed_message(struct user *u, uint64_t index, const Store__FeedRow *r
     } else {
         struct session *s = feed_session(u->worker, row);
         if (s && s->user == u)
-            session_output_bounce(s, p, delivery_refusal(row->reason), index);
+            session_output_bounce(s, p, packet_refusal(row->reason), index);
     }
 }
 
@@ -219,11 +270,11 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
     }
     walk->count++;
     if (row->kind == STORE__FEED_ROW__KIND__SETTING) {
-        im_worker_load_settings(w);
+        feed_load_settings(w);
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__NODE) {
-        im_worker_load_nodes(w);
+        feed_load_nodes(w);
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__ANNOUNCEMENT) {
@@ -292,8 +343,8 @@ static void feed_resync(struct im_worker *w, uint64_t index)
         read_inbox(im_view(w->im), user_name(u), w->feed.position, feed_catch_up_row, u);
     }
     room_catchup_resync(w);
-    im_worker_load_settings(w);
-    im_worker_load_nodes(w);
+    feed_load_settings(w);
+    feed_load_nodes(w);
     w->feed.position = index;
     session_mirror_sweep(w, true);
 }

@@ -4,6 +4,7 @@
 
 #include "base/sys/metric.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/sync/feed.h"
 #include "tests/support/imworld.h"
 
 enum { SOON_MS = 300 };
@@ -18,7 +19,7 @@ static int setup(void **state)
     imworld_make(&world);
     world.settings.unreached_ms = SOON_MS;
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
-        im_worker_load_settings(world.im->workers[i]);
+        feed_load_settings(world.im->workers[i]);
     imclient_bind(&alice, &world, "alice", "x");
     return 0;
 }
