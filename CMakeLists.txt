@@ -17,9 +17,13 @@ include(deploy/cmake/version.cmake)
 
 # One static library for each layer. It links the layer below, and so all lower ones; nothing
 # links upwards. Paths in #include start here.
-function(add_layer name below)
-    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.c)
-    list(FILTER sources EXCLUDE REGEX "(_main\\.c$|/admin/cli/)")
+function(add_layer folder below)
+    cmake_path(GET folder FILENAME name)
+    file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS ${folder}/*.c)
+    list(FILTER sources EXCLUDE REGEX "(_main\\.c$|^admin/cli/)")
+    if(folder STREQUAL cluster)
+        list(FILTER sources EXCLUDE REGEX "^cluster/services/")
+    endif()
     if(NOT sources)
         add_library(${name} INTERFACE)
         target_link_libraries(${name} INTERFACE ${below} ${ARGN})
@@ -36,8 +40,9 @@ add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Thread
 add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL)
 add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB)
-add_layer(cluster replication PkgConfig::CURL)
-add_layer(admin cluster console_files PkgConfig::LDAP)
+add_layer(cluster replication)
+add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP)
+add_layer(admin services console_files)
 add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_RELEASE="${PROJECT_VERSION}")
 
@@ -55,7 +60,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/node/presenced_main.c)
     endif()
 endif()
 # Only this program links lasso, and with it GLib, libxml2 and xmlsec.
-add_program(presenced-saml PkgConfig::LASSO admin/sso/saml_main.c)
+add_program(presenced-saml PkgConfig::LASSO cluster/services/sso/saml_main.c)
 target_include_directories(presenced-saml PRIVATE ${PROJECT_SOURCE_DIR})
 add_dependencies(presenced presenced-saml)
 # presencectl sees base and proto only.

@@ -7,7 +7,6 @@
 
 #include "admin/access/access_caller.h"
 #include "admin/console/console_assets.h"
-#include "admin/core/admin_api.h"
 #include "admin/http/rest_call.h"
 #include "admin/http/rest_openapi.h"
 #include "admin/system/admin_health.h"
@@ -21,6 +20,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/httpio.h"
+#include "cluster/services/core/services_context.h"
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
@@ -52,7 +52,7 @@ static void conn_answer_health(struct admin_conn *conn, struct http_exchange *x,
                                struct span only)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    const bool is_ready = admin_health_ready(conn->home->api, only, &text);
+    const bool is_ready = admin_health_ready(conn->home->services, only, &text);
     const bool is_verbose = httpmsg_has_query(&x->request, "verbose") || !is_ready;
     if (!is_verbose)
         strbuf_clear(&text);
@@ -108,7 +108,7 @@ static void conn_identify(struct admin_conn *conn, const struct http_exchange *x
 {
     struct admin_conn_home *home = conn->home;
     if (!conn->is_local)
-        access_caller_identify(replica_view(home->api->replica), &home->trust,
+        access_caller_identify(replica_view(home->services->replica), &home->trust,
                                bytestream_tls(conn->endpoint.stream), &x->request,
                                &conn->caller);
 }

@@ -13,7 +13,7 @@
 #include "admin/access/access_trust.h"
 #include "base/util/strbuf.h"
 
-struct admin_api;
+struct services_context;
 struct admin_conn;
 struct listener;
 struct loop;
@@ -23,7 +23,7 @@ struct tlsctx;
 /* Context shared by all connections; owned by the server. */
 struct admin_conn_home {
     struct loop *loop;
-    struct admin_api *api;
+    struct services_context *services;
     const struct rpc_host *host;
     struct tlsctx *tls;
     struct access_trust trust;

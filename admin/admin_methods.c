@@ -7,24 +7,12 @@
 #include "admin/access/access_login.h"
 #include "admin/access/audit_trail.h"
 #include "admin/bulk/bulk_module.h"
-#include "admin/calendar/calendar_admin.h"
-#include "admin/capacity/capacity_alarm.h"
 #include "admin/console/event_stream.h"
-#include "admin/directory/directory_module.h"
-#include "admin/edge/edge_module.h"
-#include "admin/federation/federation_module.h"
+#include "admin/features/calendar_admin.h"
+#include "admin/features/federation_module.h"
+#include "admin/features/pws_admin.h"
+#include "admin/features/sip_admin.h"
 #include "admin/http/grpc_reflection.h"
-#include "admin/ils/ils_module.h"
-#include "admin/jobs/job_module.h"
-#include "admin/ldap/ldapsync_module.h"
-#include "admin/oauth/oauth_module.h"
-#include "admin/object/object_rpc.h"
-#include "admin/peering/peer_module.h"
-#include "admin/phone/phone_module.h"
-#include "admin/push/push_module.h"
-#include "admin/pws/pws_admin.h"
-#include "admin/sip/sip_admin.h"
-#include "admin/sso/sso_module.h"
 #include "admin/system/admin_backup.h"
 #include "admin/system/admin_check.h"
 #include "admin/system/admin_cluster.h"
@@ -37,19 +25,31 @@
 #include "admin/system/admin_restore.h"
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
-#include "admin/telephony/telephony_module.h"
+#include "admin/system/capacity_alarm.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_import.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
 #include "admin/users/admin_sessions.h"
-#include "admin/users/admin_team.h"
 #include "admin/users/admin_trace.h"
 #include "admin/users/admin_user_count.h"
-#include "admin/users/admin_users.h"
 #include "admin/users/admin_xep0227.h"
-#include "admin/users/user_purge.h"
+#include "cluster/services/directory/directory_module.h"
+#include "cluster/services/directory/directory_team_rpc.h"
+#include "cluster/services/directory/directory_user_rpc.h"
+#include "cluster/services/directory/user_purge.h"
+#include "cluster/services/edge/edge_module.h"
+#include "cluster/services/ils/ils_module.h"
+#include "cluster/services/jobs/job_module.h"
+#include "cluster/services/ldap/ldapsync_module.h"
+#include "cluster/services/oauth/oauth_module.h"
+#include "cluster/services/object/object_rpc.h"
+#include "cluster/services/peering/peer_module.h"
+#include "cluster/services/push/push_module.h"
+#include "cluster/services/sso/sso_module.h"
+#include "cluster/services/telephony/phone/phone_module.h"
+#include "cluster/services/telephony/telephony_module.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "presenced/admin/v1/probe.pb-c.h"
@@ -117,19 +117,21 @@ static const struct rpc_method methods[] = {
            admin_group_list),
     METHOD("GroupService", "Remove", remove_group_request, remove_group_response, OPERATOR,
            admin_group_remove),
-    METHOD("UserService", "Create", create_user_request, user, HELPDESK, admin_users_create),
+    METHOD("UserService", "Create", create_user_request, user, HELPDESK,
+           directory_user_rpc_create),
     METHOD("UserService", "Import", import_users_request, import_users_response, OPERATOR,
            admin_import_users),
     METHOD("UserService", "SetPassword", set_password_request, user, HELPDESK,
-           admin_users_set_password),
+           directory_user_rpc_set_password),
     METHOD("UserService", "List", list_users_request, list_users_response, VIEWER,
-           admin_users_list),
-    METHOD("UserService", "Get", get_user_request, user, VIEWER, admin_users_get),
+           directory_user_rpc_list),
+    METHOD("UserService", "Get", get_user_request, user, VIEWER, directory_user_rpc_get),
     METHOD("UserService", "Remove", remove_user_request, remove_user_response, OPERATOR,
-           admin_users_remove),
+           directory_user_rpc_remove),
     METHOD("UserService", "SetDisabled", set_user_disabled_request, user, HELPDESK,
-           admin_users_switch),
-    METHOD("UserService", "SetRole", set_user_role_request, user, ADMIN, admin_users_set_role),
+           directory_user_rpc_switch),
+    METHOD("UserService", "SetRole", set_user_role_request, user, ADMIN,
+           directory_user_rpc_set_role),
     METHOD("UserService", "Trace", trace_request, trace_response, HELPDESK, admin_trace_find),
     METHOD("UserService", "Export", export_user_request, export_user_response, ADMIN,
            admin_xep0227_export),
@@ -141,13 +143,14 @@ static const struct rpc_method methods[] = {
            admin_roster_link),
     METHOD("RosterService", "List", list_roster_request, list_roster_response, HELPDESK,
            admin_roster_list),
-    METHOD("TeamService", "Change", change_team_request, team, ADMIN, admin_team_change),
+    METHOD("TeamService", "Change", change_team_request, team, ADMIN,
+           directory_team_rpc_change),
     METHOD("TeamService", "List", list_teams_request, list_teams_response, VIEWER,
-           admin_team_list),
+           directory_team_rpc_list),
     METHOD("TeamService", "ListUsers", list_team_users_request, list_team_users_response,
-           VIEWER, admin_team_list_users),
+           VIEWER, directory_team_rpc_list_users),
     METHOD("TeamService", "Remove", remove_team_request, remove_team_response, ADMIN,
-           admin_team_remove),
+           directory_team_rpc_remove),
     METHOD("AnnouncementService", "Send", announce_request, announce_response, OPERATOR,
            admin_announcement_send),
     METHOD("AnnouncementService", "List", list_announcements_request,
@@ -187,7 +190,7 @@ static const struct rpc_method methods[] = {
 enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
 
 /* The order decides that of methods and checks, and of starting and stopping. */
-static const struct admin_module *const modules[] = {
+static const struct services_module *const modules[] = {
     &audit_trail_module,
     &access_credential_module,
     &access_login_module,
@@ -216,7 +219,7 @@ enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 
 void admin_methods_register_modules(void)
 {
-    admin_module_register(modules, MODULE_COUNT);
+    services_module_register(modules, MODULE_COUNT);
 }
 
 struct rpc_table admin_methods_table(struct arena *arena)

@@ -6,18 +6,18 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "base/net/tlsctx.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
 #include "replication/replica.h"
 
 enum { METRICS_MAX = 24 };
 
 struct admin_metrics {
-    struct admin_api *api;
+    struct services_context *services;
     struct tlsctx *tls;
     struct metric *metrics[METRICS_MAX];
     size_t count;
@@ -27,7 +27,7 @@ static struct replica_status metrics_status(void *arg)
 {
     const struct admin_metrics *m = arg;
     struct replica_status status;
-    replica_status(m->api->replica, &status);
+    replica_status(m->services->replica, &status);
     return status;
 }
 
@@ -69,13 +69,13 @@ static double metrics_disk_free(void *arg)
 static double metrics_up(void *arg)
 {
     const struct admin_metrics *m = arg;
-    return (double)(monoclock_ms() - m->api->started_ms) / 1000;
+    return (double)(monoclock_ms() - m->services->started_ms) / 1000;
 }
 
 static double metrics_started(void *arg)
 {
     const struct admin_metrics *m = arg;
-    return (double)m->api->started_us / 1e6;
+    return (double)m->services->started_us / 1e6;
 }
 
 static double metrics_one(void *arg)
@@ -139,7 +139,7 @@ static void metrics_add(struct admin_metrics *m, struct metric *metric)
     m->metrics[m->count++] = metric;
 }
 
-struct admin_metrics *admin_metrics_new(struct admin_api *api, struct tlsctx *tls)
+struct admin_metrics *admin_metrics_new(struct services_context *services, struct tlsctx *tls)
 {
     static const struct {
         const char *name, *help;
@@ -162,14 +162,14 @@ struct admin_metrics *admin_metrics_new(struct admin_api *api, struct tlsctx *tl
         {"process_resident_memory_bytes", "Resident memory.", metrics_resident},
     };
     struct admin_metrics *m = mem_zeroed(1, sizeof(*m));
-    m->api = api;
+    m->services = services;
     m->tls = tls;
     for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++)
         metrics_add(m, metric_gauge_fn(gauges[i].name, gauges[i].help, gauges[i].read, m));
     metrics_add(
         m, metric_counter_fn("process_cpu_seconds_total", "CPU time used.", metrics_cpu, m));
     metrics_add(m, metric_gauge_fn("build_info", "Always 1; the version is a label.",
-                                   metrics_one, m, "version", api->version));
+                                   metrics_one, m, "version", services->version));
     if (tls)
         metrics_add(m, metric_gauge_fn("tls_certificate_not_after_seconds",
                                        "Expiry time of the certificate.", metrics_not_after, m,

@@ -3,10 +3,10 @@
  * Values are read at render time, on the rendering thread. */
 #pragma once
 
-struct admin_api;
+struct services_context;
 struct admin_metrics;
 struct tlsctx;
 
 /* tls may be NULL. Both borrowed until admin_metrics_free(). */
-struct admin_metrics *admin_metrics_new(struct admin_api *api, struct tlsctx *tls);
+struct admin_metrics *admin_metrics_new(struct services_context *services, struct tlsctx *tls);
 void admin_metrics_free(struct admin_metrics *m);

@@ -7,10 +7,7 @@
 #include "admin/admin_conn.h"
 #include "admin/admin_methods.h"
 #include "admin/admin_metrics.h"
-#include "admin/admin_module.h"
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/node_config.h"
 #include "admin/system/admin_setting.h"
 #include "base/event/loop.h"
 #include "base/event/pool.h"
@@ -22,6 +19,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_module.h"
 #include "replication/raft/readindex.h"
 #include "replication/replica.h"
 
@@ -35,7 +35,7 @@ enum {
 struct admin_server {
     struct message close; /* from the main thread; must stay first */
     struct admin_server_config config;
-    struct admin_api api;
+    struct services_context services;
     struct arena methods; /* of the table */
     struct rpc_table table;
     struct rpc_host host;
@@ -73,7 +73,7 @@ static void server_call_began(struct rpc_call *call, void *arg)
     state->deadline.expired = server_deadline_passed;
     state->deadline.arg = call;
     call->host_data = state;
-    s->api.call_count++;
+    s->services.call_count++;
     if (call->timeout_ms)
         wheel_set(loop_wheel(s->loop), &state->deadline,
                   loop_now_ms(s->loop) + call->timeout_ms);
@@ -131,8 +131,9 @@ static void server_call_ended(struct rpc_call *call, enum rpc_status status, voi
     wheel_cancel(loop_wheel(s->loop), &state->deadline);
     metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
     metric_add(server_total(s, call->method, status), 1);
-    audit_trail_add(&s->api, call->method, &call->caller, call->request, status, call->failure);
-    s->api.call_count--;
+    audit_trail_add(&s->services, call->method, &call->caller, call->request, status,
+                    call->failure);
+    s->services.call_count--;
     if (s->is_closing)
         server_finish(s);
 }
@@ -143,7 +144,7 @@ static void server_call_refused(const struct rpc_method *method,
 {
     struct admin_server *s = arg;
     metric_add(server_total(s, method, status), 1);
-    audit_trail_add(&s->api, method, caller, NULL, status, message);
+    audit_trail_add(&s->services, method, caller, NULL, status, message);
 }
 
 /* ---- Opening -------------------------------------------------------------------------- */
@@ -179,7 +180,7 @@ static int server_open_tls(struct admin_server *s, struct strbuf *why)
         return rc;
     }
     s->home.tcp = s->tcp;
-    s->api.admin_port = listener_port(s->tcp);
+    s->services.admin_port = listener_port(s->tcp);
     return 0;
 }
 
@@ -204,15 +205,15 @@ static void server_ended(void *arg)
     server_finish(arg);
 }
 
-static void server_holds_ended(struct admin_api *api)
+static void server_holds_ended(struct services_context *services)
 {
-    server_finish(
-        (struct admin_server *)(void *)((char *)api - offsetof(struct admin_server, api)));
+    server_finish((struct admin_server *)(void *)((char *)services -
+                                                  offsetof(struct admin_server, services)));
 }
 
-static const char *server_listener_warning(const struct admin_api *api)
+static const char *server_listener_warning(const struct services_context *services)
 {
-    const struct admin_hooks *hooks = api->hooks;
+    const struct admin_hooks *hooks = services->hooks;
     return hooks->listener_warning ? hooks->listener_warning(hooks->arg) : "";
 }
 
@@ -230,7 +231,7 @@ int admin_server_open(const struct admin_server_config *config,
     if (rc < 0)
         return rc;
     loop_set_owner(s->loop, s);
-    s->api = (struct admin_api){
+    s->services = (struct services_context){
         .node = config->node,
         .hooks = config->hooks,
         .replica = config->replica,
@@ -247,16 +248,19 @@ int admin_server_open(const struct admin_server_config *config,
     s->table = admin_methods_table(&s->methods);
     s->host = (struct rpc_host){
         .table = &s->table,
-        .context = &s->api,
+        .context = &s->services,
         .began = server_call_began,
         .ended = server_call_ended,
         .refused = server_call_refused,
         .holds = server_call_holds,
         .arg = s,
     };
-    s->home = (struct admin_conn_home){
-        .loop = s->loop, .api = &s->api, .host = &s->host, .ended = server_ended, .arg = s};
-    rc = pool_new(1, CHECKS_WAITING_MAX, &s->api.check_pool);
+    s->home = (struct admin_conn_home){.loop = s->loop,
+                                       .services = &s->services,
+                                       .host = &s->host,
+                                       .ended = server_ended,
+                                       .arg = s};
+    rc = pool_new(1, CHECKS_WAITING_MAX, &s->services.check_pool);
     if (rc == 0)
         rc = server_open_local(s, why);
     if (rc == 0 && config->node->listeners.admin.is_enabled)
@@ -265,9 +269,9 @@ int admin_server_open(const struct admin_server_config *config,
         return rc;
     s->totals = mem_zeroed(s->table.count * RPC_STATUS_COUNT, sizeof(struct metric *));
     s->seconds = metric_histogram("admin_request_seconds", "Duration of admin API calls.");
-    s->metrics = admin_metrics_new(&s->api, s->tls);
-    admin_setting_apply_log(&s->api);
-    admin_module_open_all(&s->api);
+    s->metrics = admin_metrics_new(&s->services, s->tls);
+    admin_setting_apply_log(&s->services);
+    services_module_open_all(&s->services);
     rc = loop_start(s->loop);
     if (rc < 0)
         return rc;
@@ -286,9 +290,9 @@ struct loop *admin_server_loop(struct admin_server *s)
     return s->loop;
 }
 
-struct admin_api *admin_server_api(struct admin_server *s)
+struct services_context *admin_server_services(struct admin_server *s)
 {
-    return &s->api;
+    return &s->services;
 }
 
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
@@ -302,7 +306,8 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
 /* Comes by whenever a connection or a call has ended during the close. */
 static void server_finish(struct admin_server *s)
 {
-    if (!s->is_closing || s->home.count > 0 || s->api.call_count > 0 || s->api.hold_count > 0)
+    if (!s->is_closing || s->home.count > 0 || s->services.call_count > 0 ||
+        s->services.hold_count > 0)
         return;
     s->is_closing = false; /* once */
     if (s->config.closed)
@@ -323,7 +328,7 @@ static void server_close_delivered(struct message *message, void *owner)
     struct admin_server *s = owner;
     (void)message;
     server_close_listeners(s);
-    admin_module_close_all(&s->api);
+    services_module_close_all(&s->services);
     s->is_closing = true;
     admin_conn_end_all(&s->home);
     server_finish(s);
@@ -361,12 +366,12 @@ void admin_server_free(struct admin_server *s)
     if (!s->is_started && s->loop) {
         /* Half open: let the listeners' handles close. */
         server_close_listeners(s);
-        admin_module_close_all(&s->api);
+        services_module_close_all(&s->services);
         loop_stop(s->loop);
         loop_run(s->loop);
     }
-    pool_free(s->api.check_pool);
-    admin_module_free_all(&s->api);
+    pool_free(s->services.check_pool);
+    services_module_free_all(&s->services);
     admin_metrics_free(s->metrics);
     tlsctx_free(s->tls);
     loop_free(s->loop);

@@ -16,7 +16,7 @@
 
 #include "base/util/strbuf.h"
 
-struct admin_api;
+struct services_context;
 struct admin_hooks;
 struct admin_server;
 struct cluster;
@@ -53,7 +53,7 @@ int admin_server_reload(struct admin_server *s, struct strbuf *why);
 struct loop *admin_server_loop(struct admin_server *s);
 
 /* The services' context, which lives as long as the server. Any thread may take the pointer. */
-struct admin_api *admin_server_api(struct admin_server *s);
+struct services_context *admin_server_services(struct admin_server *s);
 
 /* Executes an in-process call (admin_local_call.h). Admin loop only. */
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,

@@ -65,7 +65,7 @@ def page(title: str, *parts: str) -> str:
 
 
 def node_keys() -> list[NodeKey]:
-    source = next((ROOT / "admin").rglob("node_config.c")).read_text()
+    source = next((ROOT / "cluster").rglob("node_config.c")).read_text()
     # Without the includes, the file's own macros expand and the SETTINGS_* rows stay.
     text = run("cpp", "-P", stdin=re.sub(r"(?m)^#include.*", "", source))
     keys = [NodeKey("addresses", "list", "", ADDRESSES_HELP)]

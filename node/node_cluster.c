@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_cluster.h"
 
-#include "admin/core/node_config.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/node_config.h"
 
 static uint16_t client_port(const struct node_config_listener *listener)
 {

@@ -8,8 +8,8 @@
 #include "node/calendar/calendar_thread.h"
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
-#include "node/sip_thread/sip_server.h"
-#include "node/web/pws_server.h"
+#include "node/pws_server.h"
+#include "node/sip_server.h"
 #include "node/worker_set.h"
 #include "replication/replica.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/node_ports.h"
 
-#include "admin/core/node_config.h"
 #include "base/net/listener.h"
 #include "base/net/tlsctx.h"
 #include "base/util/err.h"
+#include "cluster/services/config/node_config.h"
 #include "node/xmpp/c2s/c2s.h"
 
 /* Probe first: with SO_REUSEPORT, two servers could share a port without an error. */

@@ -7,11 +7,11 @@
 #include <unistd.h>
 
 #include "admin/access/access_trust.h"
-#include "admin/core/node_config.h"
 #include "base/net/listener.h"
 #include "base/net/tlsctx.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
 #include "node/node_ports.h"
 #include "node/xmpp/c2s/c2s.h"
 

@@ -10,10 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/core/node_config.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/node_config.h"
 #include "node/node_identity.h"
 #include "node/presence_node.h"
 #include "replication/recovery.h"

@@ -5,9 +5,9 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/worker_set.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "admin/core/node_config.h"
+#include "cluster/services/config/node_config.h"
 
 struct worker_set;
 struct replica;

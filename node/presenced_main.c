@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "admin/core/node_config.h"
 #include "base/sys/build_version.h"
 #include "base/sys/faults.h"
 #include "base/sys/log.h"
@@ -16,6 +15,7 @@
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/node_config.h"
 #include "node/node_preflight.h"
 #include "node/node_recovery.h"
 #include "node/presence_node.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/retention.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"

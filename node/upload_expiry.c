@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/filestore.h"
 #include "replication/replica.h"
 

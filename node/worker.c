@@ -6,9 +6,6 @@
 #include <unistd.h>
 
 #include "admin/admin_server.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
@@ -21,6 +18,9 @@
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
@@ -278,7 +278,7 @@ static void worker_opened(void *arg)
                                           (enum log_level)node->log.level);
     w->credentials = credentials_context_new(w->config.credentials, w->config.loop);
     auth_service_set_services(credentials_auth(w->credentials),
-                              admin_server_api(w->config.admin));
+                              admin_server_services(w->config.admin));
     w->tokens = fast_token_new(w->config.replica, w->config.loop);
     const struct c2s_config c2s = {
         .loop = w->config.loop,

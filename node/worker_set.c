@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <uv.h>
 
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
 #include "node/auth/register_limit.h"
 #include "node/im/core/im.h"
 #include "node/im/im_lifecycle.h"

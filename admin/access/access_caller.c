@@ -6,8 +6,6 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 
-#include "admin/directory/directory_user.h"
-#include "admin/object/object_store.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/base64.h"
@@ -15,6 +13,8 @@
 #include "base/util/decimal.h"
 #include "base/util/hex.h"
 #include "base/util/utf8.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/kinds_access.h"

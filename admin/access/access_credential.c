@@ -6,17 +6,17 @@
 #include <openssl/sha.h>
 
 #include "admin/access/access_caller.h"
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/object/object_batch.h"
-#include "admin/object/object_rpc.h"
-#include "admin/object/object_store.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "cluster/pki/cluster_ca.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_batch.h"
+#include "cluster/services/object/object_rpc.h"
+#include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/read/read_node.h"
@@ -34,7 +34,7 @@ typedef Presenced__Admin__V1__AdminCredential admin_credential;
 
 static const struct statedb_view *credential_view(const struct rpc_call *call)
 {
-    return replica_view(admin_api_of(call)->replica);
+    return replica_view(services_context_of(call)->replica);
 }
 
 static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
@@ -54,7 +54,7 @@ static admin_credential *credential_begin(struct rpc_call *call, char *holder, c
     bool is_plain = holder[0] && strlen(holder) <= CLUSTER_CA_NAME_MAX;
     for (const char *c = holder; *c; c++)
         is_plain = is_plain && (unsigned char)*c >= ' ' && *c != 0x7f;
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return NULL;
     if (is_plain && rpc_table_role_parse(span_text(role)) > RPC_ROLE_ANYONE)
         return credential_new(call, holder, role);
@@ -86,7 +86,7 @@ static void credential_store(struct rpc_call *call, admin_credential *c,
     object_batch_put(&batch, call->method->data, &stored, mode)->row->expires_us =
         c->expires_us;
     call->user = c;
-    admin_propose(call, object_batch_command(&batch), credential_changed);
+    services_propose(call, object_batch_command(&batch), credential_changed);
 }
 
 static void credential_create_token(struct rpc_call *call, const ProtobufCMessage *request)
@@ -174,7 +174,7 @@ static void credential_revoke(struct rpc_call *call, const ProtobufCMessage *req
     const Presenced__Admin__V1__RevokeAdminCertificateRequest *ask = (const void *)request;
     char *none = arena_zeroed(&call->arena, 1);
     admin_credential *c = credential_new(call, none, none);
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return;
     if (credential_describe(c, ask->certificate, &call->arena))
         credential_store(call, c, OBJECT_BATCH_PUT);
@@ -192,7 +192,7 @@ static void credential_delete(struct rpc_call *call, const ProtobufCMessage *req
         return;
     object_batch_delete(&batch, call->method->data, span_text(c->name));
     call->user = c;
-    admin_propose(call, object_batch_command(&batch), credential_changed);
+    services_propose(call, object_batch_command(&batch), credential_changed);
 }
 
 struct credential_page {
@@ -228,7 +228,7 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
         .arena = &call->arena,
         .list = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL_LIST__INIT,
         .max = requested < CREDENTIAL_PAGE_MAX ? requested : CREDENTIAL_PAGE_MAX};
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc =
@@ -266,4 +266,4 @@ static const struct rpc_method credential_methods[] = {
                       admin_credential, credential_revoke, certificate),
 };
 
-const struct admin_module access_credential_module = {ADMIN_METHODS(credential_methods)};
+const struct services_module access_credential_module = {SERVICES_METHODS(credential_methods)};

@@ -5,17 +5,17 @@
 #include <uv.h>
 
 #include "admin/access/access_caller.h"
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_user.h"
-#include "admin/object/object_batch.h"
-#include "admin/sso/sso_site.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_batch.h"
+#include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "replication/replica.h"
@@ -50,7 +50,7 @@ static bool login_allows_password(const struct statedb_view *view, const char *u
 static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
 {
     struct rpc_call *call = ((struct login_call *)check)->call;
-    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const enum rpc_role role =
         status == 200 ? directory_user_role(view, span_text(text)) : RPC_ROLE_UNSET;
     CLEANUP(strbuf_wipe) struct strbuf token = {0};
@@ -85,11 +85,11 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
 static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__LoginRequest *ask = (const void *)request;
-    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
+    const struct admin_hooks *hooks = services_context_of(call)->hooks;
     struct login_call *login = arena_zeroed(&call->arena, sizeof(*login));
     struct sockaddr_storage *peer = &login->check.peer;
     const char *address = call->caller.address[0] ? call->caller.address : "127.0.0.1";
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return;
     login->call = call;
     const bool is_sso = ask->sso_token[0];
@@ -109,12 +109,13 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
 static void login_options(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__LoginOptionsRequest *ask = (const void *)request;
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     Presenced__Admin__V1__LoginOptions answer = PRESENCED__ADMIN__V1__LOGIN_OPTIONS__INIT;
     CLEANUP(strbuf_done) struct strbuf url = {0};
     struct sso_site site;
-    if (api->node->role != NODE_CONFIG_WITNESS &&
-        sso_site_read(replica_view(api->replica), api->node, &call->arena, &site) == 0 &&
+    if (services->node->role != NODE_CONFIG_WITNESS &&
+        sso_site_read(replica_view(services->replica), services->node, &call->arena, &site) ==
+            0 &&
         site.settings->provider[0] && site.settings->console) {
         const char *base = sso_site_find_host(&site, span_text(ask->host));
         strbuf_printf(&url, "%s" SSO_SITE_CONSOLE_PATH, base ? base : site.own_url);
@@ -147,16 +148,16 @@ static void login_end(struct rpc_call *call, const ProtobufCMessage *request)
     ended.name = call->caller.session;
     object_batch_put(&batch, &kinds_access_logout, &ended, OBJECT_BATCH_PUT)->row->expires_us =
         wallclock_us() + login_lifetime_max_us;
-    admin_propose(call, object_batch_command(&batch), login_ended);
+    services_propose(call, object_batch_command(&batch), login_ended);
 }
 
 static const struct rpc_method login_methods[] = {
-    ADMIN_METHOD("AuthService", "Login", login_request, identity, ANYONE, login_begin),
-    ADMIN_METHOD("AuthService", "Logout", identity_request, identity, VIEWER, login_end),
-    ADMIN_METHOD("AuthService", "GetIdentity", identity_request, identity, VIEWER,
-                 login_identity),
-    ADMIN_METHOD("AuthService", "GetOptions", login_options_request, login_options, ANYONE,
-                 login_options),
+    SERVICES_METHOD("AuthService", "Login", login_request, identity, ANYONE, login_begin),
+    SERVICES_METHOD("AuthService", "Logout", identity_request, identity, VIEWER, login_end),
+    SERVICES_METHOD("AuthService", "GetIdentity", identity_request, identity, VIEWER,
+                    login_identity),
+    SERVICES_METHOD("AuthService", "GetOptions", login_options_request, login_options, ANYONE,
+                    login_options),
 };
 
-const struct admin_module access_login_module = {ADMIN_METHODS(login_methods)};
+const struct services_module access_login_module = {SERVICES_METHODS(login_methods)};

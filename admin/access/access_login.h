@@ -5,6 +5,6 @@
  * Threads: the admin loop. */
 #pragma once
 
-#include "admin/admin_module.h"
+#include "cluster/services/core/services_module.h"
 
-extern const struct admin_module access_login_module;
+extern const struct services_module access_login_module;

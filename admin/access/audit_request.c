@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/access/audit_request.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/rpc_json.h"

@@ -5,12 +5,6 @@
 #include <stdio.h>
 
 #include "admin/access/audit_request.h"
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/object/object_batch.h"
-#include "admin/object/object_store.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -18,6 +12,12 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_batch.h"
+#include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/object/kinds_access.h"
 #include "proto/rpc/rpc_message.h"
@@ -42,7 +42,7 @@ struct audit_entry {
 };
 
 struct audit_trail {
-    struct admin_api *api;
+    struct services_context *services;
     struct audit_entry *first, *last;
     size_t count, flight_count; /* the first flight_count are proposed */
     struct wheel_timer timer;
@@ -76,7 +76,8 @@ static void audit_drop_first(struct audit_trail *t, size_t count)
 static void audit_wake(struct audit_trail *t, uint64_t delay_ms)
 {
     if (t->first && !t->is_closed && !wheel_is_set(&t->timer))
-        wheel_set(loop_wheel(t->api->loop), &t->timer, loop_now_ms(t->api->loop) + delay_ms);
+        wheel_set(loop_wheel(t->services->loop), &t->timer,
+                  loop_now_ms(t->services->loop) + delay_ms);
 }
 
 static void audit_written(int rc, const Store__Result *result, void *arg)
@@ -94,13 +95,13 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
     (void)timer;
     struct audit_trail *t = arg;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const struct statedb_view *view = replica_view(t->api->replica);
+    const struct statedb_view *view = replica_view(t->services->replica);
     struct cluster_settings settings;
     struct replica_status status;
-    replica_status(t->api->replica, &status);
+    replica_status(t->services->replica, &status);
     if (t->flight_count || !t->first)
         return;
-    if (!status.leader_id || !admin_api_is_initialised(t->api) ||
+    if (!status.leader_id || !services_context_is_initialised(t->services) ||
         !object_store_is_writable(view)) {
         audit_wake(t, AUDIT_RETRY_MS);
         return;
@@ -111,12 +112,12 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
         object_batch_put(&batch, &kinds_access_audit, &e->record, OBJECT_BATCH_PUT)
             ->row->expires_us = e->record.time_us + settings.audit_retention_ms * 1000;
     t->flight_count = batch.count;
-    admin_propose_for(t->api, object_batch_command(&batch), audit_written, t);
+    services_propose_for(t->services, object_batch_command(&batch), audit_written, t);
 }
 
 static bool audit_is_within_rate(struct audit_trail *t)
 {
-    const uint64_t now_ms = loop_now_ms(t->api->loop),
+    const uint64_t now_ms = loop_now_ms(t->services->loop),
                    step_ms = 1000 / AUDIT_TRAIL_ANONYMOUS_PER_S;
     if (t->anonymous_due_ms > now_ms + AUDIT_ANONYMOUS_BURST * step_ms)
         return false;
@@ -136,11 +137,11 @@ static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_ca
     return method->role > RPC_ROLE_AUDITOR && (!method->is_piece || status != RPC_STATUS_OK);
 }
 
-void audit_trail_add(struct admin_api *api, const struct rpc_method *method,
+void audit_trail_add(struct services_context *services, const struct rpc_method *method,
                      const struct rpc_caller *caller, const ProtobufCMessage *request,
                      enum rpc_status status, const char *message)
 {
-    struct audit_trail *t = admin_module_state(api, &audit_trail_module);
+    struct audit_trail *t = services_module_state(services, &audit_trail_module);
     if (!audit_is_wanted(method, caller, status))
         return;
     if (caller->role == RPC_ROLE_ANYONE && status != RPC_STATUS_OK &&
@@ -153,7 +154,7 @@ void audit_trail_add(struct admin_api *api, const struct rpc_method *method,
     const uint64_t now_us = wallclock_us();
     presenced__admin__v1__audit_record__init(r);
     r->time_us = t->last_us = now_us > t->last_us ? now_us : t->last_us + 1;
-    r->node = arena_text(&e->arena, span_text(api->node->name));
+    r->node = arena_text(&e->arena, span_text(services->node->name));
     r->name = audit_name(r->time_us, r->node, &e->arena);
     r->caller = arena_text(&e->arena, span_text(caller->name));
     r->address = arena_text(&e->arena, span_text(caller->address));
@@ -164,7 +165,7 @@ void audit_trail_add(struct admin_api *api, const struct rpc_method *method,
     log_info("admin: call ended", LOG_STR("method", method->path),
              LOG_STR("subject", audit_request_subject(request)), LOG_STR("caller", r->caller),
              LOG_STR("code", r->code), LOG_STR("request", r->request));
-    if (t->count == AUDIT_TRAIL_QUEUE_MAX || api->node->role == NODE_CONFIG_WITNESS) {
+    if (t->count == AUDIT_TRAIL_QUEUE_MAX || services->node->role == NODE_CONFIG_WITNESS) {
         metric_add(t->dropped, 1);
         arena_done(&e->arena);
         free(e);
@@ -233,11 +234,11 @@ static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token
                             : audit_name(ask->until_us, "", &call->arena);
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return;
     s.list.records = arena_zeroed(&call->arena, s.max * sizeof(void *));
     const int rc =
-        object_store_list(replica_view(admin_api_of(call)->replica), &kinds_access_audit,
+        object_store_list(replica_view(services_context_of(call)->replica), &kinds_access_audit,
                           SPAN(""), span_text(after), audit_visit, &s);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -248,10 +249,10 @@ static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
 
-static void *audit_open(struct admin_api *api)
+static void *audit_open(struct services_context *services)
 {
     struct audit_trail *t = mem_zeroed(1, sizeof(*t));
-    t->api = api;
+    t->services = services;
     t->timer = (struct wheel_timer){.expired = audit_flush, .arg = t};
     t->dropped =
         metric_counter("audit_records_dropped_total", "Audit records that were not stored.");
@@ -262,7 +263,7 @@ static void audit_close(void *state)
 {
     struct audit_trail *t = state;
     t->is_closed = true;
-    wheel_cancel(loop_wheel(t->api->loop), &t->timer);
+    wheel_cancel(loop_wheel(t->services->loop), &t->timer);
     audit_flush(NULL, t);
 }
 
@@ -273,9 +274,10 @@ static void audit_free(void *state)
 }
 
 static const struct rpc_method audit_methods[] = {
-    ADMIN_METHOD("AuditRecordService", "List", list_audit_records_request, audit_record_list,
-                 AUDITOR, audit_list),
+    SERVICES_METHOD("AuditRecordService", "List", list_audit_records_request, audit_record_list,
+                    AUDITOR, audit_list),
 };
 
-const struct admin_module audit_trail_module = {
-    ADMIN_METHODS(audit_methods), .open = audit_open, .close = audit_close, .free = audit_free};
+const struct services_module audit_trail_module = {SERVICES_METHODS(audit_methods),
+                                                   .open = audit_open, .close = audit_close,
+                                                   .free = audit_free};

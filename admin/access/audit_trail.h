@@ -9,15 +9,15 @@
  * Threads: the admin loop. */
 #pragma once
 
-#include "admin/admin_module.h"
+#include "cluster/services/core/services_module.h"
 #include "proto/rpc/rpc_call.h"
 
 enum { AUDIT_TRAIL_QUEUE_MAX = 10000, AUDIT_TRAIL_ANONYMOUS_PER_S = 5 };
 
-extern const struct admin_module audit_trail_module;
+extern const struct services_module audit_trail_module;
 
 /* Records a call that has ended or was refused for its caller, if it is of those above. request
  * and message may be NULL. */
-void audit_trail_add(struct admin_api *api, const struct rpc_method *method,
+void audit_trail_add(struct services_context *services, const struct rpc_method *method,
                      const struct rpc_caller *caller, const ProtobufCMessage *request,
                      enum rpc_status status, const char *message);

@@ -2,11 +2,11 @@
 #include "admin/bulk/bulk_contacts.h"
 
 #include "admin/bulk/bulk_rows.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/directory/directory_domain.h"
-#include "admin/directory/directory_user.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 

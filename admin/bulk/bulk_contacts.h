@@ -3,7 +3,7 @@
  * user to the contact's presence. Existing contacts and their groups stay. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 /* In the State column: the contact is listed without a presence subscription. */

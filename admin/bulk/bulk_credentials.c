@@ -2,10 +2,10 @@
 #include "admin/bulk/bulk_credentials.h"
 
 #include "admin/bulk/bulk_rows.h"
-#include "admin/directory/directory_user.h"
-#include "admin/jobs/job_api.h"
-#include "admin/object/object_edit.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
 
 void bulk_credentials_apply(Presenced__Admin__V1__EndUser *user, char *cell)

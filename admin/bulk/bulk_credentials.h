@@ -3,7 +3,7 @@
  * are uploaded, so the stored input of a job never holds one. Admin loop only. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 #define BULK_CREDENTIALS_COLUMN "sip_password"

@@ -3,10 +3,10 @@
 
 #include "admin/bulk/bulk_contacts.h"
 #include "admin/bulk/bulk_query.h"
-#include "admin/directory/directory_user.h"
-#include "admin/jobs/job_api.h"
-#include "admin/object/object_rpc.h"
 #include "base/util/csv.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/object/object_rpc.h"
 #include "replication/read/read.h"
 
 enum { EXPORT_PAGE_SIZE = 256 * 1024, EXPORT_PAGE_USERS = 1000 };

@@ -5,14 +5,14 @@
 
 #include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_rows.h"
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_password.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/directory/directory_user.h"
-#include "admin/jobs/job_api.h"
-#include "admin/object/object_rpc.h"
-#include "admin/users/admin_users.h"
 #include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_user_rpc.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/object/object_rpc.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -112,19 +112,19 @@ struct insert_upload {
     size_t column; /* of the password */
     size_t count;
     Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* that have a password */
-    struct admin_password passwords[BULK_ROWS_PART_MAX];
-    struct admin_password_list *hashing;
+    struct password_hash passwords[BULK_ROWS_PART_MAX];
+    struct password_hash_list *hashing;
 };
 
-static void insert_replace_password(struct arena *arena, const struct admin_password *password,
+static void insert_replace_password(struct arena *arena, const struct password_hash *password,
                                     Presenced__Admin__V1__BulkRow *row)
 {
     if (password->rc < 0) {
-        row->error = arena_text(arena, span_text(admin_password_error(password->rc)));
+        row->error = arena_text(arena, span_text(password_hash_error(password->rc)));
         return;
     }
     const Store__UserPut *put =
-        admin_users_row(arena, STORE__USER_PUT__MODE__CREATE, "", password);
+        directory_user_rpc_row(arena, STORE__USER_PUT__MODE__CREATE, "", password);
     row->verifiers = arena_zeroed(arena, put->n_verifiers * sizeof(row->verifiers[0]));
     for (row->n_verifiers = 0; row->n_verifiers < put->n_verifiers; row->n_verifiers++) {
         const Store__Verifier *verifier = put->verifiers[row->n_verifiers];
@@ -157,7 +157,7 @@ static void insert_hashed(int rc, void *arg)
 static void insert_client_gone(struct rpc_call *call)
 {
     const struct insert_upload *upload = call->user;
-    admin_password_stop(upload->hashing);
+    password_hash_stop(upload->hashing);
 }
 
 static bool insert_is_column(const char *name)
@@ -194,12 +194,12 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
         bulk_rows_store(call, &bulk_insert_type);
         return;
     }
-    struct admin_api *api = admin_api_of(call);
+    struct services_context *services = services_context_of(call);
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, job_api_view(call));
     call->user = upload;
     call->gone = insert_client_gone;
     upload->hashing =
-        admin_password_derive(api->pool, api->loop, settings.auth_iterations, upload->passwords,
-                              upload->count, insert_hashed, call);
+        password_hash_derive(services->pool, services->loop, settings.auth_iterations,
+                             upload->passwords, upload->count, insert_hashed, call);
 }

@@ -3,7 +3,7 @@
  * so they never reach the replicated log. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 extern const struct job_type bulk_insert_type;

@@ -2,7 +2,7 @@
 #include "admin/bulk/bulk_lines.h"
 
 #include "admin/bulk/bulk_rows.h"
-#include "admin/phone/phone_line.h"
+#include "cluster/services/telephony/phone/phone_line.h"
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/object_rules.h"
 

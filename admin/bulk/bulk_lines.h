@@ -3,7 +3,7 @@
  * one line; a cell lists its users or devices, separated by spaces. Admin loop only. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 extern const struct job_type bulk_lines_type;

@@ -10,20 +10,20 @@
 #include "admin/bulk/bulk_update.h"
 
 static const struct rpc_method bulk_methods[] = {
-    ADMIN_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
-                 bulk_update_submit),
-    ADMIN_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
-                 bulk_insert_submit),
-    ADMIN_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
-                 bulk_credentials_submit),
-    ADMIN_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
-                 bulk_lines_submit),
-    ADMIN_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
-                 bulk_contacts_submit),
-    ADMIN_METHOD("BulkService", "ExportContacts", export_contacts_request,
-                 export_contacts_response, ADMIN, bulk_export_contacts),
-    ADMIN_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
-                 bulk_rebalance_submit),
+    SERVICES_METHOD("BulkService", "UpdateUsers", update_users_request, job, ADMIN,
+                    bulk_update_submit),
+    SERVICES_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
+                    bulk_insert_submit),
+    SERVICES_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
+                    bulk_credentials_submit),
+    SERVICES_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
+                    bulk_lines_submit),
+    SERVICES_METHOD("BulkService", "ImportContacts", bulk_rows_request, job, ADMIN,
+                    bulk_contacts_submit),
+    SERVICES_METHOD("BulkService", "ExportContacts", export_contacts_request,
+                    export_contacts_response, ADMIN, bulk_export_contacts),
+    SERVICES_METHOD("BulkService", "RebalanceUsers", rebalance_request, job, OPERATOR,
+                    bulk_rebalance_submit),
 };
 
 static const struct job_type *const bulk_job_types[] = {
@@ -31,7 +31,7 @@ static const struct job_type *const bulk_job_types[] = {
     &bulk_credentials_type, &bulk_lines_type,  &bulk_rebalance_type,
 };
 
-const struct admin_module bulk_module = {
-    ADMIN_METHODS(bulk_methods),
-    ADMIN_JOB_TYPES(bulk_job_types),
+const struct services_module bulk_module = {
+    SERVICES_METHODS(bulk_methods),
+    SERVICES_JOB_TYPES(bulk_job_types),
 };

@@ -2,6 +2,6 @@
 /* The module for bulk administration: BulkService and its job types. */
 #pragma once
 
-#include "admin/admin_module.h"
+#include "cluster/services/core/services_module.h"
 
-extern const struct admin_module bulk_module;
+extern const struct services_module bulk_module;

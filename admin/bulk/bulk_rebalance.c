@@ -3,11 +3,11 @@
 
 #include <stdlib.h>
 
-#include "admin/directory/directory_user.h"
-#include "admin/jobs/job_api.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/ha/placement.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/jobs/job_api.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/read/read.h"

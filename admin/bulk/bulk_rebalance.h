@@ -5,7 +5,7 @@
  * assignments. It leaves those to groups with the mode "none". Sessions are not moved. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 extern const struct job_type bulk_rebalance_type;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/bulk/bulk_rows.h"
 
-#include "admin/jobs/job_api.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/jobs/job_api.h"
 
 enum { ROWS_IGNORED_MAX = 512, ROWS_IGNORED_SIZE = 64 };
 

@@ -2,11 +2,11 @@
 #include "admin/bulk/bulk_update.h"
 
 #include "admin/bulk/bulk_query.h"
-#include "admin/directory/directory_user.h"
-#include "admin/jobs/job_api.h"
-#include "admin/object/object_rpc.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/object/object_rpc.h"
 #include "proto/rpc/object/object_rules.h"
 
 /* ---- The job -------------------------------------------------------------------------- */

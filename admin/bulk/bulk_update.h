@@ -2,7 +2,7 @@
 /* BulkService.UpdateUsers: sets the masked fields of every user that a query selects. */
 #pragma once
 
-#include "admin/jobs/job_run.h"
+#include "cluster/services/jobs/job_run.h"
 #include "proto/rpc/rpc_call.h"
 
 extern const struct job_type bulk_update_type;

@@ -5,16 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/cli/access/cli_access.h"
-#include "admin/cli/access/cli_pws.h"
-#include "admin/cli/access/cli_sso.h"
-#include "admin/cli/calendar/cli_calendar.h"
+#include "admin/cli/cli_access.h"
+#include "admin/cli/cli_calendar.h"
+#include "admin/cli/cli_ils.h"
+#include "admin/cli/cli_pws.h"
+#include "admin/cli/cli_sso.h"
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_completion.h"
 #include "admin/cli/config/cli_config.h"
 #include "admin/cli/core/cli_command.h"
 #include "admin/cli/core/cli_object.h"
-#include "admin/cli/ils/cli_ils.h"
 #include "base/util/cleanup.h"
 
 static const struct cli_verb verbs[] = {

@@ -4,9 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/node_config.h"
-#include "admin/object/object_store.h"
 #include "admin/system/admin_status.h"
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
@@ -14,6 +11,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/event.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -45,7 +45,7 @@ struct event_totals {
 };
 
 struct event_stream {
-    struct admin_api *api;
+    struct services_context *services;
     struct wheel_timer timer;
     uint64_t tick; /* samples taken; sample n is at n % EVENT_HISTORY */
     Presenced__Admin__V1__MetricSample samples[EVENT_HISTORY];
@@ -58,10 +58,10 @@ struct event_stream {
 
 /* ---- Sampling --------------------------------------------------------------------------- */
 
-static struct event_totals event_read_totals(const struct admin_api *api)
+static struct event_totals event_read_totals(const struct services_context *services)
 {
     return (struct event_totals){.seconds = (double)monoclock_us() / 1e6,
-                                 .commits = (double)replica_applied(api->replica),
+                                 .commits = (double)replica_applied(services->replica),
                                  .stanzas = metric_sum("presenced_stanzas_total"),
                                  .logins = metric_sum("presenced_session_logins_total"),
                                  .cpu_seconds = metric_sum("process_cpu_seconds_total")};
@@ -71,7 +71,7 @@ static void event_take_sample(struct event_stream *s,
                               const Presenced__Admin__V1__ClusterStatus *status)
 {
     Presenced__Admin__V1__MetricSample *sample = &s->samples[s->tick++ % EVENT_HISTORY];
-    const struct event_totals before = s->totals, now = event_read_totals(s->api);
+    const struct event_totals before = s->totals, now = event_read_totals(s->services);
     const double seconds = now.seconds - before.seconds;
     s->totals = now;
     presenced__admin__v1__metric_sample__init(sample);
@@ -94,7 +94,7 @@ static bool event_add_setting(struct span name, const Store__SettingRow *row, vo
 
 static void event_find_changes(struct event_stream *s)
 {
-    const struct statedb_view *view = replica_view(s->api->replica);
+    const struct statedb_view *view = replica_view(s->services->replica);
     for (size_t n = 0; n < s->kind_count; n++) {
         const uint64_t version = object_store_version(view, object_kind_at(n));
         if (version != s->topics[n].version)
@@ -117,7 +117,7 @@ static void event_send(struct event_stream *s, struct event_watcher *w, uint64_t
 {
     CLEANUP(arena_done) struct arena arena = {0};
     Presenced__Admin__V1__Event event = PRESENCED__ADMIN__V1__EVENT__INIT;
-    const bool is_telephony = s->api->node->kind == NODE_CONFIG_TELEPHONY;
+    const bool is_telephony = s->services->node->kind == NODE_CONFIG_TELEPHONY;
     char id[24];
     (void)snprintf(id, sizeof(id), "%" PRIu64, status->now_us);
     event.event_id = id;
@@ -145,7 +145,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
 {
     struct event_stream *s = arg;
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ClusterStatus *status = admin_status_describe(s->api, &arena);
+    Presenced__Admin__V1__ClusterStatus *status = admin_status_describe(s->services, &arena);
     event_take_sample(s, status);
     event_find_changes(s);
     for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
@@ -154,13 +154,15 @@ static void event_tick(struct wheel_timer *timer, void *arg)
         if (w->call && s->tick >= w->last_tick)
             event_end(w->call);
     }
-    wheel_set(loop_wheel(s->api->loop), timer, loop_now_ms(s->api->loop) + EVENT_INTERVAL_MS);
+    wheel_set(loop_wheel(s->services->loop), timer,
+              loop_now_ms(s->services->loop) + EVENT_INTERVAL_MS);
 }
 
 static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__WatchEventsRequest *ask = (const void *)request;
-    struct event_stream *s = admin_module_state(admin_api_of(call), &event_stream_module);
+    struct event_stream *s =
+        services_module_state(services_context_of(call), &event_stream_module);
     if (!call->exchange) { /* the client left during a consistent read */
         rpc_call_finish(call, NULL);
         return;
@@ -191,24 +193,25 @@ static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
     call->user = w;
     call->gone = event_end;
     CLEANUP(arena_done) struct arena arena = {0};
-    event_send(s, w, first, admin_status_describe(s->api, &arena));
+    event_send(s, w, first, admin_status_describe(s->services, &arena));
 }
 
 /* ---- The module ------------------------------------------------------------------------- */
 
-static void *event_open(struct admin_api *api)
+static void *event_open(struct services_context *services)
 {
     struct event_stream *s = mem_zeroed(1, sizeof(*s));
-    s->api = api;
+    s->services = services;
     while (object_kind_at(s->kind_count))
         s->kind_count++;
     s->topics = mem_zeroed(s->kind_count + 1, sizeof(*s->topics));
     for (size_t n = 0; n < s->kind_count; n++)
         s->topics[n].name = object_kind_at(n)->type->short_name;
     s->topics[s->kind_count].name = "Setting";
-    s->totals = event_read_totals(api);
+    s->totals = event_read_totals(services);
     s->timer = (struct wheel_timer){.expired = event_tick, .arg = s};
-    wheel_set(loop_wheel(api->loop), &s->timer, loop_now_ms(api->loop) + EVENT_INTERVAL_MS);
+    wheel_set(loop_wheel(services->loop), &s->timer,
+              loop_now_ms(services->loop) + EVENT_INTERVAL_MS);
     return s;
 }
 
@@ -216,7 +219,7 @@ static void *event_open(struct admin_api *api)
 static void event_close(void *state)
 {
     struct event_stream *s = state;
-    wheel_cancel(loop_wheel(s->api->loop), &s->timer);
+    wheel_cancel(loop_wheel(s->services->loop), &s->timer);
 }
 
 static void event_free(void *state)
@@ -236,5 +239,6 @@ static const struct rpc_method event_methods[] = {
      .handle = event_watch},
 };
 
-const struct admin_module event_stream_module = {
-    ADMIN_METHODS(event_methods), .open = event_open, .close = event_close, .free = event_free};
+const struct services_module event_stream_module = {SERVICES_METHODS(event_methods),
+                                                    .open = event_open, .close = event_close,
+                                                    .free = event_free};

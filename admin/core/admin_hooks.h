@@ -174,11 +174,11 @@ struct admin_hooks {
     int (*read_piece)(struct admin_hooks_restore *piece);
     /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*trace)(struct admin_hooks_trace *ask, void *arg);
-    /* Likewise (admin/sip/sip_admin.h); ERR_NOT_FOUND if the node has no SIP server. */
+    /* Likewise (admin/features/sip_admin.h); ERR_NOT_FOUND if the node has no SIP server. */
     int (*list_sip)(struct sip_admin_query *query, void *arg);
-    /* Likewise (admin/pws/pws_admin.h); ERR_NOT_FOUND on a node of a telephony cluster. */
+    /* Likewise (admin/features/pws_admin.h); ERR_NOT_FOUND on a node of a telephony cluster. */
     int (*ask_pws)(struct pws_admin_query *query, void *arg);
-    /* Likewise (admin/calendar/calendar_admin.h). */
+    /* Likewise (admin/features/calendar_admin.h). */
     int (*ask_calendar)(struct calendar_admin_query *query, void *arg);
     void (*login)(struct admin_hooks_login *login, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */

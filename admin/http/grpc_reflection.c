@@ -140,4 +140,5 @@ static void grpc_reflection_begin(struct rpc_call *call, const ProtobufCMessage 
 static const struct rpc_method grpc_reflection_methods[] = {REFLECTION_METHOD("v1"),
                                                             REFLECTION_METHOD("v1alpha")};
 
-const struct admin_module grpc_reflection_module = {ADMIN_METHODS(grpc_reflection_methods)};
+const struct services_module grpc_reflection_module = {
+    SERVICES_METHODS(grpc_reflection_methods)};

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_backup.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/directory/directory_account.h"
-#include "admin/object/object_store.h"
 #include "base/event/loop.h"
 #include "base/event/wheel.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/checkpoint_source.h"
@@ -74,7 +74,7 @@ static void backup_answered(struct checkpoint_source_question *q, void *owner)
 
 static void backup_ask_source(struct backup_ask *ask)
 {
-    const int rc = replica_give(admin_api_of(ask->call)->replica, &ask->question);
+    const int rc = replica_give(services_context_of(ask->call)->replica, &ask->question);
     if (rc == 0)
         return;
     ask->question.rc = rc;
@@ -85,7 +85,7 @@ static struct backup_ask *backup_ask_new(struct rpc_call *call,
                                          void (*answered)(struct backup_ask *ask))
 {
     struct backup_ask *ask = mem_zeroed(1, sizeof(*ask));
-    ask->question.job.home = admin_api_of(call)->loop;
+    ask->question.job.home = services_context_of(call)->loop;
     ask->question.answered = backup_answered;
     ask->question.dropped = backup_ask_done;
     ask->call = call;
@@ -112,9 +112,10 @@ static void backup_describe(struct backup_ask *ask)
         return;
     }
     /* Read after the copy was made, so that it is never too low. */
-    answer.format = object_store_is_writable(replica_view(admin_api_of(call)->replica)) ? 2 : 1;
+    answer.format =
+        object_store_is_writable(replica_view(services_context_of(call)->replica)) ? 2 : 1;
     answer.domain = (char *)(uintptr_t)domain;
-    answer.version = (char *)(uintptr_t)admin_api_of(call)->version;
+    answer.version = (char *)(uintptr_t)services_context_of(call)->version;
     answer.index = c->index;
     answer.taken_us = monoclock_wall_us();
     answer.size = checkpoint_size(c);
@@ -142,25 +143,25 @@ static void backup_is_up_to_date(struct readindex_read *read, void *owner)
     struct backup_ask *ask =
         (struct backup_ask *)((char *)read - offsetof(struct backup_ask, read));
     (void)owner;
-    ask->question.index = replica_applied(admin_api_of(ask->call)->replica);
+    ask->question.index = replica_applied(services_context_of(ask->call)->replica);
     backup_ask_source(ask);
 }
 
 void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     (void)request;
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return;
-    if (!admin_api_is_initialised(api)) {
+    if (!services_context_is_initialised(services)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl cluster status",
                       "this node is not in a cluster yet");
         return;
     }
     struct backup_ask *ask = backup_ask_new(call, backup_describe);
-    ask->read.home = api->loop;
+    ask->read.home = services->loop;
     ask->read.ready = backup_is_up_to_date;
-    ask->read.rc = replica_read(api->replica, &ask->read);
+    ask->read.rc = replica_read(services->replica, &ask->read);
     if (ask->read.rc < 0)
         backup_is_up_to_date(&ask->read, NULL);
 }

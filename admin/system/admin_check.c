@@ -12,12 +12,7 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
-#include "admin/admin_module.h"
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/check_report.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
 #include "admin/system/check_dns.h"
@@ -30,6 +25,11 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/check_report.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_module.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/replica.h"
 
@@ -64,7 +64,7 @@ static struct admin_check *admin_check_of(struct check_report *report)
 
 static void check_config(struct check_report *c)
 {
-    const struct node_config *node = c->api->node;
+    const struct node_config *node = c->services->node;
     struct node_config *fresh = NULL;
     CLEANUP(strbuf_done) struct strbuf faults = {0};
     if (node_config_read(node->file, &fresh, &faults) < 0) {
@@ -163,7 +163,7 @@ static void check_port(struct check_report *c, const char *id, const char *what,
 
 static void check_ports(struct check_report *c)
 {
-    const struct node_config *node = c->api->node;
+    const struct node_config *node = c->services->node;
     if (node->role == NODE_CONFIG_FULL) {
         check_port(c, "ports.xmpp", "XMPP", &node->listeners.xmpp,
                    (uint16_t)node->listeners.xmpp.port);
@@ -172,10 +172,11 @@ static void check_ports(struct check_report *c)
         check_port(c, "ports.web", "XMPP over WebSocket and BOSH", &node->listeners.web,
                    (uint16_t)node->listeners.web.port);
     }
-    check_port(c, "ports.admin", "administration", &node->listeners.admin, c->api->admin_port);
-    if (c->api->cluster)
+    check_port(c, "ports.admin", "administration", &node->listeners.admin,
+               c->services->admin_port);
+    if (c->services->cluster)
         check_port(c, "ports.link", "the link port", &node->listeners.link,
-                   cluster_port(c->api->cluster));
+                   cluster_port(c->services->cluster));
 }
 
 /* ---- clock, disk, limits -------------------------------------------------------------- */
@@ -183,8 +184,8 @@ static void check_ports(struct check_report *c)
 static void check_clock(struct check_report *c)
 {
     const struct admin_check *run = admin_check_of(c);
-    const int64_t wall_ms = (int64_t)(wallclock_us() - c->api->started_us) / 1000;
-    const int64_t boot_ms = (int64_t)(monoclock_ms() - c->api->started_ms);
+    const int64_t wall_ms = (int64_t)(wallclock_us() - c->services->started_us) / 1000;
+    const int64_t boot_ms = (int64_t)(monoclock_ms() - c->services->started_ms);
     const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
     check_report_add(c, "clock.jump",
                      jump_ms > CLOCK_FAIL_MS   ? FAIL
@@ -228,9 +229,9 @@ static int64_t synced_write_ms(const char *directory)
 
 static void check_disk(struct check_report *c)
 {
-    const char *directory = c->api->node->data_dir;
+    const char *directory = c->services->node->data_dir;
     struct replica_status status;
-    replica_status(c->api->replica, &status);
+    replica_status(c->services->replica, &status);
     const bool is_low = status.disk_free < status.free_space_min;
     const bool is_near = status.disk_free < status.free_space_min * 2;
     check_report_add(c, "disk.free",
@@ -307,7 +308,7 @@ static void check_raft(struct check_report *c)
 {
     const struct admin_check *run = admin_check_of(c);
     struct replica_status status;
-    replica_status(c->api->replica, &status);
+    replica_status(c->services->replica, &status);
     if (status.is_failed)
         check_report_add(c, "raft.store", FAIL,
                          "check the log, repair the disk, restart the node",
@@ -326,7 +327,7 @@ static void check_raft(struct check_report *c)
 static void check_others(struct check_report *c)
 {
     const struct admin_check *run = admin_check_of(c);
-    const char *version = c->api->version;
+    const char *version = c->services->version;
     size_t healthy = 0;
     for (size_t i = 0; i < run->all.count; i++) {
         const struct cluster_node *node = &run->all.nodes[i];
@@ -337,19 +338,19 @@ static void check_others(struct check_report *c)
             check_report_add(c, "node.others",
                              health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
                              health->why.hint, "%s: %s", node->name, health->why.text);
-        if (node->report.version[0] && strcmp(node->report.version, c->api->version) != 0)
+        if (node->report.version[0] && strcmp(node->report.version, c->services->version) != 0)
             version = node->report.version;
     }
     if (run->all.count < 2)
         return;
     if (healthy == run->all.count)
         check_report_add(c, "node.others", PASS, NULL, "all %zu nodes are healthy", healthy);
-    if (version == c->api->version)
+    if (version == c->services->version)
         check_report_add(c, "node.versions", PASS, NULL, "all nodes run %s", version);
     else
         check_report_add(c, "node.versions", WARN,
                          "finish the upgrade: run one version on all nodes",
-                         "this node runs %s, another runs %s", c->api->version, version);
+                         "this node runs %s, another runs %s", c->services->version, version);
 }
 
 static void check_node(struct check_report *c)
@@ -361,7 +362,7 @@ static void check_node(struct check_report *c)
                          run->health.ungrouped.text);
     static const char *const fix = "check the log; restart the node if this persists";
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
-    const struct admin_hooks *hooks = c->api->hooks;
+    const struct admin_hooks *hooks = c->services->hooks;
     const size_t count =
         hooks->checks ? hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
     for (size_t i = 0; i < count; i++)
@@ -386,10 +387,10 @@ static const struct check_report_family *check_family_at(size_t n)
     if (n < FAMILY_COUNT)
         return &families[n];
     n -= FAMILY_COUNT;
-    for (size_t i = 0; admin_module_at(i); i++) {
-        if (n < admin_module_at(i)->check_count)
-            return &admin_module_at(i)->checks[n];
-        n -= admin_module_at(i)->check_count;
+    for (size_t i = 0; services_module_at(i); i++) {
+        if (n < services_module_at(i)->check_count)
+            return &services_module_at(i)->checks[n];
+        n -= services_module_at(i)->check_count;
     }
     return NULL;
 }
@@ -404,7 +405,8 @@ static bool check_is_wanted(const struct admin_check *run, const char *family)
 
 static void check_run_those(struct admin_check *run, bool is_on_loop)
 {
-    const bool has_directory = run->domain && run->report.api->node->role == NODE_CONFIG_FULL;
+    const bool has_directory =
+        run->domain && run->report.services->node->role == NODE_CONFIG_FULL;
     const struct check_report_family *family = NULL;
     for (size_t i = 0; (family = check_family_at(i)) && (i < FAMILY_COUNT || has_directory);
          i++)
@@ -439,7 +441,7 @@ static void check_submit(struct check_report *report)
 {
     struct admin_check *run = admin_check_of(report);
     struct rpc_call *call = report->call;
-    const int rc = pool_submit(report->api->check_pool, &run->job);
+    const int rc = pool_submit(report->services->check_pool, &run->job);
     if (rc < 0) {
         free(run);
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
@@ -465,13 +467,13 @@ void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
             return;
         }
     }
-    struct admin_api *api = admin_api_of(call);
+    struct services_context *services = services_context_of(call);
     struct admin_check *run = mem_zeroed(1, sizeof(*run));
     run->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
     run->job.work = check_work;
-    run->job.home = api->loop;
+    run->job.home = services->loop;
     run->report.call = call;
-    run->report.api = api;
+    run->report.services = services;
     run->report.released = check_submit;
     run->ask = ask;
     run->domain = (char *)(uintptr_t)directory_account_domain(call);

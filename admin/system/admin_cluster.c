@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_cluster.h"
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/admin_wait.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_wait.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"
 
 struct cluster_init {
-    struct admin_wait wait; /* for the first leader; must stay first */
+    struct services_wait wait; /* for the first leader; must stay first */
     uint8_t id[ADMIN_CLUSTER_ID_SIZE];
     struct address_part domain;
 };
 
 void admin_cluster_begun(const struct rpc_call *call, const char *domain)
 {
-    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
+    const struct admin_hooks *hooks = services_context_of(call)->hooks;
     if (hooks->cluster_initialised)
         hooks->cluster_initialised(domain, hooks->arg);
 }
 
 static void cluster_initialised(struct rpc_call *call, const Store__Result *result)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     struct cluster_init *init = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         const char *domain = directory_account_domain(call);
@@ -47,7 +47,7 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
         PRESENCED__ADMIN__V1__CLUSTER_INIT_RESPONSE__INIT;
     answer.cluster_id = (ProtobufCBinaryData){.len = sizeof(init->id), .data = init->id};
     answer.domain = init->domain.bytes;
-    answer.node_name = (char *)(uintptr_t)api->node->name;
+    answer.node_name = (char *)(uintptr_t)services->node->name;
     rpc_call_finish(call, &answer.base);
 }
 
@@ -66,33 +66,34 @@ static bool cluster_is_joined(struct rpc_call *call)
 
 static Store__NodeData *cluster_first_node(struct rpc_call *call)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     const char **addresses =
         arena_zeroed(&call->arena, NODE_CONFIG_ADDRESSES_MAX * sizeof(*addresses));
     Store__NodeData *data = arena_zeroed(&call->arena, sizeof(*data));
     store__node_data__init(data);
-    data->n_addresses = node_config_link_addresses(api->node, addresses);
+    data->n_addresses = node_config_link_addresses(services->node, addresses);
     data->addresses = (char **)(uintptr_t)addresses;
-    data->port = api->cluster ? cluster_port(api->cluster) : api->node->listeners.link.port;
-    data->version = (char *)(uintptr_t)api->version;
+    data->port = services->cluster ? cluster_port(services->cluster)
+                                   : services->node->listeners.link.port;
+    data->version = (char *)(uintptr_t)services->version;
     return data;
 }
 
 const Store__Command *admin_cluster_founding(struct rpc_call *call, const uint8_t *cluster_id,
                                              const char *domain)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     Store__ClusterInit *body = arena_zeroed(&call->arena, sizeof(*body));
     Store__Command *command = arena_zeroed(&call->arena, sizeof(*command));
     struct replica_status status;
-    replica_status(api->replica, &status);
+    replica_status(services->replica, &status);
     store__cluster_init__init(body);
     store__command__init(command);
     body->cluster_id = (ProtobufCBinaryData){.len = ADMIN_CLUSTER_ID_SIZE,
                                              .data = (uint8_t *)(uintptr_t)cluster_id};
     body->domain = (char *)(uintptr_t)domain;
     body->node_id = status.node_id;
-    body->node_name = (char *)(uintptr_t)api->node->name;
+    body->node_name = (char *)(uintptr_t)services->node->name;
     body->node = cluster_first_node(call);
     command->body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
     command->cluster_init = body;
@@ -103,25 +104,25 @@ static bool cluster_propose(struct rpc_call *call)
 {
     struct cluster_init *init = call->user;
     struct replica_status status;
-    replica_status(admin_api_of(call)->replica, &status);
+    replica_status(services_context_of(call)->replica, &status);
     if (!status.is_ready)
         return false;
-    admin_propose(call, admin_cluster_founding(call, init->id, init->domain.bytes),
-                  cluster_initialised);
+    services_propose(call, admin_cluster_founding(call, init->id, init->domain.bytes),
+                     cluster_initialised);
     return true;
 }
 
 bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
 {
-    const struct admin_api *api = admin_api_of(call);
-    const char *wanted = api->node->domain;
+    const struct services_context *services = services_context_of(call);
+    const char *wanted = services->node->domain;
     if (wanted[0] && !span_is(domain, wanted)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "use that domain, or change node.yaml", "node.yaml sets the domain %s",
                       wanted);
         return false;
     }
-    return admin_api_is_initialised(api) || !cluster_is_joined(call);
+    return services_context_is_initialised(services) || !cluster_is_joined(call);
 }
 
 void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)
@@ -139,6 +140,6 @@ void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *req
     entropy_fill(init->id, sizeof(init->id));
     call->user = init;
     /* Until now there was no log, so that the node could as well have joined a cluster. */
-    replica_found(admin_api_of(call)->replica);
-    admin_wait_start(call, cluster_propose, "the store does not accept changes");
+    replica_found(services_context_of(call)->replica);
+    services_wait_start(call, cluster_propose, "the store does not accept changes");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ClusterService.Initialize handler (admin_api.h): bootstraps a cluster. */
+/* ClusterService.Initialize handler (services_context.h): bootstraps a cluster. */
 #pragma once
 
 #include "base/util/span.h"

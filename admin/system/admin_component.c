@@ -3,10 +3,10 @@
 
 #include <openssl/crypto.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/directory/directory_account.h"
-#include "admin/directory/directory_domain.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_domain.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
@@ -32,7 +32,7 @@ static Presenced__Admin__V1__Setting *component_make(struct rpc_call *call, stru
 void admin_component_get(struct rpc_call *call, const char *name)
 {
     Store__SettingRow *row = NULL;
-    if (read_setting(replica_view(admin_api_of(call)->replica), name, &row) < 1) {
+    if (read_setting(replica_view(services_context_of(call)->replica), name, &row) < 1) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl setting list",
                       "unknown component");
         return;
@@ -63,7 +63,7 @@ void admin_component_list(struct rpc_call *call,
                           Presenced__Admin__V1__ListSettingsResponse *list)
 {
     struct component_list l = {call, list, ADMIN_COMPONENT_MAX};
-    (void)read_settings(replica_view(admin_api_of(call)->replica), component_add, &l);
+    (void)read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
 }
 
 /* The cluster's domain, and those of its own services. */
@@ -87,8 +87,9 @@ static const char *component_fault(struct rpc_call *call, struct span domain)
     const char *ours = directory_account_domain(call);
     if (address_domain(domain, &part, &prepared) < 0 || !span_equal(prepared, domain))
         return "the component name must be a lower-case domain";
-    if (ours && (component_is_ours(domain, span_text(ours)) ||
-                 directory_domain_is_served(replica_view(admin_api_of(call)->replica), domain)))
+    if (ours &&
+        (component_is_ours(domain, span_text(ours)) ||
+         directory_domain_is_served(replica_view(services_context_of(call)->replica), domain)))
         return "the cluster serves this domain itself";
     return NULL;
 }
@@ -123,5 +124,5 @@ void admin_component_set(struct rpc_call *call,
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &body;
     call->user = request->name;
-    admin_propose(call, &command, component_was_set);
+    services_propose(call, &command, component_was_set);
 }

@@ -3,17 +3,17 @@
 
 #include <arpa/inet.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
-#include "admin/directory/directory_domain.h"
-#include "admin/edge/edge_policy.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
@@ -81,7 +81,7 @@ static void dns_add_service(struct dns_list *list, const struct redirect *s,
 /* The store does not know the other nodes' SIP ports; they are taken to be this node's. */
 static void dns_add_sip(struct dns_list *list, const struct redirect *s, const char *domain)
 {
-    const struct node_config *config = admin_api_of(list->call)->node;
+    const struct node_config *config = services_context_of(list->call)->node;
     const struct node_config_listener *sip = &config->listeners.sip,
                                       *sips = &config->listeners.sips;
     struct redirect nodes = *s;
@@ -99,14 +99,14 @@ static void dns_add_sip(struct dns_list *list, const struct redirect *s, const c
 static void dns_add_federation(struct dns_list *list, const struct redirect *s,
                                const struct directory_domain_list *domains)
 {
-    const struct admin_api *api = admin_api_of(list->call);
-    const struct node_config_listener *plain = &api->node->listeners.federation,
-                                      *direct = &api->node->listeners.federation_tls;
+    const struct services_context *services = services_context_of(list->call);
+    const struct node_config_listener *plain = &services->node->listeners.federation,
+                                      *direct = &services->node->listeners.federation_tls;
     CLEANUP(strbuf_done) struct strbuf rooms = {0};
     struct cluster_settings settings;
     struct redirect nodes = *s;
 
-    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
     for (size_t i = 0; i < nodes.count; i++) {
         nodes.nodes[i].port = plain->is_enabled ? (uint16_t)plain->port : 0;
         nodes.nodes[i].tls_port = direct->is_enabled ? (uint16_t)direct->port : 0;
@@ -126,7 +126,7 @@ static void dns_add_addresses(struct dns_list *list, const struct redirect_node 
     Store__NodeRow *row = NULL;
     struct in_addr literal;
     bool has_family[2] = {false, false};
-    (void)read_node(replica_view(admin_api_of(list->call)->replica), node->id, &row);
+    (void)read_node(replica_view(services_context_of(list->call)->replica), node->id, &row);
     for (size_t i = 0; i <= (row ? row->n_addresses : 0); i++) {
         CLEANUP(strbuf_done) struct strbuf value = {0};
         strbuf_add_text(&value, i == 0 ? node->address : row->addresses[i - 1]);
@@ -169,9 +169,10 @@ static bool dns_uds_add_node(const Store__NodeRow *row, void *arg)
     return uds->count < PLACEMENT_NODES_MAX;
 }
 
-struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct arena *arena)
+struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services,
+                                         struct arena *arena)
 {
-    const struct statedb_view *view = replica_view(api->replica);
+    const struct statedb_view *view = replica_view(services->replica);
     Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
     void **profiles = NULL;
     struct admin_dns_uds uds = {0};
@@ -195,8 +196,8 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct are
         uds.is_fallback[i] =
             clusters[i]->learned_from[0] || strcmp(clusters[i]->ils_role, "spoke") == 0;
     }
-    if (!uds.is_remote && (api->node->kind == NODE_CONFIG_TELEPHONY || settings.oauth_enabled ||
-                           profile_count > 0))
+    if (!uds.is_remote && (services->node->kind == NODE_CONFIG_TELEPHONY ||
+                           settings.oauth_enabled || profile_count > 0))
         (void)read_node_table(view, dns_uds_add_node, &(struct dns_uds_walk){&uds, arena});
     return uds;
 }
@@ -232,8 +233,8 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
 /* This one belongs in the public zone. */
 static void dns_add_edge(struct dns_list *list, const struct directory_domain_list *domains)
 {
-    const Presenced__Admin__V1__RemoteAccess *edge =
-        edge_policy_read(replica_view(admin_api_of(list->call)->replica), &list->call->arena);
+    const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(
+        replica_view(services_context_of(list->call)->replica), &list->call->arena);
     for (size_t i = 0; edge->enabled && i < domains->count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
         strbuf_printf(&name, UDS_SRV_CHECK_EDGE ".%s.", domains->names[i]);
@@ -254,17 +255,17 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
                       "this node is not in a cluster yet");
         return;
     }
-    const int rc = redirect_read(replica_view(admin_api_of(call)->replica), 0, &s);
+    const int rc = redirect_read(replica_view(services_context_of(call)->replica), 0, &s);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));
         return;
     }
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     const struct directory_domain_list domains =
-        directory_domain_all(replica_view(api->replica), &call->arena);
-    const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &call->arena);
-    if (api->node->kind == NODE_CONFIG_TELEPHONY)
+        directory_domain_all(replica_view(services->replica), &call->arena);
+    const struct admin_dns_uds uds = admin_dns_uds_hosts(services, &call->arena);
+    if (services->node->kind == NODE_CONFIG_TELEPHONY)
         s.count = 0;
     for (size_t i = 0; i < domains.count; i++) {
         dns_add_service(&list, &s, "_xmpp-client._tcp", domains.names[i], false);

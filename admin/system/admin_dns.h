@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Recommended DNS SRV records (RFC 6120, 3.2.1; XEP-0368), with which clients find a node and
  * fail over to another. In an active/standby group the home node comes first. NodeService
- * handler (admin_api.h). */
+ * handler (services_context.h). */
 #pragma once
 
 #include <stddef.h>
 
 #include "proto/rpc/rpc_call.h"
 
-struct admin_api;
+struct services_context;
 struct redirect;
 
 enum {
@@ -31,4 +31,5 @@ struct admin_dns_uds {
     size_t count;
     bool is_remote;
 };
-struct admin_dns_uds admin_dns_uds_hosts(const struct admin_api *api, struct arena *arena);
+struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services,
+                                         struct arena *arena);

@@ -3,14 +3,14 @@
 
 #include <stdio.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
 #include "admin/system/admin_status.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
 #include "replication/read/read_group.h"
@@ -133,10 +133,11 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
                       "the cluster has no node %.64s", ask->name);
         return;
     }
-    if (all.leader_id == 0 && !admin_propose_has_quorum(call))
+    if (all.leader_id == 0 && !services_propose_has_quorum(call))
         return;
     struct order_group group = {.node_id = node->id};
-    (void)read_group_table(replica_view(admin_api_of(call)->replica), order_take_group, &group);
+    (void)read_group_table(replica_view(services_context_of(call)->replica), order_take_group,
+                           &group);
     const struct order_fault fault = order_check(&all, node, &group, ask->order);
     if (fault.text) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, fault.hint, "%s: %s", node->name,
@@ -154,7 +155,7 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
     command.node_order = &body;
     log_info("admin: node operation requested", LOG_STR("peer", node->name),
              LOG_STR("by", caller), LOG_INT("order", ask->order));
-    admin_propose(call, &command, order_taken);
+    services_propose(call, &command, order_taken);
 }
 
 /* ---- Events ----------------------------------------------------------------------------- */
@@ -192,7 +193,7 @@ static bool event_list_add(const Store__NodeEventRow *row, void *arg)
 static void event_list_observed(struct event_listing *list)
 {
     CLEANUP(cluster_nodes_release)
-    struct cluster_nodes *nodes = cluster_nodes(admin_api_of(list->call)->cluster);
+    struct cluster_nodes *nodes = cluster_nodes(services_context_of(list->call)->cluster);
 
     for (size_t i = 0; nodes && nodes->has_no_quorum && i < nodes->count; i++) {
         struct cluster_node *node = &nodes->nodes[i];
@@ -218,8 +219,8 @@ void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *r
         .name = ask->name,
         .events = arena_zeroed(&call->arena, APPLY_GROUP_EVENTS_MAX * sizeof(void *))};
     event_list_observed(&list);
-    const int rc =
-        read_group_events(replica_view(admin_api_of(call)->replica), event_list_add, &list);
+    const int rc = read_group_events(replica_view(services_context_of(call)->replica),
+                                     event_list_add, &list);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
                       err_name(rc));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* NodeService handlers (admin_api.h): manual failover, fallback, recovery and drain, and the
- * list of recent node events. */
+/* NodeService handlers (services_context.h): manual failover, fallback, recovery and drain, and
+ * the list of recent node events. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

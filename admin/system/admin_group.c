@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_group.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
 #include "admin/system/clusterhealth.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
@@ -10,6 +8,8 @@
 #include "cluster/cluster.h"
 #include "cluster/ha/failover.h"
 #include "cluster/ha/observed_state.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
 #include "replication/read/read.h"
@@ -33,7 +33,7 @@ static void group_node_free(Store__NodeRow **row)
 
 static const struct statedb_view *group_view(const struct rpc_call *call)
 {
-    return replica_view(admin_api_of(call)->replica);
+    return replica_view(services_context_of(call)->replica);
 }
 
 static char *group_copy(struct rpc_call *call, const char *text)
@@ -53,7 +53,7 @@ static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
                                                    const Store__GroupRow *row)
 {
     CLEANUP(cluster_nodes_release)
-    struct cluster_nodes *all = cluster_nodes(admin_api_of(call)->cluster);
+    struct cluster_nodes *all = cluster_nodes(services_context_of(call)->cluster);
     Presenced__Admin__V1__Group *group = arena_zeroed(&call->arena, sizeof(*group));
     presenced__admin__v1__group__init(group);
     group->name = group_copy(call, row->name);
@@ -202,7 +202,7 @@ static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__Gro
     call->user = ask->name;
     command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
     command.group_put = put;
-    admin_propose(call, &command, group_stored);
+    services_propose(call, &command, group_stored);
 }
 
 void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
@@ -266,5 +266,5 @@ void admin_group_remove(struct rpc_call *call, const ProtobufCMessage *request)
     call->user = ask->name;
     command.body_case = STORE__COMMAND__BODY_GROUP_REMOVE;
     command.group_remove = &body;
-    admin_propose(call, &command, group_removed);
+    services_propose(call, &command, group_removed);
 }

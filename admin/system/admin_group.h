@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GroupService handlers (admin_api.h): redundancy groups. */
+/* GroupService handlers (services_context.h): redundancy groups. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

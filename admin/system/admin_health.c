@@ -4,15 +4,15 @@
 #include <grpc/health/v1/health.pb-c.h>
 #include <stdio.h>
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/node_config.h"
 #include "base/event/loop.h"
 #include "base/event/wheel.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
 #include "replication/replica.h"
 
 enum { WATCH_MS = 500 }; /* how often a watched status is looked at */
@@ -65,40 +65,42 @@ static void readiness_add_raft(struct readiness *r, const struct replica_status 
         strbuf_add_text(r->out, "[!]raft degraded: no leader\n");
 }
 
-static void readiness_add_clients(struct readiness *r, const struct admin_api *api,
+static void readiness_add_clients(struct readiness *r, const struct services_context *services,
                                   uint64_t node_id, const struct cluster_nodes *known)
 {
     struct redirect redirect = {.self = node_id};
-    if (api->node->role == NODE_CONFIG_WITNESS) {
+    if (services->node->role == NODE_CONFIG_WITNESS) {
         readiness_add(r, "clients", false, "a witness serves no clients");
         return;
     }
-    (void)redirect_read(replica_view(api->replica), node_id, &redirect);
+    (void)redirect_read(replica_view(services->replica), node_id, &redirect);
     observed_state_place(known, &redirect.placement);
     readiness_add(r, "clients", !redirect_is_away(&redirect),
                   "the node is drained or failed over, and redirects clients");
 }
 
-bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *out)
+bool admin_health_ready(struct services_context *services, struct span only, struct strbuf *out)
 {
     struct readiness r = {.only = only, .out = out, .is_ready = true};
     struct replica_status status;
-    replica_status(api->replica, &status);
+    replica_status(services->replica, &status);
     readiness_add(&r, "store", !status.is_failed, "a disk write failed");
     readiness_add_raft(&r, &status);
-    readiness_add(&r, "cluster", admin_api_is_initialised(api),
+    readiness_add(&r, "cluster", services_context_is_initialised(services),
                   "cluster init has not been run");
     readiness_add(&r, "disk", status.disk_free >= status.free_space_min,
                   "free space is below the watermark");
 
-    CLEANUP(cluster_nodes_release) struct cluster_nodes *known = cluster_nodes(api->cluster);
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *known = cluster_nodes(services->cluster);
     readiness_add_standing(&r, known);
-    readiness_add_clients(&r, api, status.node_id, known);
+    readiness_add_clients(&r, services, status.node_id, known);
 
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
-    const size_t count = api->hooks->checks
-                             ? api->hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, api->hooks->arg)
-                             : 0;
+    const size_t count =
+        services->hooks->checks
+            ? services->hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, services->hooks->arg)
+            : 0;
     for (size_t i = 0; i < count; i++)
         readiness_add(&r, rows[i].name, rows[i].is_ok, rows[i].text);
     return r.is_ready && r.is_found;
@@ -127,7 +129,7 @@ void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request)
     Grpc__Health__V1__HealthCheckResponse answer =
         GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
     answer.status =
-        admin_health_ready(admin_api_of(call), SPAN_NONE, NULL) ? SERVING : NOT_SERVING;
+        admin_health_ready(services_context_of(call), SPAN_NONE, NULL) ? SERVING : NOT_SERVING;
     rpc_call_finish(call, &answer.base);
 }
 
@@ -143,13 +145,13 @@ struct health_watch {
 static void health_watch_look(struct wheel_timer *timer, void *arg)
 {
     struct health_watch *watch = arg;
-    struct admin_api *api = admin_api_of(watch->call);
+    struct services_context *services = services_context_of(watch->call);
     Grpc__Health__V1__HealthCheckResponse answer =
         GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__INIT;
-    answer.status = !watch->is_known                           ? SERVICE_UNKNOWN
-                    : admin_health_ready(api, SPAN_NONE, NULL) ? SERVING
-                                                               : NOT_SERVING;
-    wheel_set(loop_wheel(api->loop), timer, loop_now_ms(api->loop) + WATCH_MS);
+    answer.status = !watch->is_known                                ? SERVICE_UNKNOWN
+                    : admin_health_ready(services, SPAN_NONE, NULL) ? SERVING
+                                                                    : NOT_SERVING;
+    wheel_set(loop_wheel(services->loop), timer, loop_now_ms(services->loop) + WATCH_MS);
     if ((int)answer.status == watch->told)
         return;
     watch->told = (int)answer.status;
@@ -159,7 +161,7 @@ static void health_watch_look(struct wheel_timer *timer, void *arg)
 static void health_watch_gone(struct rpc_call *call)
 {
     struct health_watch *watch = call->user;
-    wheel_cancel(loop_wheel(admin_api_of(call)->loop), &watch->timer);
+    wheel_cancel(loop_wheel(services_context_of(call)->loop), &watch->timer);
     rpc_call_finish(call, NULL);
 }
 

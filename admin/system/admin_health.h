@@ -8,12 +8,13 @@
 #include "base/util/strbuf.h"
 #include "proto/rpc/rpc_call.h"
 
-struct admin_api;
+struct services_context;
 
 /* Returns whether all checks pass, and appends one line per check ("[+]raft ok", "[-]disk
  * failed: reason") to out, which may be NULL. only: a single check to run, or SPAN_NONE; an
  * unknown name returns false. */
-bool admin_health_ready(struct admin_api *api, struct span only, struct strbuf *out);
+bool admin_health_ready(struct services_context *services, struct span only,
+                        struct strbuf *out);
 
 /* grpc.health.v1.Health handlers. Known services: "" and those in the method table. */
 void admin_health_check(struct rpc_call *call, const ProtobufCMessage *request);

@@ -5,11 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/admin_wait.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/clusterhealth.h"
 #include "base/event/loop.h"
@@ -23,6 +18,11 @@
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/pki/jointoken.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_wait.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
@@ -38,7 +38,7 @@ enum {
 /* Both fail the call when they return false. */
 static bool node_has_links(struct rpc_call *call)
 {
-    if (admin_api_of(call)->cluster)
+    if (services_context_of(call)->cluster)
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                   "set listeners.link.enabled in node.yaml and restart the node",
@@ -48,7 +48,7 @@ static bool node_has_links(struct rpc_call *call)
 
 static bool node_is_in_cluster(struct rpc_call *call)
 {
-    if (admin_api_is_initialised(admin_api_of(call)))
+    if (services_context_is_initialised(services_context_of(call)))
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                   "presencectl cluster init --domain DOMAIN", "the cluster is not initialised");
@@ -58,14 +58,14 @@ static bool node_is_in_cluster(struct rpc_call *call)
 /* ---- CreateToken ------------------------------------------------------------------------ */
 
 struct token_maker {
-    struct admin_wait wait; /* until a new cluster has its CA; must stay first */
+    struct services_wait wait; /* until a new cluster has its CA; must stay first */
     uint64_t valid_us, expires_us;
     struct jointoken token;
 };
 
 static void token_stored(struct rpc_call *call, const Store__Result *result)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     struct token_maker *maker = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         jointoken_done(&maker->token);
@@ -81,9 +81,9 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     jointoken_done(&maker->token);
     answer.token = word.data;
     answer.expires_us = maker->expires_us;
-    answer.n_addresses = node_config_link_addresses(api->node, addresses);
+    answer.n_addresses = node_config_link_addresses(services->node, addresses);
     answer.addresses = (char **)(uintptr_t)addresses;
-    answer.port = cluster_port(api->cluster);
+    answer.port = cluster_port(services->cluster);
     rpc_call_finish(call, &answer.base);
 }
 
@@ -100,10 +100,11 @@ static bool token_can_be_used(struct cluster *cluster)
 static bool token_propose(struct rpc_call *call)
 {
     struct token_maker *maker = call->user;
-    if (!token_can_be_used(admin_api_of(call)->cluster))
+    if (!token_can_be_used(services_context_of(call)->cluster))
         return false;
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
-    if (read_node_authority(replica_view(admin_api_of(call)->replica), &authority) != 1 ||
+    if (read_node_authority(replica_view(services_context_of(call)->replica), &authority) !=
+            1 ||
         authority->fingerprint.len != JOINTOKEN_FINGERPRINT_SIZE)
         return false;
 
@@ -123,7 +124,7 @@ static bool token_propose(struct rpc_call *call)
     body.created_by = caller;
     command.body_case = STORE__COMMAND__BODY_JOIN_TOKEN_PUT;
     command.join_token_put = &body;
-    admin_propose(call, &command, token_stored);
+    services_propose(call, &command, token_stored);
     return true;
 }
 
@@ -141,7 +142,7 @@ void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *requ
     struct token_maker *maker = arena_zeroed(&call->arena, sizeof(*maker));
     maker->valid_us = (ask->valid_seconds ? ask->valid_seconds : TOKEN_VALID_S) * 1000000;
     call->user = maker;
-    admin_wait_start(call, token_propose, "the cluster has no CA yet");
+    services_wait_start(call, token_propose, "the cluster has no CA yet");
 }
 
 /* ---- Join ------------------------------------------------------------------------------- */
@@ -155,7 +156,7 @@ static void node_joined(struct cluster_join *join, void *owner)
 {
     struct node_joining *joining = (struct node_joining *)join;
     struct rpc_call *call = joining->call;
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     (void)owner;
     if (join->rc < 0) {
         rpc_call_fail(call,
@@ -167,7 +168,7 @@ static void node_joined(struct cluster_join *join, void *owner)
         Presenced__Admin__V1__JoinNodeResponse answer =
             PRESENCED__ADMIN__V1__JOIN_NODE_RESPONSE__INIT;
         answer.domain = join->domain.data;
-        answer.node_name = (char *)(uintptr_t)api->node->name;
+        answer.node_name = (char *)(uintptr_t)services->node->name;
         log_info("admin: joined a cluster", LOG_STR("domain", join->domain.data));
         rpc_call_finish(call, &answer.base);
     }
@@ -207,7 +208,7 @@ static bool join_is_possible(struct rpc_call *call)
 void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__JoinNodeRequest *ask = (const void *)request;
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (!join_is_possible(call))
         return;
@@ -222,10 +223,10 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
                       "give the address of any node of the cluster", "invalid node address");
     } else {
         join->port = ask->port ? (uint16_t)ask->port : LINK_PORT;
-        join->home = api->loop;
+        join->home = services->loop;
         join->joined = node_joined;
         joining->call = call;
-        cluster_join(api->cluster, join);
+        cluster_join(services->cluster, join);
         return;
     }
     jointoken_done(&join->token);
@@ -295,9 +296,9 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
     if (!node_is_in_cluster(call))
         return;
     CLEANUP(cluster_nodes_release)
-    struct cluster_nodes *observed = cluster_nodes(admin_api_of(call)->cluster);
+    struct cluster_nodes *observed = cluster_nodes(services_context_of(call)->cluster);
     struct node_list list = {.arena = &call->arena, .observed = observed};
-    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     int rc = read_node_table(view, node_list_add, &list);
     if (rc >= 0)
         rc = read_group_table(view, node_list_set_group, &list);
@@ -317,7 +318,7 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- Remove ----------------------------------------------------------------------------- */
 
 struct node_removal {
-    struct admin_wait wait; /* until the log does not count it any more; must stay first */
+    struct services_wait wait; /* until the log does not count it any more; must stay first */
     const char *name;
     uint64_t id; /* 0: it is this one, or unknown */
     uint64_t patience_ms;
@@ -326,15 +327,15 @@ struct node_removal {
 /* Who stops the removed node too early takes a vote from the others. */
 static bool removal_is_over(struct rpc_call *call)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     const struct node_removal *removal = call->user;
-    struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
+    struct cluster_nodes *known = services->cluster ? cluster_nodes(services->cluster) : NULL;
     bool is_there = false;
     for (size_t i = 0; known && i < known->count; i++)
         is_there = is_there || known->nodes[i].id == removal->id;
     if (known)
         shared_ref_unref(&known->value);
-    if (is_there && loop_now_ms(api->loop) < removal->patience_ms)
+    if (is_there && loop_now_ms(services->loop) < removal->patience_ms)
         return false;
     const Presenced__Admin__V1__RemoveNodeResponse answer =
         PRESENCED__ADMIN__V1__REMOVE_NODE_RESPONSE__INIT;
@@ -357,9 +358,9 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
         return;
     }
     log_info("admin: node removed", LOG_STR("peer", name));
-    removal->patience_ms = loop_now_ms(admin_api_of(call)->loop) + ADMIN_WAIT_MS / 2;
-    admin_wait_start(call, removal_is_over,
-                     "the node is removed but still in the Raft configuration");
+    removal->patience_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS / 2;
+    services_wait_start(call, removal_is_over,
+                        "the node is removed but still in the Raft configuration");
 }
 
 void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
@@ -369,7 +370,7 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     if (!node_is_in_cluster(call))
         return;
     admin_status_collect(call, &all);
-    if (all.leader_id == 0 && !admin_propose_has_quorum(call))
+    if (all.leader_id == 0 && !services_propose_has_quorum(call))
         return;
     if (all.count > 1 && !clusterhealth_can_spare(all.nodes, all.count, ask->name)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
@@ -390,5 +391,5 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     body.node_name = ask->name;
     command.body_case = STORE__COMMAND__BODY_NODE_REMOVE;
     command.node_remove = &body;
-    admin_propose(call, &command, node_removed);
+    services_propose(call, &command, node_removed);
 }

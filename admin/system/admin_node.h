@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* NodeService handlers (admin_api.h): list, join and remove cluster nodes. */
+/* NodeService handlers (services_context.h): list, join and remove cluster nodes. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_probe.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/node_config.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/probe.pb-c.h"
 #include "replication/apply/apply_probe.h"
 #include "replication/read/read_probe.h"
@@ -14,7 +14,7 @@
 /* False, and the call has failed, when the service is off. */
 static bool probe_is_on(struct rpc_call *call)
 {
-    if (admin_api_of(call)->node->probe.is_enabled)
+    if (services_context_of(call)->node->probe.is_enabled)
         return true;
     rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                   "set probe: {enabled: true} in the node file", "probes are disabled");
@@ -61,7 +61,7 @@ static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
     body.amount = ask->amount;
     command.body_case = STORE__COMMAND__BODY_PROBE_CHANGE;
     command.probe_change = &body;
-    admin_propose(call, &command, probe_changed);
+    services_propose(call, &command, probe_changed);
 }
 
 void admin_probe_put(struct rpc_call *call, const ProtobufCMessage *request)
@@ -93,7 +93,7 @@ void admin_probe_remove(struct rpc_call *call, const ProtobufCMessage *request)
 
 static const struct statedb_view *probe_view(const struct rpc_call *call)
 {
-    return replica_view(admin_api_of(call)->replica);
+    return replica_view(services_context_of(call)->replica);
 }
 
 /* rc: of the read. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ProbeService handlers (admin_api.h): store operations for benchmarks and tests (probe.proto).
- * Refused unless enabled in node.yaml. */
+/* ProbeService handlers (services_context.h): store operations for benchmarks and tests
+ * (probe.proto). Refused unless enabled in node.yaml. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

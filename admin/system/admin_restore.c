@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_restore.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_wait.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
 #include "admin/system/admin_cluster.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_wait.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "replication/log/crc32c.h"
 #include "replication/raft/command.h"
@@ -22,7 +22,7 @@ enum { RESTORE_FORMAT = 2 }; /* the highest known one: backup.proto */
 
 /* The last piece is taken: the cluster is there in a moment. */
 struct restore_end {
-    struct admin_wait wait; /* must stay first */
+    struct services_wait wait; /* must stay first */
     struct span cluster_id;
 };
 
@@ -40,7 +40,7 @@ static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64
                                               .data = (uint8_t *)(uintptr_t)cluster_id.ptr};
     answer.received = received;
     answer.is_over = is_over;
-    answer.node_name = (char *)(uintptr_t)admin_api_of(call)->node->name;
+    answer.node_name = (char *)(uintptr_t)services_context_of(call)->node->name;
     rpc_call_finish(call, &answer.base);
 }
 
@@ -49,7 +49,7 @@ static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64
 static bool restore_is_there(struct rpc_call *call)
 {
     const struct restore_end *end = call->user;
-    struct replica *replica = admin_api_of(call)->replica;
+    struct replica *replica = services_context_of(call)->replica;
     struct replica_status status;
     Store__ClusterRow *row = NULL;
     replica_status(replica, &status);
@@ -74,7 +74,7 @@ static void restore_finish(struct rpc_call *call, const uint8_t *cluster_id)
     struct restore_end *end = arena_zeroed(&call->arena, sizeof(*end));
     end->cluster_id = arena_copy(&call->arena, span_of(cluster_id, ADMIN_CLUSTER_ID_SIZE));
     call->user = end;
-    admin_wait_start(call, restore_is_there, "the new cluster has no leader yet");
+    services_wait_start(call, restore_is_there, "the new cluster has no leader yet");
 }
 
 /* ---- Pieces ----------------------------------------------------------------------------- */
@@ -117,7 +117,7 @@ static void restore_taken(struct checkpoint_install_piece *p, void *owner)
 static struct restore_piece *restore_piece_new(struct rpc_call *call, ProtobufCBinaryData bytes)
 {
     struct restore_piece *piece = mem_zeroed(1, sizeof(*piece));
-    piece->piece.job.home = admin_api_of(call)->loop;
+    piece->piece.job.home = services_context_of(call)->loop;
     piece->piece.taken = restore_taken;
     piece->piece.dropped = restore_piece_done;
     piece->call = call;
@@ -127,7 +127,7 @@ static struct restore_piece *restore_piece_new(struct rpc_call *call, ProtobufCB
 
 static void restore_take(struct restore_piece *piece)
 {
-    const int rc = replica_take(admin_api_of(piece->call)->replica, &piece->piece);
+    const int rc = replica_take(services_context_of(piece->call)->replica, &piece->piece);
     if (rc == 0)
         return;
     piece->piece.rc = rc;
@@ -138,7 +138,7 @@ static void restore_take(struct restore_piece *piece)
 static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
 {
     const char *domain = directory_account_domain(call);
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return false;
     if (domain) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
@@ -172,7 +172,7 @@ void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *reque
 {
     const Presenced__Admin__V1__RestorePiece *asked = (const void *)request;
     if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
-        admin_api_is_initialised(admin_api_of(call))) {
+        services_context_is_initialised(services_context_of(call))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "call BeginRestore first");
         return;
     }

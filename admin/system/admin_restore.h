@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* BackupService.BeginRestore and ContinueRestore handlers (admin_api.h): restore a backup as a
- * new cluster with this node as its first member (replication/snapshot/backup_restore.h). */
+/* BackupService.BeginRestore and ContinueRestore handlers (services_context.h): restore a
+ * backup as a new cluster with this node as its first member
+ * (replication/snapshot/backup_restore.h). */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -3,17 +3,17 @@
 
 #include <string.h>
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/ils/ils_store.h"
 #include "admin/system/admin_component.h"
 #include "base/net/cidr.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/ils/ils_store.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
 #include "proto/auth/turnserver.h"
@@ -46,7 +46,7 @@ static Presenced__Admin__V1__Setting *setting_make(struct rpc_call *call,
                                                    const struct settings_key *key,
                                                    const struct cluster_settings *values)
 {
-    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     CLEANUP(setting_row_free) Store__SettingRow *row = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
@@ -72,7 +72,8 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     const struct settings_table *table = &cluster_settings_table;
     struct cluster_settings values;
-    const int rc = cluster_settings_load(&values, replica_view(admin_api_of(call)->replica));
+    const int rc =
+        cluster_settings_load(&values, replica_view(services_context_of(call)->replica));
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -103,7 +104,7 @@ static const struct settings_key *setting_find(struct rpc_call *call, const char
 static void setting_answer(struct rpc_call *call, const struct settings_key *key)
 {
     struct cluster_settings values;
-    (void)cluster_settings_load(&values, replica_view(admin_api_of(call)->replica));
+    (void)cluster_settings_load(&values, replica_view(services_context_of(call)->replica));
     rpc_call_finish(call, &setting_make(call, key, &values)->base);
 }
 
@@ -130,10 +131,11 @@ void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
     }
 }
 
-void admin_setting_apply_log(const struct admin_api *api)
+void admin_setting_apply_log(const struct services_context *services)
 {
-    (void)log_set_level(NULL, cluster_settings_log_level(replica_view(api->replica),
-                                                         (enum log_level)api->node->log.level));
+    (void)log_set_level(NULL,
+                        cluster_settings_log_level(replica_view(services->replica),
+                                                   (enum log_level)services->node->log.level));
 }
 
 struct setting_reload {
@@ -152,13 +154,13 @@ static void setting_reloaded(struct admin_hooks_ask *ask, void *owner)
 /* Answers once this node's workers use the new value. */
 static void setting_reload_workers(struct rpc_call *call)
 {
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     struct setting_reload *reload = arena_zeroed(&call->arena, sizeof(*reload));
     reload->call = call;
-    reload->ask.home = api->loop;
+    reload->ask.home = services->loop;
     reload->ask.verb = ADMIN_HOOKS_RELOAD;
     reload->ask.answered = setting_reloaded;
-    if (!api->hooks->ask || api->hooks->ask(&reload->ask, api->hooks->arg) < 0)
+    if (!services->hooks->ask || services->hooks->ask(&reload->ask, services->hooks->arg) < 0)
         setting_answer(call, call->user);
 }
 
@@ -171,7 +173,7 @@ static void setting_set(struct rpc_call *call, const Store__Result *result)
         return;
     }
     if (strcmp(key->name, "log.level") == 0)
-        admin_setting_apply_log(admin_api_of(call));
+        admin_setting_apply_log(services_context_of(call));
     setting_reload_workers(call);
 }
 
@@ -262,7 +264,7 @@ static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_
     if (strcmp(key->name, "cluster.id") != 0)
         return false;
     const struct ils_network network =
-        ils_store_read(replica_view(admin_api_of(call)->replica), &call->arena);
+        ils_store_read(replica_view(services_context_of(call)->replica), &call->arena);
     return network.own && strcmp(network.own->member->cluster_id, value) != 0;
 }
 
@@ -303,7 +305,7 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
     body.value = ask->value;
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &body;
-    admin_propose(call, &command, setting_set);
+    services_propose(call, &command, setting_set);
 }
 
 void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *request)
@@ -324,6 +326,6 @@ void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *requ
     }
     Presenced__Admin__V1__SetLogLevelResponse answer =
         PRESENCED__ADMIN__V1__SET_LOG_LEVEL_RESPONSE__INIT;
-    answer.node = (char *)(uintptr_t)admin_api_of(call)->node->name;
+    answer.node = (char *)(uintptr_t)services_context_of(call)->node->name;
     rpc_call_finish(call, &answer.base);
 }

@@ -4,15 +4,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/capacity/capacity_alarm.h"
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/node_config.h"
+#include "admin/system/capacity_alarm.h"
 #include "admin/system/clusterhealth.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -95,20 +95,20 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
         report_checks(hooks, report);
 }
 
-static void status_fill_self(const struct admin_api *api, const struct replica_status *status,
-                             struct cluster_node *self)
+static void status_fill_self(const struct services_context *services,
+                             const struct replica_status *status, struct cluster_node *self)
 {
     struct cluster_report *report = &self->report;
     self->id = status->node_id;
     self->is_self = self->is_up = true;
     self->silent_ms = 0;
     self->clock_ahead_ms = 0;
-    self->is_witness = api->node->role == NODE_CONFIG_WITNESS;
+    self->is_witness = services->node->role == NODE_CONFIG_WITNESS;
     self->is_member = self->is_member || status->is_leader;
     self->is_voter = self->is_voter || status->is_leader;
-    (void)snprintf(self->name, sizeof(self->name), "%s", api->node->name);
-    (void)snprintf(self->address, sizeof(self->address), "%s", api->node->addresses[0]);
-    (void)snprintf(report->version, sizeof(report->version), "%s", api->version);
+    (void)snprintf(self->name, sizeof(self->name), "%s", services->node->name);
+    (void)snprintf(self->address, sizeof(self->address), "%s", services->node->addresses[0]);
+    (void)snprintf(report->version, sizeof(report->version), "%s", services->version);
     report->applied_index = status->applied_index;
     report->commit_index = status->commit_index;
     report->behind = status->commit_index > status->applied_index
@@ -121,8 +121,8 @@ static void status_fill_self(const struct admin_api *api, const struct replica_s
     report->store_size = status->store_size;
     report->disk_free = status->disk_free;
     report->disk_size = status->disk_size;
-    report->up_seconds = (monoclock_ms() - api->started_ms) / 1000;
-    admin_status_look(api->hooks, api->replica, report);
+    report->up_seconds = (monoclock_ms() - services->started_ms) / 1000;
+    admin_status_look(services->hooks, services->replica, report);
 }
 
 /* ---- All of them ------------------------------------------------------------------------ */
@@ -133,16 +133,16 @@ static int by_name(const void *a, const void *b)
     return strcmp(one->name, other->name);
 }
 
-void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena,
+void admin_status_collect_nodes(const struct services_context *services, struct arena *arena,
                                 struct admin_status_nodes *ret_nodes)
 {
-    struct cluster_nodes *known = api->cluster ? cluster_nodes(api->cluster) : NULL;
+    struct cluster_nodes *known = services->cluster ? cluster_nodes(services->cluster) : NULL;
     const size_t known_count = known ? known->count : 0;
     const bool is_joined = known && known->is_joined;
     struct cluster_node *nodes = arena_zeroed(arena, (known_count + 1) * sizeof(*nodes));
     struct replica_status status;
     size_t self = known_count;
-    replica_status(api->replica, &status);
+    replica_status(services->replica, &status);
     for (size_t i = 0; i < known_count; i++) {
         nodes[i] = known->nodes[i];
         if (nodes[i].is_self)
@@ -150,13 +150,14 @@ void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena
     }
     if (known)
         shared_ref_unref(&known->value);
-    status_fill_self(api, &status, &nodes[self]);
+    status_fill_self(services, &status, &nodes[self]);
 
     *ret_nodes = (struct admin_status_nodes){.nodes = nodes,
                                              .count = known_count + (self == known_count),
                                              .leader_id = status.leader_id,
                                              .is_joined = is_joined,
-                                             .is_initialised = admin_api_is_initialised(api)};
+                                             .is_initialised =
+                                                 services_context_is_initialised(services)};
     if (!ret_nodes->is_initialised && !is_joined)
         report_trouble(&nodes[self].report, "the cluster is not initialised",
                        "presencectl cluster init --domain DOMAIN, or: presencectl node join "
@@ -166,7 +167,7 @@ void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena
 
 void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
 {
-    admin_status_collect_nodes(admin_api_of(call), &call->arena, ret_nodes);
+    admin_status_collect_nodes(services_context_of(call), &call->arena, ret_nodes);
 }
 
 /* ---- GetStatus -------------------------------------------------------------------------- */
@@ -227,20 +228,20 @@ static void status_fill_words(struct arena *arena, const struct clusterhealth *h
     }
 }
 
-Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_api *api,
-                                                           struct arena *arena)
+Presenced__Admin__V1__ClusterStatus *
+admin_status_describe(const struct services_context *services, struct arena *arena)
 {
     CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
     struct clusterhealth *health = arena_zeroed(arena, sizeof(*health));
-    admin_status_collect_nodes(api, arena, &all);
+    admin_status_collect_nodes(services, arena, &all);
     /* One without data yet cannot know a leader, and says so of itself. */
     clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
                         health);
 
     Presenced__Admin__V1__ClusterStatus answer = PRESENCED__ADMIN__V1__CLUSTER_STATUS__INIT;
-    answer.node_name = status_text(api->node->name);
-    answer.version = status_text(api->version);
+    answer.node_name = status_text(services->node->name);
+    answer.version = status_text(services->version);
     answer.now_us = wallclock_us();
     answer.nodes = arena_zeroed(arena, all.count * sizeof(void *));
     for (size_t i = 0; i < all.count; i++) {
@@ -252,8 +253,8 @@ Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_ap
         answer.nodes[answer.n_nodes++] = node;
     }
     status_fill_words(arena, health, &answer);
-    capacity_alarm_describe(api, &all, arena, &answer);
-    if (read_cluster(replica_view(api->replica), &row) == 1) {
+    capacity_alarm_describe(services, &all, arena, &answer);
+    if (read_cluster(replica_view(services->replica), &row) == 1) {
         answer.is_initialised = true;
         answer.cluster_id.len = row->cluster_id.len;
         answer.cluster_id.data =
@@ -269,5 +270,6 @@ Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_ap
 void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    rpc_call_finish(call, &admin_status_describe(admin_api_of(call), &call->arena)->base);
+    rpc_call_finish(call,
+                    &admin_status_describe(services_context_of(call), &call->arena)->base);
 }

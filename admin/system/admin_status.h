@@ -10,18 +10,18 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
-struct admin_api;
+struct services_context;
 struct admin_hooks;
 struct cluster_node;
 struct cluster_report;
 struct replica;
 
-/* A handler (admin_api.h). */
+/* A handler (services_context.h). */
 void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request);
 
 /* Its answer, in the arena. */
-Presenced__Admin__V1__ClusterStatus *admin_status_describe(const struct admin_api *api,
-                                                           struct arena *arena);
+Presenced__Admin__V1__ClusterStatus *
+admin_status_describe(const struct services_context *services, struct arena *arena);
 
 /* All nodes as this node knows them, sorted by name. Its own row is current. */
 struct admin_status_nodes {
@@ -32,7 +32,7 @@ struct admin_status_nodes {
     bool is_initialised;              /* and has its data */
 };
 void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes);
-void admin_status_collect_nodes(const struct admin_api *api, struct arena *arena,
+void admin_status_collect_nodes(const struct services_context *services, struct arena *arena,
                                 struct admin_status_nodes *ret_nodes);
 
 /* Adds this node's session counts and any reasons for degraded service to its report. The first

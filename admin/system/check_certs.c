@@ -4,14 +4,14 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_domain.h"
 #include "base/net/tlspem.h"
 #include "base/net/tlssni.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_domain.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
 
@@ -24,7 +24,7 @@ static void certs_free_context(SSL_CTX **context)
  * machine has it as one. */
 static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *leaf)
 {
-    const struct node_config *node = c->api->node;
+    const struct node_config *node = c->services->node;
     STACK_OF(X509) *chain = NULL;
     if ((SSL_CTX_get0_chain_certs(context, &chain) == 1 && sk_X509_num(chain) > 0) ||
         X509_self_signed(leaf, 0) == 1)
@@ -72,9 +72,10 @@ static void check_expiry(struct check_report *c, const X509 *certificate)
                          days);
 }
 
-static bool check_certs_covers(const struct admin_api *api, X509 *certificate, const char *host)
+static bool check_certs_covers(const struct services_context *services, X509 *certificate,
+                               const char *host)
 {
-    const char *directory = api->node->tls.sni_dir;
+    const char *directory = services->node->tls.sni_dir;
     return X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
            (directory[0] && tlssni_covers(directory, host));
 }
@@ -82,16 +83,16 @@ static bool check_certs_covers(const struct admin_api *api, X509 *certificate, c
 /* With the setting upload.url, a proxy with its own certificate may serve the files. */
 static void check_certs_upload(struct check_report *c, X509 *certificate, const char *domain)
 {
-    const struct admin_api *api = c->api;
+    const struct services_context *services = c->services;
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(api->replica));
-    if (!api->node->listeners.web.is_enabled || settings.upload_url[0] ||
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    if (!services->node->listeners.web.is_enabled || settings.upload_url[0] ||
         settings.upload_max == 0 || settings.upload_day_max == 0)
         return;
     strbuf_printf(&host, "upload.%s", domain);
-    if (check_certs_covers(api, certificate, host.data))
+    if (check_certs_covers(services, certificate, host.data))
         check_report_add(c, "certs.upload", CHECK_REPORT_PASS, NULL, "a certificate covers %s",
                          host.data);
     else
@@ -102,13 +103,13 @@ static void check_certs_upload(struct check_report *c, X509 *certificate, const 
 
 static void check_certs_rooms(struct check_report *c, X509 *certificate, const char *domain)
 {
-    const struct admin_api *api = c->api;
+    const struct services_context *services = c->services;
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
     strbuf_printf(&host, READ_ROOM_SERVICE "%s", domain);
-    if (settings.federation.is_enabled && !check_certs_covers(api, certificate, host.data))
+    if (settings.federation.is_enabled && !check_certs_covers(services, certificate, host.data))
         check_report_add(c, "certs.rooms", CHECK_REPORT_WARN,
                          "add the name to the certificate's subjectAltName",
                          "no certificate covers %s, so most other servers cannot use its rooms",
@@ -119,13 +120,13 @@ static void check_certs_rooms(struct check_report *c, X509 *certificate, const c
 static void check_certs_domains(struct check_report *c, X509 *certificate)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct admin_api *api = c->api;
+    const struct services_context *services = c->services;
     const struct directory_domain_list domains =
-        directory_domain_all(replica_view(api->replica), &arena);
+        directory_domain_all(replica_view(services->replica), &arena);
 
     for (size_t i = 0; i < domains.count; i++) {
         const char *domain = domains.names[i];
-        if (check_certs_covers(api, certificate, domain))
+        if (check_certs_covers(services, certificate, domain))
             check_report_add(c, "certs.domain", CHECK_REPORT_PASS, NULL,
                              "a certificate covers %s", domain);
         else
@@ -142,7 +143,7 @@ static void check_certs_domains(struct check_report *c, X509 *certificate)
 
 void check_certs_run(struct check_report *c)
 {
-    const struct node_config *node = c->api->node;
+    const struct node_config *node = c->services->node;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     CLEANUP(certs_free_context) SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     if (!context)

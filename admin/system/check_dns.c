@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/check_dns.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_domain.h"
-#include "admin/edge/edge_policy.h"
 #include "admin/system/admin_dns.h"
 #include "base/net/dns_lookup.h"
 #include "base/net/uds_srv_check.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "replication/replica.h"
 
 enum { CHECK_DOMAINS_MAX = 16 }; /* the first so many are checked */
@@ -69,10 +69,10 @@ static int check_dns_edge(struct check_report *c, const char *servers, const cha
 void check_dns_run(struct check_report *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const struct admin_api *api = c->api;
-    const struct statedb_view *view = replica_view(api->replica);
+    const struct services_context *services = c->services;
+    const struct statedb_view *view = replica_view(services->replica);
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
-    const struct admin_dns_uds uds = admin_dns_uds_hosts(api, &arena);
+    const struct admin_dns_uds uds = admin_dns_uds_hosts(services, &arena);
     const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(view, &arena);
     struct cluster_settings settings;
     struct redirect nodes = {0};
@@ -81,7 +81,7 @@ void check_dns_run(struct check_report *c)
     (void)cluster_settings_load(&settings, view);
     (void)redirect_read(view, 0, &nodes);
     /* With one node, XMPP clients need no more than its address. */
-    const bool needs_xmpp = nodes.count > 1 && api->node->kind == NODE_CONFIG_CENTRAL;
+    const bool needs_xmpp = nodes.count > 1 && services->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;
     for (size_t i = 0; (needs_xmpp || uds.count > 0 || edge->enabled) && i < domains.count &&
                        i < CHECK_DOMAINS_MAX && rc >= 0;

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/core/admin_propose.h"
 #include "cluster/ha/observed_state.h"
+#include "cluster/services/core/services_propose.h"
 
 static void word_set(char *room, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -146,10 +146,10 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                                      size ? " " : "", nodes[i].name);
     word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
              h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
-    word_set(h->worst.hint, "restart: %s; " ADMIN_PROPOSE_RECOVERY_HINT, names);
+    word_set(h->worst.hint, "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT, names);
     for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
         if (!observed_state_answers(&nodes[i]))
-            word_set(h->nodes[i].why.hint, "restart %s; " ADMIN_PROPOSE_RECOVERY_HINT,
+            word_set(h->nodes[i].why.hint, "restart %s; " SERVICES_PROPOSE_RECOVERY_HINT,
                      nodes[i].name);
 }
 

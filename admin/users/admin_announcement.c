@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_announcement.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
@@ -40,12 +40,12 @@ void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *requ
     body.is_quiet = ask->is_quiet;
     command.body_case = STORE__COMMAND__BODY_ANNOUNCE;
     command.announce = &body;
-    admin_propose(call, &command, announcement_sent);
+    services_propose(call, &command, announcement_sent);
 }
 
 void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     Presenced__Admin__V1__Announcement *rows[2];
     Presenced__Admin__V1__ListAnnouncementsResponse answer =
         PRESENCED__ADMIN__V1__LIST_ANNOUNCEMENTS_RESPONSE__INIT;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* AnnouncementService handlers (admin_api.h): announcements to all users. */
+/* AnnouncementService handlers (services_context.h): announcements to all users. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_archive.h"
 
-#include "admin/core/admin_propose.h"
-#include "admin/directory/archive_policy.h"
-#include "admin/directory/directory_account.h"
 #include "base/sys/monoclock.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/archive_policy.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
@@ -47,7 +47,7 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     body.policy = &policy;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
     command.archive_policy_set = &body;
-    admin_propose(call, &command, archive_keep_applied);
+    services_propose(call, &command, archive_keep_applied);
 }
 
 /* ---- Purge ---------------------------------------------------------------------------- */
@@ -89,7 +89,7 @@ static void archive_purge_next(struct rpc_call *call)
     body.rows_max = ARCHIVE_STEP_ROWS;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;
     command.archive_trim = &body;
-    admin_propose(call, &command, archive_purged);
+    services_propose(call, &command, archive_purged);
 }
 
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)

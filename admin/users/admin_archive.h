@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ArchiveService handlers (admin_api.h): message retention and purging. */
+/* ArchiveService handlers (services_context.h): message retention and purging. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -3,14 +3,14 @@
 
 #include <openssl/crypto.h>
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_password.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/directory/directory_account.h"
-#include "admin/users/admin_users.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/saslprep.h"
 #include "replication/read/read.h"
@@ -21,8 +21,8 @@ struct import {
     /* Of the accepted rows, side by side. */
     const char **users;
     uint32_t *lines;
-    struct admin_password *passwords;
-    struct admin_password_list *hashing; /* NULL: not, or no longer */
+    struct password_hash *passwords;
+    struct password_hash_list *hashing; /* NULL: not, or no longer */
     size_t count;
     size_t *proposed; /* which of them the command has */
     size_t proposed_count;
@@ -94,12 +94,13 @@ static void import_derived(int rc, void *arg)
     for (size_t i = 0; i < import->count; i++) {
         if (import->passwords[i].rc < 0) {
             import_refuse(call, import->lines[i], import->users[i], RPC_STATUS_INVALID_ARGUMENT,
-                          admin_password_error(import->passwords[i].rc));
+                          password_hash_error(import->passwords[i].rc));
             continue;
         }
         import->proposed[import->proposed_count++] = i;
-        body.rows[body.n_rows++] = admin_users_row(&call->arena, STORE__USER_PUT__MODE__CREATE,
-                                                   import->users[i], &import->passwords[i]);
+        body.rows[body.n_rows++] =
+            directory_user_rpc_row(&call->arena, STORE__USER_PUT__MODE__CREATE,
+                                   import->users[i], &import->passwords[i]);
     }
     if (body.n_rows == 0) {
         import_finish(call);
@@ -108,7 +109,7 @@ static void import_derived(int rc, void *arg)
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_USER_IMPORT;
     command.user_import = &body;
-    admin_propose(call, &command, import_applied);
+    services_propose(call, &command, import_applied);
 }
 
 /* The administrator left, or the node stops: what is not proposed yet is not worth seconds
@@ -117,7 +118,7 @@ static void import_gone(struct rpc_call *call)
 {
     const struct import *import = call->user;
     if (import->hashing)
-        admin_password_stop(import->hashing);
+        password_hash_stop(import->hashing);
 }
 
 /* Refuses a row that hashing or the store would refuse. Returns whether it is acceptable. */
@@ -136,7 +137,7 @@ static bool import_check_row(struct rpc_call *call, const struct statedb_view *v
     OPENSSL_cleanse(&prepared, sizeof(prepared));
     if (rc < 0)
         import_refuse(call, row->line, user, RPC_STATUS_INVALID_ARGUMENT,
-                      admin_password_error(rc));
+                      password_hash_error(rc));
     return rc == 0;
 }
 
@@ -171,13 +172,13 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ImportUsersRequest *ask = (const void *)request;
-    struct admin_api *api = admin_api_of(call);
+    struct services_context *services = services_context_of(call);
     if (ask->n_rows > ADMIN_IMPORT_ROWS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the list in batches",
                       "more than %d rows in one call", (int)ADMIN_IMPORT_ROWS_MAX);
         return;
     }
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return;
     const size_t max = ask->n_rows + 1;
     struct import *import = arena_zeroed(&call->arena, sizeof(*import));
@@ -188,16 +189,16 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     import->proposed = arena_zeroed(&call->arena, max * sizeof(*import->proposed));
     import->refused = arena_zeroed(&call->arena, max * sizeof(void *));
     call->user = import;
-    import_sift(call, replica_view(api->replica));
+    import_sift(call, replica_view(services->replica));
     if (ask->is_dry_run || import->count == 0) {
         import_finish(call);
         return;
     }
 
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(api->replica));
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
     call->gone = import_gone;
     import->hashing =
-        admin_password_derive(api->pool, api->loop, settings.auth_iterations, import->passwords,
-                              import->count, import_derived, call);
+        password_hash_derive(services->pool, services->loop, settings.auth_iterations,
+                             import->passwords, import->count, import_derived, call);
 }

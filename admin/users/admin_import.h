@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UserService.Import handler (admin_api.h): up to 1,000 accounts per call, in one command, with
- * a result for each row. */
+/* UserService.Import handler (services_context.h): up to 1,000 accounts per call, in one
+ * command, with a result for each row. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

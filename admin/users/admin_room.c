@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_room.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/directory/directory_account.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/read/read_room.h"
@@ -25,7 +25,7 @@ enum { ROOM_AFFILIATIONS = sizeof(room_affiliations) / sizeof(room_affiliations[
 
 static const struct statedb_view *room_view(const struct rpc_call *call)
 {
-    return replica_view(admin_api_of(call)->replica);
+    return replica_view(services_context_of(call)->replica);
 }
 
 static char *room_text(struct rpc_call *call, const char *text)
@@ -40,7 +40,7 @@ static char *room_address(struct rpc_call *call, const char *text)
     CLEANUP(strbuf_done) struct strbuf service = {0};
     const char *wrong = NULL;
 
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return NULL;
     const char *domain = directory_account_domain(call);
     strbuf_printf(&service, READ_ROOM_SERVICE "%s", domain ? domain : "");
@@ -163,7 +163,7 @@ void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
     Presenced__Admin__V1__ListRoomsResponse answer =
         PRESENCED__ADMIN__V1__LIST_ROOMS_RESPONSE__INIT;
 
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return;
     page.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const struct span after = ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE;
@@ -206,7 +206,7 @@ static void room_propose(struct rpc_call *call, Store__RoomChange *change,
     call->user = change->room;
     command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
     command.room_change = change;
-    admin_propose(call, &command, done);
+    services_propose(call, &command, done);
 }
 
 static void room_changed(struct rpc_call *call, const Store__Result *result)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RoomService handlers (admin_api.h): inspect and manage rooms. */
+/* RoomService handlers (services_context.h): inspect and manage rooms. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

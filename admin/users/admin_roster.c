@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_roster.h"
 
-#include "admin/core/admin_api.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/cluster_settings.h"
-#include "admin/directory/directory_account.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
@@ -67,7 +67,7 @@ static void roster_link_next(struct rpc_call *call)
     body.items_max = link->items_max;
     command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
     command.subscribe = &body;
-    admin_propose(call, &command, roster_linked);
+    services_propose(call, &command, roster_linked);
 }
 
 void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
@@ -77,8 +77,9 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
     if (!user)
         return;
     const char *contact = directory_account_jid(call, ask->contact);
-    const bool is_remote = contact && read_peer_home(replica_view(admin_api_of(call)->replica),
-                                                     span_text(contact));
+    const bool is_remote =
+        contact &&
+        read_peer_home(replica_view(services_context_of(call)->replica), span_text(contact));
     if (!contact || (!is_remote && !directory_account_existing(call, ask->contact)))
         return;
     if (span_is(span_text(user), contact)) {
@@ -87,7 +88,7 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(admin_api_of(call)->replica));
+    (void)cluster_settings_load(&settings, replica_view(services_context_of(call)->replica));
     struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
     link->user = user;
     link->contact = contact;
@@ -150,8 +151,8 @@ void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
                                .after = span_text(ask->page_token),
                                .max = is_small ? ask->page_size : ROSTER_PAGE_MAX};
     page.contacts = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const int rc = read_roster(replica_view(admin_api_of(call)->replica), span_text(user),
-                               roster_page_add, &page);
+    const int rc = read_roster(replica_view(services_context_of(call)->replica),
+                               span_text(user), roster_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;

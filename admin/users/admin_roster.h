@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RosterService handlers (admin_api.h): inspect and manage contact lists. */
+/* RosterService handlers (services_context.h): inspect and manage contact lists. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_sessions.h"
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/admin_propose.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_account.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -29,12 +29,13 @@ static struct session_ask *sessions_ask_new(struct rpc_call *call)
 static void sessions_ask_node(struct session_ask *self, enum admin_hooks_verb verb,
                               void (*answered)(struct admin_hooks_ask *ask, void *owner))
 {
-    struct admin_api *api = admin_api_of(self->call);
-    self->ask.home = api->loop;
+    struct services_context *services = services_context_of(self->call);
+    self->ask.home = services->loop;
     self->ask.verb = verb;
     self->ask.answered = answered;
-    const int rc = api->hooks->ask ? api->hooks->ask(&self->ask, api->hooks->arg) : 0;
-    if (rc < 0 || !api->hooks->ask) {
+    const int rc =
+        services->hooks->ask ? services->hooks->ask(&self->ask, services->hooks->arg) : 0;
+    if (rc < 0 || !services->hooks->ask) {
         self->ask.rc = rc;
         admin_hooks_answer(&self->ask);
     }
@@ -94,7 +95,7 @@ static char *session_text(struct arena *arena, const char *text)
 static char *session_node(struct rpc_call *call, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
-    if (read_node(replica_view(admin_api_of(call)->replica), node_id, &row) < 1)
+    if (read_node(replica_view(services_context_of(call)->replica), node_id, &row) < 1)
         return session_text(&call->arena, "");
     char *name = session_text(&call->arena, row->name);
     store__node_row__free_unpacked(row, NULL);
@@ -145,7 +146,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     struct rpc_call *call = sessions_answered(ask);
     if (!call)
         return;
-    const struct statedb_view *view = replica_view(admin_api_of(call)->replica);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const int rc = ask->user
                        ? read_sessions_of(view, span_text(ask->user), session_add_stored, ask)
                        : read_sessions(view, session_add_stored, ask);
@@ -171,7 +172,7 @@ void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListSessionsRequest *ask = (const void *)request;
     const char *user = NULL;
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return;
     if (ask->user[0]) {
         user = directory_account_jid(call, ask->user);
@@ -239,7 +240,7 @@ static void session_end_next(struct rpc_call *call)
     body.epoch = left->epoch;
     command.body_case = STORE__COMMAND__BODY_SESSION_END;
     command.session_end = &body;
-    admin_propose(call, &command, session_ended);
+    services_propose(call, &command, session_ended);
 }
 
 static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
@@ -252,7 +253,7 @@ static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
     ending->ended = ask->ended_count;
     admin_hooks_ask_done(ask);
     free(ask);
-    const int rc = read_sessions_of(replica_view(admin_api_of(call)->replica),
+    const int rc = read_sessions_of(replica_view(services_context_of(call)->replica),
                                     span_text(ending->user), session_note_left, ending);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
@@ -275,7 +276,7 @@ static void session_revoke_tokens(struct rpc_call *call, const char *user)
     body.user = (char *)(uintptr_t)user;
     command.body_case = STORE__COMMAND__BODY_TOKENS_REVOKE;
     command.tokens_revoke = &body;
-    admin_propose(call, &command, session_tokens_gone);
+    services_propose(call, &command, session_tokens_gone);
 }
 
 void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)

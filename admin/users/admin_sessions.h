@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SessionService handlers (admin_api.h): list and end sessions.
+/* SessionService handlers (services_context.h): list and end sessions.
  *
  * Live sessions come from the node's workers; other sessions in the store are waiting to be
  * resumed. Ending covers both: the workers close the streams, and commands then end whatever

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/directory/directory_account.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
@@ -176,11 +176,11 @@ static void trace_answered(struct admin_hooks_trace *ask, void *owner)
 
 static void trace_ask_nodes(struct trace_call *t, const char *user)
 {
-    const struct admin_api *api = admin_api_of(t->call);
-    t->ask.home = api->loop;
+    const struct services_context *services = services_context_of(t->call);
+    t->ask.home = services->loop;
     t->ask.user = user;
     t->ask.answered = trace_answered;
-    if (!api->hooks->trace || api->hooks->trace(&t->ask, api->hooks->arg) < 0)
+    if (!services->hooks->trace || services->hooks->trace(&t->ask, services->hooks->arg) < 0)
         admin_hooks_trace_answer(&t->ask);
 }
 
@@ -211,7 +211,7 @@ void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
         ask->subject[0] && strspn(ask->subject, "0123456789") == strlen(ask->subject);
     const char *user = NULL;
     bool is_complete = false;
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return;
     if (!is_id) {
         user = directory_account_existing(call, ask->subject);
@@ -220,7 +220,7 @@ void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
     }
     struct trace_call *t = mem_zeroed(1, sizeof(*t));
     t->call = call;
-    t->view = replica_view(admin_api_of(call)->replica);
+    t->view = replica_view(services_context_of(call)->replica);
     if (is_id) {
         trace_one(t, ask->subject);
         return;

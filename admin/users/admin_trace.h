@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UserService.Trace handler (admin_api.h): traces a user's messages, from the store and from
- * the nodes' recent routing decisions. */
+/* UserService.Trace handler (services_context.h): traces a user's messages, from the store and
+ * from the nodes' recent routing decisions. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

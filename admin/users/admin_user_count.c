@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_user_count.h"
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/users/admin_sessions.h"
 #include "base/event/loop.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -52,16 +52,16 @@ static void census_online(struct rpc_call *call, const struct admin_hooks_ask *a
 static void census_continue(struct message *message, void *owner)
 {
     struct census *census = (struct census *)(void *)message;
-    const struct admin_api *api = admin_api_of(census->call);
+    const struct services_context *services = services_context_of(census->call);
     (void)owner;
     census->seen = 0;
-    const int rc = read_users(replica_view(api->replica),
+    const int rc = read_users(replica_view(services->replica),
                               census->last.size ? strbuf_span(&census->last) : SPAN_NONE,
                               CENSUS_STEP, census_user, census);
     if (rc < 0 || !census->call->exchange)
         census_finish(census, rc);
     else if (census->seen == CENSUS_STEP)
-        loop_later(api->loop, &census->step);
+        loop_later(services->loop, &census->step);
     else
         admin_sessions_count(census->call, census_online);
 }
@@ -75,7 +75,7 @@ static void census_dropped(struct message *message)
 void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    if (!admin_api_has_users(call))
+    if (!services_context_has_users(call))
         return;
     struct census *census = arena_zeroed(&call->arena, sizeof(*census));
     census->step.deliver = census_continue;
@@ -83,5 +83,5 @@ void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *reque
     census->call = call;
     presenced__admin__v1__user_counts__init(&census->counts);
     call->user = census;
-    loop_later(admin_api_of(call)->loop, &census->step);
+    loop_later(services_context_of(call)->loop, &census->step);
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_xep0227.h"
 
-#include "admin/core/admin_api.h"
 #include "admin/core/admin_hooks.h"
-#include "admin/core/admin_propose.h"
-#include "admin/directory/directory_account.h"
-#include "admin/directory/directory_domain.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_domain.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
@@ -18,16 +18,17 @@
 void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ExportUserRequest *ask = (const void *)request;
-    const struct admin_hooks *hooks = admin_api_of(call)->hooks;
+    const struct admin_hooks *hooks = services_context_of(call)->hooks;
     const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
     struct admin_hooks_piece piece = {.user = span_text(user),
                                       .cursor = span_text(ask->cursor),
                                       .is_archive_only = ask->is_archive_only};
-    const int rc = hooks->write_piece
-                       ? hooks->write_piece(&piece, replica_view(admin_api_of(call)->replica))
-                       : ERR_CLOSED;
+    const int rc =
+        hooks->write_piece
+            ? hooks->write_piece(&piece, replica_view(services_context_of(call)->replica))
+            : ERR_CLOSED;
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the data of %s cannot be read", user);
     } else {
@@ -68,7 +69,7 @@ static void portable_finish(const struct portable_restore *restore)
     Presenced__Admin__V1__RestoreUserResponse answer =
         PRESENCED__ADMIN__V1__RESTORE_USER_RESPONSE__INIT;
     if (restore->rc < 0) {
-        (void)admin_propose_succeeded(restore->call, restore->rc, NULL);
+        (void)services_propose_succeeded(restore->call, restore->rc, NULL);
         return;
     }
     if (restore->account_outcome == STORE__RESULT__OUTCOME__EXISTS) {
@@ -154,7 +155,8 @@ static void portable_continue(struct portable_restore *restore)
         struct portable_step *step = arena_zeroed(&restore->call->arena, sizeof(*step));
         *step = (struct portable_step){restore, restore->piece.commands[restore->next++]};
         restore->pending++;
-        admin_propose_for(admin_api_of(restore->call), step->command, portable_applied, step);
+        services_propose_for(services_context_of(restore->call), step->command,
+                             portable_applied, step);
     }
     restore->is_proposing = false;
     if (restore->pending == 0)
@@ -168,7 +170,7 @@ static bool portable_find_user(struct rpc_call *call,
 {
     struct address address;
     Store__UserRow *row = NULL;
-    if (!admin_api_has_directory(call))
+    if (!services_context_has_directory(call))
         return false;
     if (address_parse_in(span_text(ask->user), &call->arena, &address) == 0 &&
         !span_is_none(address.local) &&
@@ -198,15 +200,15 @@ static bool portable_find_user(struct rpc_call *call,
 void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RestoreUserRequest *ask = (const void *)request;
-    const struct admin_api *api = admin_api_of(call);
+    const struct services_context *services = services_context_of(call);
     struct portable_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
     struct admin_hooks_restore *piece = &restore->piece;
     piece->arena = &call->arena;
-    piece->view = replica_view(api->replica);
+    piece->view = replica_view(services->replica);
     piece->xml = span_of(ask->xml.data, ask->xml.len);
     if (!portable_find_user(call, ask, piece))
         return;
-    if (!api->hooks->read_piece || api->hooks->read_piece(piece) < 0) {
+    if (!services->hooks->read_piece || services->hooks->read_piece(piece) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the data of %s is malformed",
                       piece->user);
         return;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_account.h"
 
-#include "admin/directory/directory_appuser.h"
-#include "admin/directory/directory_user.h"
-#include "admin/oauth/oauth_sharing.h"
+#include "cluster/services/directory/directory_appuser.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/oauth/oauth_sharing.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/read/read.h"

@@ -8,8 +8,8 @@
  * Threads: any, with a view of that thread. */
 #pragma once
 
-#include "admin/ldap/ldapauth.h"
 #include "base/util/arena.h"
+#include "cluster/services/ldap/ldapauth.h"
 #include "proto/auth/scram_verifier.h"
 
 enum auth_account_key {

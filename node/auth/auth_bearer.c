@@ -4,9 +4,9 @@
  * briefly for the key to arrive in the store. */
 #include <strings.h>
 
-#include "admin/oauth/oauth_keys.h"
-#include "admin/telephony/telephony_sync.h"
 #include "base/event/loop.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/telephony/telephony_sync.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "replication/replica.h"
@@ -30,11 +30,11 @@ static uint64_t bearer_request_key(struct auth_check *check)
     const struct span issuer = jwt_key_issuer(span_text(check->token.unknown_key));
     if (oauth_keys_find_issuer(view, issuer, &check->arena, &known) == 1 && !known.cluster[0])
         return BEARER_REPLICATION_WAIT_MS;
-    if (!s->api || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
+    if (!s->services || check->request.method != AUTH_BEARER || !oauth_keys_has_sources(view))
         return 0;
     /* An unknown issuer triggers a sync of all telephony clusters. Wait for it only if one of
      * them has no keys yet, because OAuth may just have been enabled there. */
-    telephony_sync_request(s->api, span_text(known.cluster));
+    telephony_sync_request(s->services, span_text(known.cluster));
     return known.cluster[0] || oauth_keys_has_empty_source(view) ? BEARER_SYNC_WAIT_MS : 0;
 }
 

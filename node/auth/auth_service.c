@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_service.h"
 
-#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "node/auth/verifier_upgrade.h"
@@ -27,9 +27,9 @@ struct auth_service *auth_service_new(struct credentials *credentials, struct lo
     return s;
 }
 
-void auth_service_set_services(struct auth_service *service, struct admin_api *api)
+void auth_service_set_services(struct auth_service *service, struct services_context *services)
 {
-    service->api = api;
+    service->services = services;
 }
 
 struct auth_keyring *auth_service_keyring(struct auth_service *service)

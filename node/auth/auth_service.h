@@ -18,7 +18,7 @@
 
 #include "base/util/span.h"
 
-struct admin_api;
+struct services_context;
 struct auth_account;
 struct auth_check;
 struct auth_keyring;
@@ -80,7 +80,7 @@ typedef void (*auth_service_done_fn)(const struct auth_result *result, void *arg
 struct auth_service *auth_service_new(struct credentials *credentials, struct loop *loop);
 
 /* Lets the service request a key sync when it meets an unknown key. Borrowed. */
-void auth_service_set_services(struct auth_service *service, struct admin_api *api);
+void auth_service_set_services(struct auth_service *service, struct services_context *services);
 
 /* For the endpoints that issue and redeem tokens on this loop (auth_token.h, single_use.h). */
 struct auth_keyring *auth_service_keyring(struct auth_service *service);

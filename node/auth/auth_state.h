@@ -21,7 +21,7 @@ struct credentials {
 struct auth_service {
     struct credentials *shared;
     struct loop *loop;
-    struct admin_api *api; /* NULL: no key sync can be requested */
+    struct services_context *services; /* NULL: no key sync can be requested */
     struct auth_keyring *keyring;
     struct single_use *single_use;
     struct plain_cache *local_cache, *ldap_cache;

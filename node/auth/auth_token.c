@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/auth_token.h"
 
-#include "admin/oauth/oauth_keys.h"
-#include "admin/oauth/oauth_revocation.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -10,6 +8,8 @@
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_revocation.h"
 #include "replication/replica.h"
 
 enum { KEYRING_CACHE_MAX = 1024, TOKEN_ID_SIZE = 16 };

@@ -4,12 +4,12 @@
 #include <assert.h>
 #include <openssl/crypto.h>
 
-#include "admin/directory/directory_domain.h"
-#include "admin/oauth/oauth_keys.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/oauth/oauth_keys.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"

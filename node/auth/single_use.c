@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/single_use.h"
 
-#include "admin/oauth/oauth_revocation.h"
 #include "base/event/loop.h"
 #include "base/event/rwlock.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/oauth/oauth_revocation.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"
 

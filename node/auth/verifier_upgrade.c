@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/auth/verifier_upgrade.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/verifier_record.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"

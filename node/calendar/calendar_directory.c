@@ -3,12 +3,12 @@
 
 #include <strings.h>
 
-#include "admin/directory/directory_user.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_user.h"
 #include "node/calendar/calendar_poller.h"
 #include "node/calendar/calendar_user.h"
 #include "node/im/hub/im_hub.h"

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/calendar/calendar_poller.h"
 
-#include "admin/calendar/calendar_admin.h"
-#include "admin/object/object_store.h"
+#include "admin/features/calendar_admin.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/web/webclient.h"
+#include "cluster/services/http/webclient.h"
+#include "cluster/services/object/object_store.h"
 #include "node/calendar/calendar_report.h"
 #include "node/calendar/calendar_user.h"
 #include "node/im/record/record_table.h"

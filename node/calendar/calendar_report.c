@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "admin/calendar/calendar_admin.h"
+#include "admin/features/calendar_admin.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "node/calendar/calendar_user.h"

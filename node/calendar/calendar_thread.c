@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/calendar/calendar_thread.h"
 
-#include "admin/calendar/calendar_admin.h"
+#include "admin/features/calendar_admin.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"

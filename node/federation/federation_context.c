@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/federation/federation_context.h"
 
-#include "admin/peering/peer_info.h"
 #include "base/net/cidr.h"
+#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 #include "node/im/room/rooms.h"
 #include "proto/auth/address.h"

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/arena.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/federation/federation_tls.h"
 #include "node/im/remote/remote_command.h"
 

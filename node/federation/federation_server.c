@@ -3,7 +3,6 @@
 
 #include <unistd.h>
 
-#include "admin/core/node_config.h"
 #include "base/net/listener.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -12,6 +11,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "node/federation/federation_client.h"
 #include "node/federation/federation_input.h"
 #include "node/federation/federation_stream.h"

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "admin/core/node_config.h"
 #include "base/net/bytestream.h"
 #include "base/net/tlssni.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
 #include "proto/auth/address.h"
 
 static void federation_tls_load(struct federation_tls *t, const struct node_config *node,

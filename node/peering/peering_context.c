@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_context.h"
 
-#include "admin/core/node_config.h"
-#include "admin/peering/peer_info.h"
 #include "base/net/tlsctx.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -10,6 +8,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/pki/cluster_ca.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 
 void peering_context_hold(struct peering_context *c)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_inbound.h"
 
-#include "admin/peering/peer_info.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_item.h"

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "admin/peering/peer_info.h"
 #include "base/net/tlsctx.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -14,6 +13,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/link/nodeclient.h"
+#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"

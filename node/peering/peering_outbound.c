@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_outbound.h"
 
-#include "admin/peering/peer_user.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/peering/peer_user.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_server.h"
 
-#include "admin/core/node_config.h"
-#include "admin/peering/peer_info.h"
-#include "admin/peering/peer_setup.h"
 #include "base/net/listener.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
@@ -11,6 +8,9 @@
 #include "cluster/link/httpio.h"
 #include "cluster/pki/jointoken.h"
 #include "cluster/pki/pem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_setup.h"
 #include "node/im/core/im.h"
 #include "node/peering/peering_inbound.h"
 #include "proto/http/http_conn.h"

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_service.h"
 
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/peering/peer_info.h"
-#include "admin/peering/peer_status.h"
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/log.h"
@@ -12,6 +8,10 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_status.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_link.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/push/push_channel.h"
 
-#include "admin/object/object_batch.h"
-#include "admin/object/object_store.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/object/object_batch.h"
+#include "cluster/services/object/object_store.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_command.h"
 

@@ -5,9 +5,9 @@
  * Threads: that worker. */
 #pragma once
 
-#include "admin/push/push_provider.h"
 #include "base/event/wheel.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/push/push_provider.h"
 
 struct im_worker;
 struct push_target;

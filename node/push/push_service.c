@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/push/push_service.h"
 
-#include "admin/object/object_store.h"
-#include "admin/push/push_device.h"
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/object/object_store.h"
+#include "cluster/services/push/push_device.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"

@@ -3,9 +3,9 @@
  * cluster's own row is never taken, and what is passed on is valid again. */
 #include <stdlib.h>
 
-#include "admin/ils/ils_merge.h"
-#include "admin/ils/ils_message.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/ils/ils_merge.h"
+#include "cluster/services/ils/ils_message.h"
 
 static Peering__IlsCluster *fuzz_hub(const char *name, bool is_own, struct arena *arena)
 {

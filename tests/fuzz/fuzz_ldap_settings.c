@@ -4,9 +4,9 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "admin/ldap/ldapschedule.h"
-#include "admin/ldap/ldapschema.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/ldap/ldapschedule.h"
+#include "cluster/services/ldap/ldapschema.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

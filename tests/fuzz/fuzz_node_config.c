@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "admin/core/node_config.h"
+#include "cluster/services/config/node_config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -2,8 +2,8 @@
 /* Any bytes as a push provider's response and as an app's key. */
 #include <stdlib.h>
 
-#include "admin/push/push_provider.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/push/push_provider.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

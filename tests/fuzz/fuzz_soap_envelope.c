@@ -4,9 +4,9 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "admin/telephony/telephony_remote.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
+#include "cluster/services/telephony/telephony_remote.h"
 #include "proto/soap/soap_envelope.h"
 #include "proto/xml/xml_document.h"
 

@@ -130,7 +130,8 @@ def check_tested():
     elsewhere = listed("tested_elsewhere.txt")
     tests = {p.name for p in files(".c") if name(p).startswith("tests/unit/")}
     for path in files(".c"):
-        if not name(path).startswith(("proto/", "replication/", "cluster/")):
+        if not name(path).startswith(("proto/", "replication/", "cluster/")) \
+                or re.match("cluster/services/(?!http/)", name(path)):
             continue
         is_there = f"test_{path.stem}.c" in tests
         other = elsewhere.get(name(path), "").split(" ")[0]

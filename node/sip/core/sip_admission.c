@@ -3,17 +3,17 @@
 
 #include <openssl/x509v3.h>
 
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_domain.h"
-#include "admin/phone/phone_admission.h"
-#include "admin/phone/phone_users.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/telephony/phone/phone_admission.h"
+#include "cluster/services/telephony/phone/phone_users.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
 #include "node/sip/core/sip_random.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_context.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_incoming.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_requests.h"
 #include "node/sip/transport/sip_connection.h"
 #include "proto/sip/sip_render.h"

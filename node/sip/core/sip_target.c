@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_target.h"
 
-#include "admin/core/cluster_settings.h"
-#include "admin/directory/directory_domain.h"
-#include "admin/directory/directory_user.h"
-#include "admin/phone/phone_users.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/telephony/phone/phone_users.h"
 #include "proto/auth/address.h"
 #include "proto/sip/sip_address.h"
 #include "replication/replica.h"

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"

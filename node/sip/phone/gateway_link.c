@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/gateway_link.h"
 
-#include "admin/phone/phone_state.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_subscriber.h"
 #include "node/sip/phone/phone_document.h"

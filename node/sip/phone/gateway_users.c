@@ -3,11 +3,11 @@
 
 #include <strings.h>
 
-#include "admin/directory/directory_user.h"
-#include "admin/phone/phone_line.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/telephony/phone/phone_line.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/phone/gateway_link.h"
 #include "replication/replica.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/line_notifier.h"
 
-#include "admin/phone/phone_state.h"
 #include "base/sys/entropy.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/phone/line_watch.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/line_publish.h"
 
-#include "admin/phone/phone_state.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_incoming.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"

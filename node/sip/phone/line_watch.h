@@ -6,7 +6,7 @@
  * of the SIP thread. */
 #pragma once
 
-#include "admin/phone/phone_line.h"
+#include "cluster/services/telephony/phone/phone_line.h"
 #include "node/sip/core/sip_context.h"
 
 struct line_watch;

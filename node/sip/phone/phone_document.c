@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/phone_document.h"
 
-#include "admin/phone/phone_state.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "proto/sip/body/pidf_render.h"
 #include "proto/sip/sip_address.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/publish_trunk.h"
 
-#include "admin/directory/directory_user.h"
-#include "admin/phone/phone_host.h"
-#include "admin/phone/phone_state.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/telephony/phone/phone_host.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/phone/line_watch.h"
 #include "node/sip/phone/phone_document.h"
 #include "node/sip/phone/phone_publisher.h"

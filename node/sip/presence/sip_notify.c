@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/presence/sip_notify.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/presence/sip_package.h"
 #include "proto/sip/sip_render.h"

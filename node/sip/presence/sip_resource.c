@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/presence/sip_resource.h"
 
-#include "admin/core/cluster_settings.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/presence/sip_list.h"
 #include "proto/sip/body/dialog_info.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/registrar/sip_registrar.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "proto/auth/sip_digest.h"

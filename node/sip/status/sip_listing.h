@@ -2,7 +2,7 @@
 /* Fills in the lists of `presencectl sip` from this node's copy of the records. */
 #pragma once
 
-#include "admin/sip/sip_admin.h"
+#include "admin/features/sip_admin.h"
 #include "node/sip/core/sip_context.h"
 
 /* Answers the query, now or later. The modules of a central node must be open. */

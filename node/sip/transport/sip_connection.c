@@ -3,10 +3,6 @@
 
 #include <unistd.h>
 
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/phone/phone_admission.h"
-#include "admin/phone/phone_certificate.h"
 #include "base/net/bytestream.h"
 #include "base/net/dial.h"
 #include "base/sys/log.h"
@@ -14,6 +10,10 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/telephony/phone/phone_admission.h"
+#include "cluster/services/telephony/phone/phone_certificate.h"
 #include "proto/sip/sip_framer.h"
 
 enum {

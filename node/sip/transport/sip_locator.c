@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/event/pool.h"
 #include "base/net/dns_lookup.h"
 #include "base/sys/entropy.h"
@@ -12,6 +11,7 @@
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "proto/sip/sip_text.h"
 
 enum {

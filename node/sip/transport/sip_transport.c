@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/transport/sip_transport.h"
 
-#include "admin/core/cluster_settings.h"
-#include "admin/core/node_config.h"
-#include "admin/phone/phone_admission.h"
 #include "base/net/datagram.h"
 #include "base/net/listener.h"
 #include "base/sys/entropy.h"
@@ -11,6 +8,9 @@
 #include "base/sys/metric.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/telephony/phone/phone_admission.h"
 #include "node/sip/transport/sip_connection.h"
 
 static void transport_datagram(struct span bytes, const struct sockaddr_storage *peer,

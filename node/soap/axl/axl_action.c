@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_action.h"
 
-#include "admin/object/object_store.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/object/object_store.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_object.h"
 #include "presenced/admin/v1/job.pb-c.h"

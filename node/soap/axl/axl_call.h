@@ -6,7 +6,7 @@
 #pragma once
 
 #include "admin/admin_local_call.h"
-#include "node/soap/web_context.h"
+#include "node/web/web_context.h"
 #include "proto/soap/soap_envelope.h"
 
 #define AXL_CALL_NS_PREFIX "http://www.cisco.com/AXL/API/"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_group.h"
 
-#include "admin/core/node_config.h"
-#include "admin/object/object_store.h"
 #include "base/util/decimal.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/object/object_store.h"
 #include "node/soap/axl/axl_server.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/kinds_telephony.h"

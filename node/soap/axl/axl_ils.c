@@ -4,9 +4,9 @@
 #include <strings.h>
 #include <time.h>
 
-#include "admin/core/cluster_settings.h"
-#include "admin/ils/ils_status.h"
-#include "admin/object/object_store.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/ils/ils_status.h"
+#include "cluster/services/object/object_store.h"
 #include "node/soap/axl/axl_object.h"
 #include "node/soap/axl/axl_record.h"
 #include "presenced/admin/v1/object.pb-c.h"

@@ -3,8 +3,8 @@
 
 #include <strings.h>
 
-#include "admin/object/object_store.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/object/object_store.h"
 #include "node/soap/axl/axl_record.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_value.h"

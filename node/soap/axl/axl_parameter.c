@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <strings.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/soap/axl/axl_record.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/object/object_value.h"

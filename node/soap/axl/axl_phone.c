@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_phone.h"
 
-#include "admin/phone/phone_host.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "cluster/services/telephony/phone/phone_host.h"
 #include "node/soap/axl/axl_record.h"
 #include "proto/rpc/object/object_value.h"
 

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#include "admin/directory/directory_appuser.h"
 #include "base/event/pool.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_appuser.h"
 #include "node/auth/auth_service.h"
 #include "node/soap/axl/axl_action.h"
 #include "node/soap/axl/axl_group.h"

@@ -2,6 +2,6 @@
 /* The AXL endpoint on port 8443: authenticates an application user and runs one operation. */
 #pragma once
 
-#include "node/soap/web_context.h"
+#include "node/web/web_context.h"
 
 extern const struct web_service axl_routes_service;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_server.h"
 
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_domain.h"
 #include "base/util/decimal.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_domain.h"
 #include "node/soap/axl/axl_object.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"

@@ -4,7 +4,7 @@
  * Threads: the services loop. */
 #pragma once
 
-#include "admin/telephony/topology.h"
+#include "cluster/services/directory/topology.h"
 #include "node/soap/axl/axl_record.h"
 
 /* The call->state of these operations. */

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "admin/core/node_config.h"
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/decimal.h"
+#include "cluster/services/config/node_config.h"
 #include "node/soap/axl/axl_record.h"
 #include "node/soap/axl/axl_sql_tables.h"
 

@@ -3,11 +3,11 @@
 
 #include <stdlib.h>
 
-#include "admin/directory/directory_user.h"
-#include "admin/telephony/topology.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/topology.h"
 #include "node/soap/axl/axl_call.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"

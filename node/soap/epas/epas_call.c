@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/epas/epas_call.h"
 
-#include "admin/directory/directory_user.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"
 

@@ -2,9 +2,9 @@
 /* One EPASSoap request, from its envelope to its reply. Threads: the web services' loop. */
 #pragma once
 
-#include "admin/core/cluster_settings.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_token.h"
-#include "node/soap/web_context.h"
+#include "node/web/web_context.h"
 #include "proto/soap/soap_envelope.h"
 #include "replication/raft/proposal.h"
 

@@ -3,11 +3,11 @@
 
 #include <stdio.h>
 
-#include "admin/core/node_config.h"
-#include "admin/directory/directory_domain.h"
 #include "base/util/decimal.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_domain.h"
 #include "node/soap/epas/epas_preferences.h"
 #include "proto/auth/address.h"
 #include "replication/replica.h"

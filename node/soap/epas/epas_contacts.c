@@ -3,10 +3,10 @@
 
 #include <stdlib.h>
 
-#include "admin/directory/directory_domain.h"
-#include "admin/directory/directory_user.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
 #include "node/soap/epas/epas_list.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"

@@ -5,7 +5,7 @@
 #include "node/soap/epas/epas_operations.h"
 #include "node/soap/epas/epas_session.h"
 #include "node/soap/epas/epas_wsdl.h"
-#include "node/soap/oauth/oauth_call.h"
+#include "node/web/oauth/oauth_call.h"
 
 #define EPAS_PATH "/EPASSoap/service"
 

@@ -2,6 +2,6 @@
 /* The EPASSoap endpoints on port 8443. */
 #pragma once
 
-#include "node/soap/web_context.h"
+#include "node/web/web_context.h"
 
 extern const struct web_service epas_routes_service;

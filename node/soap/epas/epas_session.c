@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/epas/epas_session.h"
 
-#include "admin/oauth/oauth_revocation.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/oauth/oauth_revocation.h"
 #include "node/auth/single_use.h"
 #include "proto/http/http_params.h"
 

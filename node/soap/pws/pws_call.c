@@ -6,7 +6,7 @@
 #include "base/sys/token_bucket.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "node/soap/oauth/oauth_call.h"
+#include "node/web/oauth/oauth_call.h"
 #include "replication/replica.h"
 
 struct pws_call *pws_call_new(struct httpd_request *http)

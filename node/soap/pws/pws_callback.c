@@ -7,7 +7,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "cluster/web/webclient.h"
+#include "cluster/services/http/webclient.h"
 
 enum {
     PWS_CALLBACK_CONNECTIONS = 8, /* per endpoint; only one while it is failing */

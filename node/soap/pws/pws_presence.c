@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/pws/pws_presence.h"
 
-#include "admin/directory/directory_user.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_user.h"
 
 enum { PWS_WITHDRAWAL_ROUNDS = 32 };
 

@@ -6,7 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
-#include "cluster/web/webclient.h"
+#include "cluster/services/http/webclient.h"
 #include "node/soap/pws/pws_callback.h"
 #include "node/soap/pws/pws_session.h"
 #include "node/soap/pws/pws_subscription.h"

@@ -6,10 +6,10 @@
  * Threads: the service's loop. */
 #pragma once
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/hub/im_hub.h"
-#include "node/soap/web_context.h"
+#include "node/web/web_context.h"
 #include "proto/pws/pws_request.h"
 
 struct metric;

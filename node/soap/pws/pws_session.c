@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/pws/pws_session.h"
 
-#include "admin/oauth/oauth_revocation.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/oauth/oauth_revocation.h"
 #include "node/soap/pws/pws_presence.h"
 #include "replication/replica.h"
 

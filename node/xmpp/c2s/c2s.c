@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s.h"
 
-#include "admin/directory/directory_domain.h"
-#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
@@ -11,6 +9,8 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/fast_token.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_channel.h"

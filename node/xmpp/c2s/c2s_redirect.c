@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_redirect.h"
 
-#include "admin/core/host_port.h"
-#include "admin/edge/edge_policy.h"
-#include "admin/peering/peer_info.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/util/cleanup.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/config/host_port.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/c2s/redirect_guard.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/c2s/c2s_sasl.h"
 
-#include "admin/edge/edge_policy.h"
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
@@ -10,6 +9,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"

@@ -3,9 +3,9 @@
 
 #include <assert.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/net/cidr.h"
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/caps.h"

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_account.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/core/xmpp_iq.h"

@@ -3,9 +3,9 @@
 
 #include <openssl/crypto.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/net/cidr.h"
 #include "base/sys/monoclock.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "proto/xmpp/core/xmpp_ns.h"

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/iq_push.h"
 
-#include "admin/object/object_store.h"
-#include "admin/push/push_device.h"
-#include "admin/push/push_provider.h"
 #include "base/sys/entropy.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/object/object_store.h"
+#include "cluster/services/push/push_device.h"
+#include "cluster/services/push/push_provider.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_command.h"

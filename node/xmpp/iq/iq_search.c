@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/iq/iq_search.h"
 
-#include "admin/core/cluster_settings.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"

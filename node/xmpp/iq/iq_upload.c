@@ -5,13 +5,13 @@
 #include <openssl/crypto.h>
 #include <stdio.h>
 
-#include "admin/core/cluster_settings.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/filestore.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_iq.h"

@@ -3,12 +3,12 @@
 
 #include <stdlib.h>
 
-#include "admin/edge/edge_policy.h"
 #include "base/net/bytestream.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
+#include "cluster/services/edge/edge_policy.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/web/bosh.h"

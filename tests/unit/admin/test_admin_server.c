@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "admin/admin_methods.h"
-#include "admin/core/admin_api.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/core/services_context.h"
 #include "tests/support/adminbench.h"
 
 static int bench_connect(const struct adminbench *b)

@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "admin/core/node_config.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "node/node_ports.h"
 
 #define LISTENER(which) #which, offsetof(struct node_config, listeners.which)

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/core/admin_propose.h"
 #include "admin/system/clusterhealth.h"
+#include "cluster/services/core/services_propose.h"
 
 /* n1 tells; the others are voters that are well, but for what a case changes. */
 static size_t nodes_make(struct cluster_node *nodes, size_t count)
@@ -194,8 +194,8 @@ static void the_missing_majority_is_named(void **state)
     nodes[1].silent_ms = nodes[2].silent_ms = 60000;
     clusterhealth_judge(nodes, 3, false, &h);
     assert_string_equal(h.worst.text, "no quorum: 1 of 3 voters is up, changes are refused");
-    assert_string_equal(h.worst.hint, "restart: n2 n3; " ADMIN_PROPOSE_RECOVERY_HINT);
-    assert_string_equal(h.nodes[1].why.hint, "restart n2; " ADMIN_PROPOSE_RECOVERY_HINT);
+    assert_string_equal(h.worst.hint, "restart: n2 n3; " SERVICES_PROPOSE_RECOVERY_HINT);
+    assert_string_equal(h.nodes[1].why.hint, "restart n2; " SERVICES_PROPOSE_RECOVERY_HINT);
 }
 
 static void what_is_missing_by_design_is_noted(void **state)

@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* Validation of calendar server objects. */
-#pragma once
-
-#include "admin/object/object_edit.h"
-
-/* The kind's stage hook. */
-bool calendar_rules_stage(struct object_edit *edit);

@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cli_access.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "admin/cli/config/cli_change.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/sys/monoclock.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/rpc/rpc_json.h"
+
+#define TOKENS       "/presenced.admin.v1.ApiTokenService/"
+#define CERTIFICATES "/presenced.admin.v1.AdminCertificateService/"
+#define CREDENTIAL   &presenced__admin__v1__admin_credential__descriptor
+
+enum { CLI_ACCESS_PEM_MAX = 64 * 1024, CLI_ACCESS_AUDIT_ROWS = 50 };
+
+static char *cli_access_option(const struct cli_command *command, const char *name)
+{
+    const char *value = cli_command_flag(command, name);
+    return (char *)(uintptr_t)(value ? value : "");
+}
+
+/* 0 if the option is absent. False after printing the error. */
+static bool cli_access_seconds(const struct cli_command *command, const char *name,
+                               uint64_t *ret)
+{
+    struct duration {
+        uint64_t ms;
+    } value = {0};
+    static const struct settings_key key =
+        SETTINGS_DURATION(struct duration, ms, "duration", "1s", "1s", "3653d", "");
+    static const struct settings_table table = {.keys = &key, .key_count = 1};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const char *text = cli_command_flag(command, name);
+    if (text && settings_set(&table, &value, SPAN("duration"), span_text(text), &why) < 0) {
+        cli_output_error(NULL, "--%s: %s", name, why.data);
+        return false;
+    }
+    *ret = value.ms / 1000;
+    return true;
+}
+
+/* ---- Credentials ------------------------------------------------------------------------ */
+
+static int cli_access_add_token(struct cli_command *command)
+{
+    Presenced__Admin__V1__CreateApiTokenRequest request =
+        PRESENCED__ADMIN__V1__CREATE_API_TOKEN_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    request.holder = (char *)(uintptr_t)command->args[0];
+    request.role = cli_access_option(command, "role");
+    if (!cli_access_seconds(command, "valid", &request.valid_seconds))
+        return CLI_EXIT_USAGE;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__AdminCredential *made =
+        cli_command_call(command, TOKENS "Create", &request.base, CREDENTIAL, &exit_code);
+    if (made && !cli_command_print(command, made))
+        (void)puts(made->token);
+    return exit_code;
+}
+
+/* The file is created first, so that no certificate is issued for nothing. */
+static int cli_access_add_certificate(struct cli_command *command)
+{
+    Presenced__Admin__V1__CreateAdminCertificateRequest request =
+        PRESENCED__ADMIN__V1__CREATE_ADMIN_CERTIFICATE_REQUEST__INIT;
+    const char *path = command->args[1];
+    int exit_code = CLI_EXIT_OK;
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        cli_output_error(NULL, "cannot create %s: %s", path, strerror(errno));
+        return CLI_EXIT_REFUSED;
+    }
+    request.holder = (char *)(uintptr_t)command->args[0];
+    request.role = cli_access_option(command, "role");
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__AdminCredential *made =
+        cli_command_call(command, CERTIFICATES "Create", &request.base, CREDENTIAL, &exit_code);
+    if (made && (dprintf(fd, "%s%s", made->certificate, made->key) < 0 || fsync(fd) < 0)) {
+        cli_output_error(NULL, "cannot write %s: %s", path, strerror(errno));
+        exit_code = CLI_EXIT_REFUSED;
+    }
+    (void)close(fd);
+    if (!made || exit_code != CLI_EXIT_OK) {
+        (void)unlink(path);
+        return exit_code;
+    }
+    explicit_bzero(made->key, strlen(made->key));
+    if (!cli_command_print(command, made))
+        (void)printf("certificate %s and its key written to %s\n", made->name, path);
+    return CLI_EXIT_OK;
+}
+
+static void cli_access_add_rows(struct cli_table *table, const void *page)
+{
+    const Presenced__Admin__V1__AdminCredentialList *list = page;
+    for (size_t i = 0; i < list->n_credentials; i++) {
+        const Presenced__Admin__V1__AdminCredential *c = list->credentials[i];
+        char expires[CLI_OUTPUT_CELL];
+        cli_output_row(table, (const char *[]){
+                                  c->holder, c->role[0] ? c->role : "(revoked)",
+                                  c->expires_us ? cli_output_time(expires, c->expires_us) : "-",
+                                  c->created_by, c->name});
+    }
+}
+
+static int cli_access_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"HOLDER", "ROLE", "EXPIRES", "CREATED BY", "ID"};
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    return cli_pages_print(
+        command,
+        &(struct cli_pages){.path = command->verb->data,
+                            .request = &request.base,
+                            .answer = &presenced__admin__v1__admin_credential_list__descriptor,
+                            .name = "credentials",
+                            .headers = headers,
+                            .header_count = 5,
+                            .add_rows = cli_access_add_rows});
+}
+
+static int cli_access_finish(struct cli_command *command, const char *path,
+                             const ProtobufCMessage *request, bool is_removal)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__AdminCredential *c =
+        cli_command_call(command, path, request, CREDENTIAL, &exit_code);
+    if (c && !cli_command_print(command, c))
+        (void)printf("%s of %s %s\n", c->name, c->holder,
+                     is_removal && !c->role[0] ? "is no longer revoked" : "revoked");
+    return exit_code;
+}
+
+static int cli_access_remove(struct cli_command *command)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    return cli_access_finish(command, command->verb->data, &request.base, true);
+}
+
+static int cli_access_revoke(struct cli_command *command)
+{
+    Presenced__Admin__V1__RevokeAdminCertificateRequest request =
+        PRESENCED__ADMIN__V1__REVOKE_ADMIN_CERTIFICATE_REQUEST__INIT;
+    CLEANUP(strbuf_wipe) struct strbuf pem = {0};
+    const int failure = cli_change_read_file(command->args[0], CLI_ACCESS_PEM_MAX, &pem);
+    char *begin = pem.data ? strstr(pem.data, "-----BEGIN CERTIFICATE-----") : NULL;
+    char *end = begin ? strstr(begin, "-----END CERTIFICATE-----") : NULL;
+    if (failure || !end) {
+        cli_output_error(NULL, "cannot read %s: %s", command->args[0],
+                         failure ? strerror(failure) : "it has no PEM certificate");
+        return CLI_EXIT_REFUSED;
+    }
+    end[strlen("-----END CERTIFICATE-----")] = '\0'; /* a key may follow */
+    request.certificate = begin;
+    return cli_access_finish(command, CERTIFICATES "Revoke", &request.base, false);
+}
+
+/* ---- The audit trail -------------------------------------------------------------------- */
+
+static void cli_access_add_record(struct cli_table *table, json_t *records,
+                                  const Presenced__Admin__V1__AuditRecord *r)
+{
+    char time[CLI_OUTPUT_CELL];
+    if (table)
+        cli_output_row(table,
+                       (const char *[]){cli_output_time(time, r->time_us), r->caller, r->method,
+                                        r->code, r->request, r->node, r->address, r->message});
+    else
+        (void)json_array_append_new(records, rpc_json_of(&r->base));
+}
+
+static int cli_access_audit(struct cli_command *command)
+{
+    static const char *const headers[] = {"TIME",    "CALLER", "METHOD",  "RESULT",
+                                          "REQUEST", "NODE",   "ADDRESS", "REASON"};
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__ListAuditRecordsRequest request =
+        PRESENCED__ADMIN__V1__LIST_AUDIT_RECORDS_REQUEST__INIT;
+    const char *limit = cli_command_flag(command, "limit");
+    uint32_t left = CLI_ACCESS_AUDIT_ROWS;
+    uint64_t since_s = 0;
+    int exit_code = CLI_EXIT_OK;
+    if (limit && (decimal_u32(span_text(limit), &left) < 0 || left == 0)) {
+        cli_output_error(NULL, "--limit must be a positive number");
+        return CLI_EXIT_USAGE;
+    }
+    if (!cli_access_seconds(command, "since", &since_s))
+        return CLI_EXIT_USAGE;
+    request.since_us = since_s ? wallclock_us() - since_s * 1000000 : 0;
+    request.caller = cli_access_option(command, "caller");
+    request.method = cli_access_option(command, "method");
+    request.text = arena_text(&arena, span_text(command->arg_count ? command->args[0] : ""));
+    request.refused_only = cli_command_flag(command, "refused") != NULL;
+    struct cli_table *table =
+        command->format > CLI_WIDE
+            ? NULL
+            : cli_output_table(headers, command->format == CLI_WIDE ? 8 : 5);
+    json_t *records = json_array();
+    do {
+        request.page_size = left;
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__AuditRecordList *page = cli_command_call(
+            command, "/presenced.admin.v1.AuditRecordService/List", &request.base,
+            &presenced__admin__v1__audit_record_list__descriptor, &exit_code);
+        for (size_t i = 0; page && i < page->n_records && left > 0; i++, left--)
+            cli_access_add_record(table, records, page->records[i]);
+        request.page_token = arena_text(&arena, span_text(page ? page->next_page_token : ""));
+    } while (left > 0 && request.page_token[0]);
+    if (table)
+        cli_output_print(table);
+    else if (exit_code == CLI_EXIT_OK)
+        cli_output_json(json_pack("{sO}", "records", records), command->format);
+    json_decref(records);
+    return exit_code;
+}
+
+static const struct cli_flag cli_access_token_flags[] = {
+    {"valid", "DURATION", "How long it is valid. Default: 90d.", NULL},
+    {"role", "ROLE", "viewer, auditor, helpdesk, operator or admin. Required.", NULL},
+    {0},
+};
+
+static const struct cli_flag cli_access_audit_flags[] = {
+    {"caller", "TEXT", "Only callers that contain it.", NULL},
+    {"method", "TEXT", "Only methods that contain it, such as UserService.", NULL},
+    {"refused", NULL, "Only what was refused or failed.", NULL},
+    {"since", "DURATION", "Only the last 2h, 7d, ...", NULL},
+    {"limit", "NUMBER", "The most records to print. Default: 50.", NULL},
+    {0},
+};
+
+static const struct cli_verb cli_access_verb_rows[] = {
+    {"apitoken", "add", "HOLDER --role ROLE", "Print a new token for the admin API.", 0, 1, 1,
+     cli_access_add_token, .flags = cli_access_token_flags},
+    {"apitoken", "list", "", "List the API tokens.", .run = cli_access_list,
+     .data = TOKENS "List"},
+    {"apitoken", "remove", "ID", "Revoke an API token.", 0, 1, 1, cli_access_remove,
+     .data = TOKENS "Delete"},
+    {"admincert", "add", "HOLDER FILE --role ROLE",
+     "Write a new administrator certificate and its key.", 0, 2, 2, cli_access_add_certificate,
+     .flags = cli_access_token_flags + 1},
+    {"admincert", "list", "", "List the issued and the revoked administrator certificates.",
+     .run = cli_access_list, .data = CERTIFICATES "List"},
+    {"admincert", "remove", "ID", "Revoke an issued certificate, or lift a revocation.", 0, 1,
+     1, cli_access_remove, .data = CERTIFICATES "Delete"},
+    {"admincert", "revoke", "FILE", "Revoke an administrator certificate of any CA.", 0, 1, 1,
+     .run = cli_access_revoke},
+    {"audit", "", "[TEXT]", "Search the audit trail, newest first.", 0, 0, 1, cli_access_audit,
+     .flags = cli_access_audit_flags},
+};
+
+const struct cli_verb_table cli_access_verbs = CLI_VERBS(cli_access_verb_rows);

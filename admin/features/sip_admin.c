@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/features/sip_admin.h"
+
+#include "admin/core/admin_hooks.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_account.h"
+#include "presenced/admin/v1/sip.pb-c.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum {
+    SIP_ADMIN_ROWS_MAX = 2000,
+    SIP_ADMIN_TEXT_MAX = 800 << 10 /* an answer is below 1 MiB */
+};
+
+void sip_admin_add(struct sip_admin_query *query, const struct sip_admin_row *row)
+{
+    query->total++;
+    if (query->row_count == SIP_ADMIN_ROWS_MAX ||
+        arena_size(&query->arena) > SIP_ADMIN_TEXT_MAX)
+        return;
+    struct sip_admin_row *copy = &query->rows[query->row_count++];
+    struct span *const texts[] = {&copy->user,    &copy->source,     &copy->transport,
+                                  &copy->contact, &copy->user_agent, &copy->watcher,
+                                  &copy->event,   &copy->state};
+    *copy = *row;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        *texts[i] = texts[i]->size ? arena_copy(&query->arena, *texts[i]) : SPAN("");
+}
+
+static int sip_admin_compare(const void *left, const void *right)
+{
+    const struct sip_admin_row *a = left, *b = right;
+    int order = span_compare(a->user, b->user);
+    if (order == 0)
+        order = span_compare(a->watcher, b->watcher);
+    return order ? order : span_compare(a->source, b->source);
+}
+
+static Presenced__Admin__V1__SipRecord *sip_admin_record(struct rpc_call *call,
+                                                         const struct sip_admin_row *row)
+{
+    struct arena *arena = &call->arena;
+    Presenced__Admin__V1__SipRecord *record = arena_zeroed(arena, sizeof(*record));
+    Store__NodeRow *node = NULL;
+    presenced__admin__v1__sip_record__init(record);
+    record->user = arena_text(arena, row->user);
+    record->expires_seconds = row->expires_s;
+    record->source = arena_text(arena, row->source);
+    record->transport = arena_text(arena, row->transport);
+    record->contact = arena_text(arena, row->contact);
+    record->user_agent = arena_text(arena, row->user_agent);
+    record->watcher = arena_text(arena, row->watcher);
+    record->event = arena_text(arena, row->event);
+    record->state = arena_text(arena, row->state);
+    if (read_node(replica_view(services_context_of(call)->replica), row->node_id, &node) == 1) {
+        record->node = arena_text(arena, span_text(node->name));
+        store__node_row__free_unpacked(node, NULL);
+    }
+    return record;
+}
+
+static void sip_admin_discard(struct message *self)
+{
+    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    arena_done(&query->arena);
+    free(query->rows);
+    free(query);
+}
+
+static void sip_admin_answered(struct message *self, void *owner)
+{
+    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    struct rpc_call *call = query->call;
+    Presenced__Admin__V1__SipRecordList list = PRESENCED__ADMIN__V1__SIP_RECORD_LIST__INIT;
+    (void)owner;
+    qsort(query->rows, query->row_count, sizeof(*query->rows), sip_admin_compare);
+    list.records = arena_zeroed(&call->arena, query->row_count * sizeof(void *));
+    for (; list.n_records < query->row_count; list.n_records++)
+        list.records[list.n_records] = sip_admin_record(call, &query->rows[list.n_records]);
+    list.total = query->total;
+    if (query->rc == 0)
+        rpc_call_finish(call, &list.base);
+    else if (query->rc == ERR_NOT_FOUND)
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            "ask a node of a central cluster that has listeners.sip or listeners.sips",
+            "this node has no SIP presence server");
+    else
+        rpc_call_fail(call, rpc_status_of_err(query->rc), "try again in a moment",
+                      "this node is not serving SIP now");
+    sip_admin_discard(self);
+}
+
+void sip_admin_answer(struct sip_admin_query *query, int rc)
+{
+    query->rc = rc;
+    query->message =
+        (struct message){.deliver = sip_admin_answered, .discard = sip_admin_discard};
+    loop_reply(query->home, &query->message);
+}
+
+static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request,
+                          enum sip_admin_list list)
+{
+    const Presenced__Admin__V1__ListSipRequest *ask = (const void *)request;
+    const struct services_context *services = services_context_of(call);
+    const char *user = NULL;
+    if (!services_context_has_users(call) ||
+        (ask->user[0] && !(user = directory_account_jid(call, ask->user))))
+        return;
+    struct sip_admin_query *query = mem_zeroed(1, sizeof(*query));
+    query->list = list;
+    query->user = user ? arena_copy(&query->arena, span_text(user)) : SPAN_NONE;
+    query->call = call;
+    query->home = services->loop;
+    query->rows = mem_zeroed(SIP_ADMIN_ROWS_MAX, sizeof(*query->rows));
+    const int rc = services->hooks->list_sip
+                       ? services->hooks->list_sip(query, services->hooks->arg)
+                       : ERR_NOT_FOUND;
+    if (rc < 0)
+        sip_admin_answer(query, rc);
+}
+
+static void sip_admin_registrations(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    sip_admin_ask(call, request, SIP_ADMIN_REGISTRATIONS);
+}
+
+static void sip_admin_subscriptions(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    sip_admin_ask(call, request, SIP_ADMIN_SUBSCRIPTIONS);
+}
+
+static void sip_admin_publications(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    sip_admin_ask(call, request, SIP_ADMIN_PUBLICATIONS);
+}
+
+static const struct rpc_method sip_admin_methods[] = {
+    SERVICES_METHOD("SipService", "ListRegistrations", list_sip_request, sip_record_list,
+                    VIEWER, sip_admin_registrations),
+    SERVICES_METHOD("SipService", "ListSubscriptions", list_sip_request, sip_record_list,
+                    VIEWER, sip_admin_subscriptions),
+    SERVICES_METHOD("SipService", "ListPublications", list_sip_request, sip_record_list, VIEWER,
+                    sip_admin_publications),
+};
+
+const struct services_module sip_admin_module = {SERVICES_METHODS(sip_admin_methods)};

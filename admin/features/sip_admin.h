@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* SipService: lists registrations, subscriptions and publications. The admin loop passes a
+ * query to the SIP thread (admin_hooks.h), which fills it in and returns it. */
+#pragma once
+
+#include "base/event/mailbox.h"
+#include "base/util/arena.h"
+#include "cluster/services/core/services_module.h"
+
+enum sip_admin_list {
+    SIP_ADMIN_REGISTRATIONS,
+    SIP_ADMIN_SUBSCRIPTIONS,
+    SIP_ADMIN_PUBLICATIONS
+};
+
+/* The fields of SipRecord. */
+struct sip_admin_row {
+    struct span user, source, transport, contact, user_agent, watcher, event, state;
+    uint64_t node_id;
+    uint32_t expires_s;
+};
+
+struct sip_admin_query {
+    struct message message; /* first; for whoever has the query */
+    void *taker;            /* likewise */
+    enum sip_admin_list list;
+    struct span user; /* bare JID; SPAN_NONE for all users */
+
+    /* The requester's. */
+    struct rpc_call *call;
+    struct loop *home;
+    struct arena arena;
+    struct sip_admin_row *rows;
+    size_t row_count, total;
+    int rc;
+};
+
+/* Adds a copy of a row, or only counts it if the answer is full. */
+void sip_admin_add(struct sip_admin_query *query, const struct sip_admin_row *row);
+
+/* Returns the query, exactly once. rc: 0, or ERR_CLOSED. Any thread. */
+void sip_admin_answer(struct sip_admin_query *query, int rc);
+
+extern const struct services_module sip_admin_module;

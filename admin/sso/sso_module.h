@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* Administration of single sign-on: the rules for identity providers, the service provider's
- * metadata and test logins. The logins themselves are in node/soap/sso. */
-#pragma once
-
-#include "admin/admin_module.h"
-
-extern const struct admin_module sso_module;

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/config/cluster_settings.h"
+
+#include "replication/read/read.h"
+
+static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
+
+#define CONTACT(which, name, whom)                                                             \
+    SETTINGS_TEXT(                                                                             \
+        struct cluster_settings, contacts[CLUSTER_SETTINGS_CONTACT_##which], name, "",         \
+        "Contact addresses for " whom ", as URIs (mailto:, xmpp:, https:), separated by "      \
+        "spaces or commas; clients show them.")
+static const char *const searchers[] = {"all", "admins", "nobody", NULL};
+
+static const char *const creators[] = {"all", "admins", NULL};
+
+static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
+
+static const char *const digests[] = {"md5", "sha-256", "both", NULL};
+
+static const struct settings_key keys[] = {
+    SETTINGS_DURATION(struct cluster_settings, resume_window_ms, "xmpp.resume_window", "5m",
+                      "30s", "1h",
+                      "How long a disconnected session can be resumed (XEP-0198)."),
+    SETTINGS_SIZE(struct cluster_settings, stanza_max, "xmpp.stanza_max", "256KiB", "10000",
+                  "1MiB", "Maximum stanza size after authentication."),
+    SETTINGS_SIZE(struct cluster_settings, stanza_max_unauthenticated,
+                  "xmpp.stanza_max_unauthenticated", "10000", "10000", "64KiB",
+                  "Maximum stanza size before authentication."),
+    SETTINGS_SIZE(
+        struct cluster_settings, rate, "xmpp.rate", "64KiB", "1KiB", "1GiB",
+        "Sustained bytes per second from one client; above it, reading is throttled."),
+    SETTINGS_SIZE(struct cluster_settings, burst, "xmpp.burst", "1MiB", "64KiB", "1GiB",
+                  "Burst in bytes that a client may send before xmpp.rate applies."),
+    SETTINGS_DURATION(struct cluster_settings, silence_ms, "xmpp.silence", "10m", "10s", "1d",
+                      "Idle time after which the server pings a client."),
+    SETTINGS_DURATION(struct cluster_settings, answer_ms, "xmpp.answer_within", "1m", "10s",
+                      "10m",
+                      "How long a client may take to acknowledge a stanza before its "
+                      "connection counts as lost."),
+    SETTINGS_SIZE(struct cluster_settings, unread_max, "xmpp.unread_max", "4MiB", "2MiB",
+                  "256MiB",
+                  "Bytes queued for a client that does not read, excluding room traffic; above "
+                  "it, the connection ends, then the session."),
+    SETTINGS_U32(struct cluster_settings, unread_stanzas, "xmpp.unread_stanzas", "5000", "500",
+                 "1000000",
+                 "Stanzas queued for a client that does not read: presence, IQ results, "
+                 "events. Messages wait in the inbox."),
+    SETTINGS_SIZE(struct cluster_settings, component_rate, "xmpp.component_rate", "1MiB",
+                  "1KiB", "128MiB",
+                  "Sustained bytes per second from one external component; above it, reading "
+                  "is throttled."),
+    SETTINGS_DURATION(
+        struct cluster_settings, bosh_wait_ms, "xmpp.bosh_wait", "1m", "5s", "10m",
+        "How long an idle BOSH request is held; keep it below the timeout of any proxy."),
+    SETTINGS_U32(struct cluster_settings, reach, "xmpp.reach", "5000", "100", "10000000",
+                 "Sustained recipients per second of one client's room messages and presence; "
+                 "above it, reading is throttled."),
+    SETTINGS_U32(struct cluster_settings, work_ms, "xmpp.work", "250", "10", "1000",
+                 "Sustained CPU milliseconds per second for one client's searches and similar "
+                 "requests; above it, reading is throttled."),
+    SETTINGS_U32(struct cluster_settings, resources_max, "xmpp.resources_max", "20", "1",
+                 "1000", "Maximum sessions per user; above it, the oldest ends."),
+    SETTINGS_U32(struct cluster_settings, node_sessions, "capacity.node_sessions", "25000", "1",
+                 "10000000",
+                 "Client sessions (XMPP and SIP) that one node is sized for. It sets the "
+                 "capacity alarm and refuses no login."),
+    SETTINGS_U32(struct cluster_settings, alarm_percent, "capacity.alarm_percent", "90", "1",
+                 "100", "Share of the capacity above which the capacity alarm is raised."),
+    SETTINGS_U32(struct cluster_settings, roster_max, "roster.max", "2000", "1", "100000",
+                 "Maximum contacts per user."),
+    SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "false",
+                  "Whether presence subscriptions are approved automatically."),
+    SETTINGS_BOOL(struct cluster_settings, shows_offline_phone, "presence.show_offline_phones",
+                  "false", "Whether phone presence is shown while the user is signed out."),
+    SETTINGS_U32(struct cluster_settings, block_max, "block.max", "1000", "1", "100000",
+                 "Maximum blocked addresses per user."),
+    SETTINGS_U32(struct cluster_settings, inbox_max, "inbox.max", "10000", "1", "1000000",
+                 "Maximum undelivered messages per user."),
+    SETTINGS_SIZE(struct cluster_settings, spool_size_max, "spool.size_max", "256MiB", "64KiB",
+                  "4GiB", "Size of each node's spool for messages accepted without a quorum."),
+    SETTINGS_DURATION(
+        struct cluster_settings, unreached_ms, "inbox.unreached_after", "10s", "1s", "10m",
+        "Time after which a message that no client has acknowledged counts as unreached."),
+    SETTINGS_U32(struct cluster_settings, item_nodes_max, "pep.nodes_max", "256", "8", "10000",
+                 "Maximum PEP nodes per user (avatar, bookmarks, device list, ...)."),
+    SETTINGS_U32(struct cluster_settings, items_max, "pep.items_max", "1000", "1", "100000",
+                 "Maximum items per PEP node; the oldest are dropped."),
+    SETTINGS_SIZE(struct cluster_settings, items_size_max, "pep.size_max", "16MiB", "256KiB",
+                  "1GiB",
+                  "Maximum bytes published per user, including the vCard and private XML."),
+    SETTINGS_BOOL(struct cluster_settings, has_rooms, "rooms.enabled", "true",
+                  "Whether multi-user chat is enabled."),
+    SETTINGS_CHOICE(struct cluster_settings, rooms_create, "rooms.create", "all", creators,
+                    "Who may create rooms; administrators use `room add`."),
+    SETTINGS_U32(struct cluster_settings, rooms_max, "rooms.count_max", "10000", "1", "1000000",
+                 "Maximum rooms in the cluster; administrators may exceed it."),
+    SETTINGS_U32(struct cluster_settings, rooms_made_max, "rooms.made_max", "100", "1",
+                 "1000000", "Maximum existing rooms created by one user."),
+    SETTINGS_U32(struct cluster_settings, rooms_occupants_max, "rooms.occupants_max", "1000",
+                 "2", "100000",
+                 "Maximum occupant sessions per room; owners can set a lower limit."),
+    SETTINGS_U32(struct cluster_settings, rooms_entered_max, "rooms.per_user_max", "200", "1",
+                 "10000", "Maximum rooms that one session may join."),
+    SETTINGS_U32(struct cluster_settings, rooms_history_max, "rooms.history_max", "50", "0",
+                 "1000", "History messages sent to a joining occupant."),
+    SETTINGS_SIZE(struct cluster_settings, upload_max, "upload.max", "50MiB", "0", "10GiB",
+                  "Maximum size of an uploaded file; 0 disables uploads."),
+    SETTINGS_SIZE(struct cluster_settings, upload_day_max, "upload.day_max", "1GiB", "0",
+                  "1024GiB", "Maximum bytes that one user may upload per day (UTC)."),
+    SETTINGS_U32(struct cluster_settings, upload_keep_days, "upload.keep_days", "30", "0",
+                 "36500", "Days an uploaded file is kept; 0 keeps it forever."),
+    SETTINGS_TEXT(struct cluster_settings, upload_url, "upload.url", "",
+                  "Base URL of a reverse proxy that forwards /upload/, if clients do not use "
+                  "https://upload.DOMAIN:5443."),
+    SETTINGS_U32(struct cluster_settings, archive_days, "archive.days", "0", "0", "36500",
+                 "Days an archived message is kept; 0 keeps it forever."),
+    SETTINGS_BOOL(
+        struct cluster_settings, has_archive, "archive.enabled", "true",
+        "Whether messages are archived; `archive keep` overrides it for users and teams."),
+    SETTINGS_BOOL(struct cluster_settings, has_messages, "messages.enabled", "true",
+                  "Whether users may send messages; if not, only presence is available."),
+    SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",
+                  "Whether messages to offline users are stored; if not, they bounce."),
+    SETTINGS_CHOICE(struct cluster_settings, search_allowed, "search.allowed", "all", searchers,
+                    "Who may search for users by name."),
+    SETTINGS_U32(struct cluster_settings, search_results_max, "search.results_max", "100", "1",
+                 "1000", "Maximum results of a user search."),
+    SETTINGS_BOOL(struct cluster_settings, has_registration, "registration.enabled", "false",
+                  "Whether clients may create accounts by in-band registration."),
+    SETTINGS_BOOL(struct cluster_settings, has_removal, "registration.removal", "false",
+                  "Whether users may remove their own accounts from their clients."),
+    SETTINGS_U32(struct cluster_settings, registrations_max, "registration.per_hour", "3", "1",
+                 "10000", "Maximum registrations per IP address per hour, on each node."),
+    SETTINGS_TEXT(struct cluster_settings, registration_reserved, "registration.reserved",
+                  "abuse admin administrator hostmaster info postmaster root security support "
+                  "webmaster",
+                  "User names that cannot be registered in-band, separated by spaces."),
+    SETTINGS_U32(struct cluster_settings, auth_iterations, "auth.iterations", "10000", "4096",
+                 "1000000", "PBKDF2 iterations for newly set passwords."),
+    SETTINGS_BOOL(struct cluster_settings, auth_plain, "auth.plain", "true",
+                  "Whether SASL PLAIN is allowed (over TLS only)."),
+    SETTINGS_TEXT(struct cluster_settings, auth_scram_mechanisms, "auth.scram_mechanisms",
+                  "SCRAM-SHA-1 SCRAM-SHA-256 SCRAM-SHA-512",
+                  "The offered SCRAM mechanisms, each with its -PLUS variant, or none."),
+    SETTINGS_U32(
+        struct cluster_settings, auth_token_days, "auth.token_days", "30", "0", "365",
+        "Days a FAST token (login without the password) stays valid; 0 disables tokens."),
+    SETTINGS_TEXT(struct cluster_settings, auth_trusted_networks, "auth.trusted_networks", "",
+                  "Networks exempt from per-address limits (NAT, load balancers), separated by "
+                  "spaces or commas."),
+    SETTINGS_CHOICE(struct cluster_settings, log_level, "log.level", "info", levels,
+                    "Log level of every node, unless overridden by `log set`."),
+    CONTACT(ABUSE, "contact.abuse", "abuse reports"),
+    CONTACT(ADMIN, "contact.admin", "the administrators"),
+    CONTACT(FEEDBACK, "contact.feedback", "feedback"),
+    CONTACT(SALES, "contact.sales", "sales"),
+    CONTACT(SECURITY, "contact.security", "security reports"),
+    CONTACT(STATUS, "contact.status", "service status pages"),
+    CONTACT(SUPPORT, "contact.support", "user support"),
+    SETTINGS_TEXT(struct cluster_settings, calls_services, "calls.services", "",
+                  "STUN and TURN servers that clients use for calls, as URIs: "
+                  "stun:192.0.2.1 turn:turn.example:3478?transport=udp turns:turn.example"),
+    SETTINGS_SECRET(struct cluster_settings, calls_secret, "calls.secret",
+                    "Secret shared with the TURN servers (coturn: static-auth-secret); client "
+                    "credentials are derived from it."),
+    SETTINGS_DURATION(struct cluster_settings, calls_credential_life_ms,
+                      "calls.credential_life", "12h", "5m", "7d",
+                      "How long TURN credentials are valid."),
+    SETTINGS_TEXT(
+        struct cluster_settings, cluster_id, "cluster.id", "StandAloneCluster",
+        "The name of this cluster in AXL and UDS (the enterprise parameter ClusterID)."),
+    SETTINGS_CHOICE(struct cluster_settings, im_address_scheme, "directory.im_address_scheme",
+                    "user-id", address_schemes,
+                    "The IM address of a new user: user ID at the default domain, or the "
+                    "directory URI."),
+    SETTINGS_TEXT(struct cluster_settings, dns_servers, "dns.servers", "",
+                  "The DNS servers for `check`, SIP and federation, as ADDRESS[:PORT] "
+                  "separated by commas; "
+                  "empty: the system's."),
+    SETTINGS_BOOL(struct cluster_settings, oauth_enabled, "oauth.enabled", "false",
+                  "Whether this cluster issues OAuth tokens (OAuth with Refresh Login Flow)."),
+    SETTINGS_DURATION(struct cluster_settings, oauth_access_token_ms,
+                      "oauth.access_token_lifetime", "1h", "1s", "1d",
+                      "How long an access token is valid."),
+    SETTINGS_DURATION(struct cluster_settings, oauth_refresh_token_ms,
+                      "oauth.refresh_token_lifetime", "60d", "1s", "90d",
+                      "How long a refresh token is valid."),
+    SETTINGS_DURATION(struct cluster_settings, soap_session_ms, "soap.session_lifetime", "1d",
+                      "1s", "30d", "How long the session key of a SOAP login is valid."),
+    SETTINGS_TEXT(struct cluster_settings, pws_callback_networks, "pws.callback_networks", "",
+                  "Networks to which the Presence Web Service sends callbacks; empty: none."),
+    SETTINGS_TEXT(struct cluster_settings, pws_callback_ca_file, "pws.callback_ca_file", "",
+                  "PEM file, on every node, of the CAs for HTTPS callbacks; empty: the "
+                  "system's."),
+    SETTINGS_U32(struct cluster_settings, pws_request_rate, "pws.request_rate", "2000", "1",
+                 "1000000",
+                 "Presence Web Service requests per second of one application on one node."),
+    SETTINGS_U32(struct cluster_settings, pws_contacts_max, "pws.contacts_max", "1000000", "1",
+                 "100000000", "Maximum contacts in all Presence Web Service subscriptions."),
+    SETTINGS_BOOL(struct cluster_settings, uds_requires_authentication,
+                  "uds.require_authentication", "false",
+                  "Whether the UDS user search needs a login."),
+    SETTINGS_DURATION(struct cluster_settings, peering_outage_ms, "peering.outage_after", "15s",
+                      "3s", "1m",
+                      "Silence after which the users of a peer cluster are shown as "
+                      "unavailable; use the same value in all peers."),
+    SETTINGS_DURATION(
+        struct cluster_settings, peering_expiry_ms, "peering.expiry", "1d", "1s", "30d",
+        "How long a message waits for an unreachable peer cluster before it bounces."),
+    SETTINGS_U32(struct cluster_settings, peering_queue_max, "peering.queue_max", "100000",
+                 "10", "10000000",
+                 "Maximum items queued for one peer cluster; above it, messages bounce."),
+    SETTINGS_BOOL(struct cluster_settings, federation.is_enabled, "federation.enabled", "false",
+                  "Whether users can reach other XMPP servers, and be reached from them."),
+    SETTINGS_TEXT(struct cluster_settings, federation.allow, "federation.allow", "",
+                  "The only domains to federate with, with their subdomains, separated by "
+                  "blanks; empty: all."),
+    SETTINGS_TEXT(
+        struct cluster_settings, federation.deny, "federation.deny", "",
+        "Domains never to federate with, with their subdomains, separated by blanks."),
+    SETTINGS_BOOL(
+        struct cluster_settings, federation.accepts_dialback, "federation.dialback", "false",
+        "Whether a server without a valid certificate is trusted by DNS and dialback."),
+    SETTINGS_TEXT(
+        struct cluster_settings, federation.ca_file, "federation.ca_file", "",
+        "PEM file, on every node, of the CAs for other servers; empty: the system's."),
+    SETTINGS_DURATION(struct cluster_settings, federation.expiry_ms, "federation.expiry", "5m",
+                      "1s", "1d",
+                      "How long a message waits for an unreachable domain before it bounces."),
+    SETTINGS_U32(struct cluster_settings, federation.queue_max, "federation.queue_max",
+                 "100000", "100", "10000000",
+                 "Maximum stanzas queued for all domains; an unreachable domain gets a tenth."),
+    SETTINGS_SIZE(struct cluster_settings, federation.rate, "federation.rate", "1MiB", "16KiB",
+                  "1GiB", "Bytes per second that are read from one incoming stream."),
+    SETTINGS_DURATION(struct cluster_settings, admin_session_ms, "admin.session_lifetime", "8h",
+                      "1m", "7d", "How long a login to the console or the admin API lasts."),
+    SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
+                      "1h", "3653d", "How long new audit records are kept."),
+    SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
+                      "1s", "1h",
+                      "Shortest SIP registration, publication or subscription; a request for "
+                      "less gets 423."),
+    SETTINGS_DURATION(struct cluster_settings, sip_expires_max_ms, "sip.expires_max", "1h",
+                      "1s", "1d",
+                      "Longest SIP registration, publication or subscription; a request for "
+                      "more is shortened."),
+    SETTINGS_DURATION(struct cluster_settings, sip_notify_interval_ms, "sip.notify_interval",
+                      "0s", "0s", "1m",
+                      "Minimum time between two state notifications of a SIP subscription; RFC "
+                      "3856 recommends 5s."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_digest, "sip.digest", "md5", digests,
+                    "Algorithms of SIP digest authentication; some clients fail when they are "
+                    "offered both."),
+    SETTINGS_U32(struct cluster_settings, sip_subscriptions_max, "sip.subscriptions_max",
+                 "1000000", "1", "100000000", "SIP subscriptions in the cluster."),
+    SETTINGS_U32(struct cluster_settings, sip_user_subscriptions_max,
+                 "sip.subscriptions_per_user_max", "2000", "1", "1000000",
+                 "SIP subscriptions of one user on one node; each member of a list counts."),
+    SETTINGS_U32(struct cluster_settings, sip_user_registrations_max,
+                 "sip.registrations_per_user_max", "10", "1", "32",
+                 "Registered SIP contacts of one user; a further one replaces the one that "
+                 "expires first."),
+    SETTINGS_BOOL(struct cluster_settings, sip_forwards_requests,
+                  "sip.forward_subscription_requests", "true",
+                  "Whether a user's SIP clients are asked to approve subscription requests; "
+                  "some clients approve all of them."),
+    SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
+                  "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
+                  "empty: each node's own address."),
+};
+
+const struct settings_table cluster_settings_table = {
+    .keys = keys,
+    .key_count = sizeof(keys) / sizeof(keys[0]),
+};
+
+void cluster_settings_reset(struct cluster_settings *s)
+{
+    *s = (struct cluster_settings){0};
+    settings_reset(&cluster_settings_table, s);
+}
+
+static bool cluster_settings_row(struct span name, const Store__SettingRow *row, void *arg)
+{
+    struct strbuf why = {0};
+    (void)settings_set(&cluster_settings_table, arg, name, span_text(row->value), &why);
+    strbuf_done(&why);
+    return true;
+}
+
+enum log_level cluster_settings_log_level(const struct statedb_view *view,
+                                          enum log_level standard)
+{
+    Store__SettingRow *row = NULL;
+    enum log_level level = standard;
+    if (read_setting(view, "log.level", &row) == 1)
+        (void)log_level_parse(span_text(row->value), &level);
+    if (row)
+        store__setting_row__free_unpacked(row, NULL);
+    return level;
+}
+
+int cluster_settings_load(struct cluster_settings *s, const struct statedb_view *view)
+{
+    cluster_settings_reset(s);
+    return read_settings(view, cluster_settings_row, s);
+}

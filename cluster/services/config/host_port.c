@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/config/host_port.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/strbuf.h"
+
+#define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:"
+
+bool host_port_is_host(const char *host)
+{
+    const size_t size = strlen(host);
+    return size <= HOST_PORT_HOST_MAX && strspn(host, HOST_CHARACTERS) == size;
+}
+
+Peering__Endpoint *host_port_parse(const char *text, struct arena *arena)
+{
+    const char *colon = strrchr(text, ':'), *bracket = strchr(text, ']');
+    struct span host = span_text(text);
+    uint64_t port = HOST_PORT_DEFAULT;
+
+    if (colon && (bracket ? colon == bracket + 1 : colon == strchr(text, ':'))) {
+        if (decimal_u64(span_text(colon + 1), &port) < 0)
+            return NULL;
+        host = span_first(host, (size_t)(colon - text));
+    }
+    if (host.size > 2 && text[0] == '[' && host.ptr[host.size - 1] == ']')
+        host = span_of(text + 1, host.size - 2);
+    Peering__Endpoint *endpoint = arena_zeroed(arena, sizeof(*endpoint));
+    peering__endpoint__init(endpoint);
+    endpoint->host = arena_text(arena, host);
+    endpoint->port = (uint32_t)port;
+    return host.size > 0 && host_port_is_host(endpoint->host) && port > 0 && port <= UINT16_MAX
+               ? endpoint
+               : NULL;
+}
+
+char *host_port_format(const char *host, uint32_t port, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_printf(&text, strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
+    return arena_text(arena, strbuf_span(&text));
+}

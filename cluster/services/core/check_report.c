@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/core/check_report.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/util/utf8.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+
+void check_report_add(struct check_report *report, const char *id,
+                      Presenced__Admin__V1__Finding__State state, const char *fix,
+                      const char *format, ...)
+{
+    if (report->count == CHECK_REPORT_FINDINGS_MAX)
+        return;
+    struct arena *arena = &report->call->arena;
+    char text[400];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    utf8_repair(text);
+    Presenced__Admin__V1__Finding *finding = arena_zeroed(arena, sizeof(*finding));
+    presenced__admin__v1__finding__init(finding);
+    finding->id = (char *)(uintptr_t)id;
+    finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
+    finding->state = state;
+    finding->node = (char *)(uintptr_t)report->services->node->name;
+    finding->seen = arena_text(arena, span_text(text));
+    if (state != CHECK_REPORT_PASS && fix)
+        finding->fix = arena_text(arena, span_text(fix));
+    report->findings[report->count++] = finding;
+}
+
+void check_report_hold(struct check_report *report)
+{
+    report->hold_count++;
+}
+
+void check_report_release(struct check_report *report)
+{
+    if (--report->hold_count == 0)
+        report->released(report);
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The findings of one run of `presencectl check`. Checks come in families; each module lists
+ * its own (services_module.h), and admin/system/admin_check.c runs them.
+ *
+ * Threads: a report belongs to the admin loop until its last hold is released, and then to the
+ * check thread. */
+#pragma once
+
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/rpc_call.h"
+
+struct services_context;
+
+#define CHECK_REPORT_PASS PRESENCED__ADMIN__V1__FINDING__STATE__PASS
+#define CHECK_REPORT_WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
+#define CHECK_REPORT_FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
+
+enum { CHECK_REPORT_FINDINGS_MAX = 512 }; /* further findings are dropped */
+
+struct check_report {
+    struct rpc_call *call; /* the findings live in its arena */
+    struct services_context *services;
+    Presenced__Admin__V1__Finding *findings[CHECK_REPORT_FINDINGS_MAX];
+    size_t count, hold_count;
+    void (*released)(struct check_report *report); /* the last hold has ended */
+};
+
+/* A module's family runs only on a full node of an initialised cluster. Families may share a
+ * name. */
+struct check_report_family {
+    const char *name;
+    void (*run)(struct check_report *report);
+    bool is_on_loop; /* otherwise on the check thread, where it may block for seconds */
+};
+
+/* Adds a finding. id: static, "family.what". fix is copied and may be NULL. */
+void check_report_add(struct check_report *report, const char *id,
+                      Presenced__Admin__V1__Finding__State state, const char *fix,
+                      const char *format, ...) __attribute__((format(printf, 5, 6)));
+
+/* Lets a family on the loop wait asynchronously. The run continues once every hold is released.
+ * Admin loop only. */
+void check_report_hold(struct check_report *report);
+void check_report_release(struct check_report *report);

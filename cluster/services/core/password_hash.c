@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/core/password_hash.h"
+
+#include "base/event/pool.h"
+#include "base/sys/entropy.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "proto/auth/saslprep.h"
+
+struct password_hash_list {
+    struct message start; /* done is never called from within the start */
+    struct pool *pool;
+    struct loop *home;
+    uint32_t iterations;
+    struct password_hash *rows;
+    size_t count, next; /* rows; the first that no job has */
+    unsigned jobs;      /* under way */
+    int rc;
+    password_hash_done_fn done;
+    void *arg;
+};
+
+struct password_job {
+    struct pool_job job; /* must stay first */
+    struct password_hash_list *list;
+    size_t first, count;
+};
+
+static void password_list_continue(struct password_hash_list *list);
+
+/* On a pool thread. */
+static void password_work(struct pool_job *job)
+{
+    struct password_job *self = (struct password_job *)(void *)job;
+    struct password_hash *rows = self->list->rows + self->first;
+    char salts[PASSWORD_HASH_ROWS_A_JOB][SCRAM_VERIFIER_SALT_SIZE];
+    struct scram_verifier_ask asks[PASSWORD_HASH_ROWS_A_JOB];
+    for (unsigned k = 0; k < SCRAM_VERIFIER_KINDS; k++) {
+        entropy_fill(salts, sizeof(salts));
+        for (size_t i = 0; i < self->count; i++)
+            asks[i] = (struct scram_verifier_ask){rows[i].password,
+                                                  span_of(salts[i], sizeof(salts[i])),
+                                                  &rows[i].verifiers[k], 0};
+        scram_verifier_derive_many((enum scram_verifier_kind)(k + 1), asks, self->count,
+                                   self->list->iterations);
+    }
+    /* What is wrong with a password is wrong with it for every kind. */
+    for (size_t i = 0; i < self->count; i++)
+        rows[i].rc = asks[i].rc;
+}
+
+static void password_worked(struct message *message, void *owner)
+{
+    struct password_job *self = (struct password_job *)(void *)message;
+    struct password_hash_list *list = self->list;
+    (void)owner;
+    free(self);
+    list->jobs--;
+    password_list_continue(list);
+}
+
+static void password_discarded(struct message *message)
+{
+    free(message);
+}
+
+/* Fills the places for jobs; reports when nothing is left. */
+static void password_list_continue(struct password_hash_list *list)
+{
+    while (list->rc == 0 && list->next < list->count && list->jobs < PASSWORD_HASH_JOBS_MAX) {
+        struct password_job *self = mem_zeroed(1, sizeof(*self));
+        const size_t left = list->count - list->next;
+        *self = (struct password_job){
+            .job = {.done = {.deliver = password_worked, .discard = password_discarded},
+                    .work = password_work,
+                    .home = list->home},
+            .list = list,
+            .first = list->next,
+            .count = left < PASSWORD_HASH_ROWS_A_JOB ? left : PASSWORD_HASH_ROWS_A_JOB,
+        };
+        const int rc = pool_submit(list->pool, &self->job);
+        if (rc < 0) {
+            free(self);
+            /* A full pool: wait for our own job to come home, if there is one. */
+            if (list->jobs == 0)
+                list->rc = rc;
+            break;
+        }
+        list->next += self->count;
+        list->jobs++;
+    }
+    if (list->jobs > 0)
+        return;
+    list->done(list->rc, list->arg);
+    free(list);
+}
+
+static void password_list_start(struct message *message, void *owner)
+{
+    (void)owner;
+    password_list_continue((struct password_hash_list *)(void *)message);
+}
+
+struct password_hash_list *password_hash_derive(struct pool *pool, struct loop *home,
+                                                uint32_t iterations, struct password_hash *rows,
+                                                size_t count, password_hash_done_fn done,
+                                                void *arg)
+{
+    struct password_hash_list *list = mem_zeroed(1, sizeof(*list));
+    *list = (struct password_hash_list){
+        .start = {.deliver = password_list_start, .discard = password_discarded},
+        .pool = pool,
+        .home = home,
+        .iterations = iterations,
+        .rows = rows,
+        .count = count,
+        .done = done,
+        .arg = arg,
+    };
+    loop_later(home, &list->start);
+    return list;
+}
+
+void password_hash_stop(struct password_hash_list *list)
+{
+    list->rc = ERR_CLOSED;
+}
+
+const char *password_hash_error(int rc)
+{
+    if (rc == SASLPREP_MIXED_DIRECTION)
+        return "a password with right-to-left letters must begin and end with one, and have no "
+               "left-to-right letters (SASLprep, RFC 4013)";
+    return rc == ERR_TOO_BIG ? "the password is too long"
+                             : "the password is empty or contains invalid characters";
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A module is one feature's table of gRPC methods, object hooks, checks, job types and
+ * background work. Any member may be empty.
+ *
+ * The admin server registers the list of all modules (admin/admin_methods.c), so the code that
+ * walks the list depends on none of them. */
+#pragma once
+
+#include <stddef.h>
+
+#include "cluster/services/core/check_report.h"
+#include "proto/rpc/rpc_table.h"
+
+struct services_context;
+struct job_type;
+struct object_hooks;
+
+struct services_module {
+    /* Beyond those that each kind of object has. */
+    const struct rpc_method *methods;
+    size_t method_count;
+    const struct object_hooks *hooks;
+    size_t hook_count;
+    const struct check_report_family *checks;
+    size_t check_count;
+    const struct job_type *const *job_types;
+    size_t job_type_count;
+    /* Before the admin loop runs; it may set timers on api->loop. Returns the module's state.
+     */
+    void *(*open)(struct services_context *services);
+    /* On the admin loop: cancels timers and starts nothing new. The loop runs on until every
+     * services_context_hold() is released and every proposal is answered. */
+    void (*close)(void *state);
+    /* After the loop has ended. */
+    void (*free)(void *state);
+};
+
+/* Initializers. SERVICES_METHOD("JobService", "Get", job_request, job, VIEWER, job_api_get). */
+#define SERVICES_METHOD(service, method, in_, out_, role_, handle_)                            \
+    {                                                                                          \
+        .path = "/presenced.admin.v1." service "/" method,                                     \
+        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
+        .out = &presenced__admin__v1__##out_##__descriptor, .kind = RPC_KIND_UNARY,            \
+        .role = RPC_ROLE_##role_, .handle = (handle_)                                          \
+    }
+#define SERVICES_METHODS(array)                                                                \
+    .methods = (array), .method_count = sizeof(array) / sizeof((array)[0])
+#define SERVICES_HOOKS(array) .hooks = (array), .hook_count = sizeof(array) / sizeof((array)[0])
+#define SERVICES_CHECKS(array)                                                                 \
+    .checks = (array), .check_count = sizeof(array) / sizeof((array)[0])
+#define SERVICES_JOB_TYPES(array)                                                              \
+    .job_types = (array), .job_type_count = sizeof(array) / sizeof((array)[0])
+
+/* Sets the process's list of modules, which must be static. Call it before any thread that uses
+ * modules starts. A repeated call with the same list does nothing. */
+void services_module_register(const struct services_module *const *list, size_t count);
+
+/* The nth registered module, or NULL after the last. Threads: any. */
+const struct services_module *services_module_at(size_t n);
+
+/* What the module's open() returned. */
+void *services_module_state(const struct services_context *services,
+                            const struct services_module *module);
+
+/* Opens the modules in the order of the list; closes and frees them in reverse order. */
+void services_module_open_all(struct services_context *services);
+void services_module_close_all(struct services_context *services);
+void services_module_free_all(struct services_context *services);

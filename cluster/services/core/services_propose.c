@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/core/services_propose.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/services/core/services_context.h"
+#include "replication/raft/command.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+struct pending_call {
+    struct proposal proposal; /* must stay first */
+    struct services_context *services;
+    services_propose_fn done;
+    void *arg;
+};
+
+struct pending_call_new {
+    struct rpc_call *call;
+    void (*done)(struct rpc_call *call, const Store__Result *result);
+};
+
+bool services_propose_has_quorum(struct rpc_call *call)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(services_context_of(call)->cluster);
+
+    if (!nodes || !nodes->has_no_quorum)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_UNAVAILABLE,
+                  "restart the nodes that are down; " SERVICES_PROPOSE_RECOVERY_HINT,
+                  "no quorum: the cluster has no leader and refuses changes");
+    return false;
+}
+
+static void pending_call_fail(struct rpc_call *call, int rc)
+{
+    switch (rc) {
+    case ERR_UNKNOWN:
+        rpc_call_fail(call, RPC_STATUS_UNKNOWN,
+                      "check whether the change was applied before you retry",
+                      "the outcome of the change is unknown");
+        return;
+    case ERR_NO_SPACE:
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "free up disk space for data_dir",
+                      "this node's disk is nearly full; changes are refused");
+        return;
+    case ERR_FULL:
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many changes are pending");
+        return;
+    case ERR_DENIED:
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "use another node",
+                      "this node is a witness: it serves no users");
+        return;
+    case ERR_NOT_LEADER:
+        if (services_propose_has_quorum(call))
+            rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status",
+                          "the cluster has no leader at the moment");
+        return;
+    default:
+        rpc_call_fail(call, rpc_status_of_err(rc), "presencectl cluster status",
+                      "the store refused the change: %s", err_name(rc));
+    }
+}
+
+static bool pending_call_name_old_node(const Store__NodeRow *row, void *arg)
+{
+    struct strbuf *names = arg;
+    if (!row->is_removed && row->epoch > 0 && row->level < COMMAND_LEVEL)
+        strbuf_printf(names, "%s%s", names->size ? ", " : "", row->name);
+    return true;
+}
+
+bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result)
+{
+    CLEANUP(strbuf_done) struct strbuf old = {0};
+
+    if (rc < 0) {
+        pending_call_fail(call, rc);
+        return false;
+    }
+    if (result->outcome != STORE__RESULT__OUTCOME__MALFORMED)
+        return true;
+    (void)read_node_table(replica_view(services_context_of(call)->replica),
+                          pending_call_name_old_node, &old);
+    if (old.size > 0)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "upgrade those nodes, then retry",
+                      "this needs the new version on every node; not upgraded yet: %s",
+                      old.data);
+    else
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a name or value is empty, too long, or has a forbidden character");
+    return false;
+}
+
+static void pending_call_answered(struct proposal *p, void *owner)
+{
+    struct pending_call *pending = (struct pending_call *)(void *)p;
+    struct services_context *services = pending->services;
+    (void)owner;
+    pending->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, pending->arg);
+    proposal_release(p);
+    free(pending);
+    services_context_release(services);
+}
+
+void services_propose_for(struct services_context *services, const Store__Command *command,
+                          services_propose_fn done, void *arg)
+{
+    struct pending_call *pending = mem_zeroed(1, sizeof(*pending));
+    pending->services = services;
+    pending->done = done;
+    pending->arg = arg;
+    pending->proposal.home = services->loop;
+    pending->proposal.answered = pending_call_answered;
+    proposal_fill(&pending->proposal, command);
+    services_context_hold(services);
+    const int rc = replica_propose(services->replica, &pending->proposal);
+    if (rc < 0) {
+        pending->proposal.rc = rc;
+        pending_call_answered(&pending->proposal, NULL);
+    }
+}
+
+static void pending_call_reply(int rc, const Store__Result *result, void *arg)
+{
+    const struct pending_call_new *pending = arg;
+    if (services_propose_succeeded(pending->call, rc, result))
+        pending->done(pending->call, result);
+}
+
+void services_propose(struct rpc_call *call, const Store__Command *command,
+                      void (*done)(struct rpc_call *call, const Store__Result *result))
+{
+    struct pending_call_new *pending = arena_zeroed(&call->arena, sizeof(*pending));
+    *pending = (struct pending_call_new){.call = call, .done = done};
+    services_propose_for(services_context_of(call), command, pending_call_reply, pending);
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Proposes a command for an RPC, waits for the result, and turns failures into RPC errors.
+ * Threads: the admin loop only. */
+#pragma once
+
+#include "presenced/store/v1/store.pb-c.h"
+#include "proto/rpc/rpc_call.h"
+
+struct services_context;
+
+/* What works without a quorum, besides restarting the missing nodes. */
+#define SERVICES_PROPOSE_RECOVERY_HINT                                                         \
+    "if permanently lost, stop this node and run: presenced --recover-lost-majority NODE_FILE"
+
+/* Proposes a command. Once it is applied here, done gets the borrowed result and must complete
+ * the call. If it is refused or its outcome is unknown, the call fails instead. */
+void services_propose(struct rpc_call *call, const Store__Command *command,
+                      void (*done)(struct rpc_call *call, const Store__Result *result));
+
+/* Proposes without a call. done is called exactly once, possibly before this returns: with 0
+ * and the result (borrowed), or with an error of proposal.h and NULL. */
+typedef void (*services_propose_fn)(int rc, const Store__Result *result, void *arg);
+void services_propose_for(struct services_context *services, const Store__Command *command,
+                          services_propose_fn done, void *arg);
+
+/* Whether such a command was applied. If not, fails the call with the reason. */
+bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result);
+
+/* Fails the call, with the commands that work then, if this node observes that there is no
+ * quorum. For a handler whose own checks would give a misleading answer in that state. */
+bool services_propose_has_quorum(struct rpc_call *call);

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/core/services_wait.h"
+
+#include "base/event/loop.h"
+#include "cluster/services/core/services_context.h"
+
+enum { LOOK_MS = 20 };
+
+static void wait_gone(struct rpc_call *call)
+{
+    struct services_wait *wait = call->user;
+    wheel_cancel(loop_wheel(services_context_of(call)->loop), &wait->timer);
+    rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the caller has disconnected");
+}
+
+static void wait_look(struct wheel_timer *timer, void *arg)
+{
+    const struct services_wait *wait = arg;
+    struct rpc_call *call = wait->call;
+    struct loop *loop = services_context_of(call)->loop;
+    call->gone = NULL; /* look() may end the call */
+    if (wait->look(call))
+        return;
+    if (loop_now_ms(loop) >= wait->give_up_ms) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "presencectl cluster status", "%s",
+                      wait->missing);
+        return;
+    }
+    call->gone = wait_gone;
+    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + LOOK_MS);
+}
+
+void services_wait_start(struct rpc_call *call, bool (*look)(struct rpc_call *call),
+                         const char *missing)
+{
+    struct services_wait *wait = call->user;
+    *wait = (struct services_wait){
+        .timer = {.expired = wait_look, .arg = wait},
+        .call = call,
+        .give_up_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS,
+        .look = look,
+        .missing = missing,
+    };
+    wait_look(&wait->timer, wait);
+}

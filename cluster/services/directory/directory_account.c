@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_account.h"
+
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+const char *directory_account_domain(struct rpc_call *call)
+{
+    return directory_domain_default(replica_view(services_context_of(call)->replica),
+                                    &call->arena);
+}
+
+const char *directory_account_in_domain(struct arena *arena, const char *domain,
+                                        const char *text, const char **ret_wrong)
+{
+    const struct span written = span_text(text);
+    struct address_text storage;
+    struct address address;
+    struct strbuf whole = {0};
+    strbuf_add(&whole, written);
+    if (span_index(written, '@') == written.size)
+        strbuf_printf(&whole, "@%s", domain);
+    const int rc = address_parse(strbuf_span(&whole), &storage, &address);
+    strbuf_done(&whole);
+
+    if (rc < 0 || span_is_none(address.local) || !address_is_bare(&address)) {
+        *ret_wrong = "invalid user: give NAME or NAME@DOMAIN";
+        return NULL;
+    }
+    if (!span_is(address.domain, domain)) {
+        *ret_wrong = "the user's domain is not served by this cluster";
+        return NULL;
+    }
+    if (!address_is_assigned(address.local)) {
+        *ret_wrong = "the user name contains invalid characters";
+        return NULL;
+    }
+    return arena_copy(arena, address_bare(&address)).ptr;
+}
+
+const char *directory_account_resolve(const struct statedb_view *view, struct arena *arena,
+                                      const char *text, const char **ret_wrong)
+{
+    const char *domain = directory_domain_default(view, arena);
+    Presenced__Admin__V1__EndUser *entry = NULL;
+    struct address address;
+
+    if (address_parse_in(span_text(text), arena, &address) == 0 &&
+        !span_is_none(address.local) && directory_domain_is_served(view, address.domain))
+        domain = arena_text(arena, address.domain);
+    const char *user =
+        directory_account_in_domain(arena, domain ? domain : "", text, ret_wrong);
+    if (user && directory_user_by_address(view, span_text(user), arena, &entry) != 0)
+        return user;
+    return directory_user_by_id(view, span_text(text), arena, &entry) == 1 ? entry->address
+                                                                           : user;
+}
+
+const char *directory_account_jid(struct rpc_call *call, const char *text)
+{
+    if (!services_context_has_directory(call))
+        return NULL;
+    const char *wrong = NULL;
+    const char *user = directory_account_resolve(
+        replica_view(services_context_of(call)->replica), &call->arena, text, &wrong);
+    if (!user)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", wrong);
+    return user;
+}
+
+char **directory_account_jids(struct rpc_call *call, char *const *texts, size_t count)
+{
+    char **users = arena_zeroed(&call->arena, (count + 1) * sizeof(char *));
+    for (size_t i = 0; i < count; i++) {
+        users[i] = (char *)(uintptr_t)directory_account_jid(call, texts[i]);
+        if (!users[i])
+            return NULL;
+    }
+    return users;
+}
+
+const char *directory_account_existing(struct rpc_call *call, const char *text)
+{
+    const char *name = directory_account_jid(call, text);
+    if (!name)
+        return NULL;
+    Store__UserRow *row = NULL;
+    const int found =
+        read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
+    if (found == 1) {
+        store__user_row__free_unpacked(row, NULL);
+        return name;
+    }
+    rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
+                  "presencectl user list", "there is no user %s", name);
+    return NULL;
+}

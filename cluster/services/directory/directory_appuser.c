@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_appuser.h"
+
+#include "cluster/services/core/password_hash.h"
+#include "proto/auth/verifier_record.h"
+
+bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role)
+{
+    for (size_t i = 0; i < user->n_roles; i++)
+        if (strcmp(user->roles[i], role) == 0)
+            return true;
+    return false;
+}
+
+bool directory_appuser_stage(struct object_edit *edit)
+{
+    Presenced__Admin__V1__AppUser *user = edit->object;
+
+    /* RFC 7617, 2: HTTP Basic cannot carry such a name. */
+    if (user && strchr(user->name, ':'))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the name of an application user cannot contain a colon");
+    for (size_t i = 0; user && edit->password && i < SCRAM_VERIFIER_KINDS; i++) {
+        Store__Verifier record;
+        verifier_record_fill(&edit->password->verifiers[i], &record);
+        if (record.kind != STORE__VERIFIER__KIND__SCRAM_SHA_256)
+            continue;
+        user->verifier.len = store__verifier__get_packed_size(&record);
+        user->verifier.data = arena_zeroed(edit->arena, user->verifier.len);
+        (void)store__verifier__pack(&record, user->verifier.data);
+    }
+    return object_edit_put(edit);
+}

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_change.h"
+
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/directory_user_rpc.h"
+#include "cluster/services/directory/phone_credential.h"
+#include "proto/auth/address.h"
+#include "proto/auth/search_words.h"
+#include "replication/read/read.h"
+
+enum { CHANGE_PERSON_FIELD_MAX = 256 };
+
+static bool change_apply_template(struct object_edit *edit, Presenced__Admin__V1__EndUser *user)
+{
+    const Presenced__Admin__V1__FeatureGroupTemplate *group = NULL;
+
+    if (!user->feature_group_template[0])
+        return true;
+    if (object_store_read(edit->view, &kinds_directory_template,
+                          span_text(user->feature_group_template), edit->arena, &group) != 1)
+        return object_value_fail(
+            &edit->error, RPC_STATUS_FAILED_PRECONDITION, "presencectl template add",
+            "there is no feature group template %s", user->feature_group_template);
+    user->home_cluster = group->home_cluster;
+    user->im_enabled = group->im_enabled;
+    user->calendar_presence = group->calendar_presence;
+    if (!user->service_profile[0])
+        user->service_profile = group->service_profile;
+    object_value_clear(user, "feature_group_template");
+    return true;
+}
+
+static bool change_uses_directory_uri(const struct statedb_view *view)
+{
+    Store__SettingRow *row = NULL;
+    if (read_setting(view, "directory.im_address_scheme", &row) != 1)
+        return false;
+    const bool is_uri = strcmp(row->value, "directory-uri") == 0;
+    store__setting_row__free_unpacked(row, NULL);
+    return is_uri;
+}
+
+/* A user without a directory URI gets the address of the other scheme. */
+static bool change_assign_address(struct object_edit *edit, Presenced__Admin__V1__EndUser *user,
+                                  const char *folded_id)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    char hint[sizeof(edit->error.hint)];
+    struct address address;
+
+    if (user->address[0]) {
+        strbuf_add_text(&text, user->address);
+    } else if (user->directory_uri[0] && change_uses_directory_uri(edit->view)) {
+        const char *at = strrchr(user->directory_uri, '@');
+        const char *local = directory_user_fold_id(
+            span_of(user->directory_uri, (size_t)(at - user->directory_uri)), edit->arena);
+        strbuf_printf(&text, "%s%s", local ? local : "", at);
+    } else {
+        const char *domain = directory_domain_default(edit->view, edit->arena);
+        strbuf_printf(&text, "%s@%s", folded_id, domain ? domain : "");
+    }
+    if (address_parse_in(strbuf_span(&text), edit->arena, &address) < 0 ||
+        span_is_none(address.local) || !address_is_bare(&address) ||
+        !address_is_assigned(address.local))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "\"%.200s\" is not a valid IM address", text.data);
+    user->address = arena_text(edit->arena, address_bare(&address));
+    if (directory_domain_is_served(edit->view, address.domain))
+        return true;
+    (void)snprintf(hint, sizeof(hint), "presencectl domain add %.*s",
+                   SPAN_ARG(span_first(address.domain, 150)));
+    return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, hint,
+                             "the cluster does not serve the domain of %.200s", user->address);
+}
+
+/* The store enforces unique IDs among entries; this also covers accounts that have none. */
+static bool change_has_free_id(struct object_edit *edit,
+                               const Presenced__Admin__V1__EndUser *user)
+{
+    Presenced__Admin__V1__EndUser *other = NULL;
+
+    if (edit->former && object_value_equal(edit->former, user, "name"))
+        return true;
+    if (directory_user_by_id(edit->view, span_text(user->name), edit->arena, &other) != 1 ||
+        (edit->former && strcmp(other->address, user->address) == 0))
+        return true;
+    return object_value_fail(&edit->error, RPC_STATUS_ALREADY_EXISTS, NULL,
+                             "the user ID %.150s belongs to %.150s", user->name,
+                             other->address);
+}
+
+/* Whoever can change how an administrator logs in has that administrator's role. */
+static bool change_is_allowed(struct object_edit *edit,
+                              const Presenced__Admin__V1__EndUser *user)
+{
+    Store__UserRow *account = NULL;
+
+    if (!edit->former || read_user(edit->view, span_text(user->address), &account) != 1)
+        return true;
+    const enum rpc_role role = rpc_table_role_parse(span_text(account->role));
+    store__user_row__free_unpacked(account, NULL);
+    return role <= edit->role ||
+           object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED,
+                             "ask an administrator with that role",
+                             "%.200s has the role %s, which is above yours", user->address,
+                             rpc_table_role_name(role));
+}
+
+/* The names by which XMPP clients search for the user; NULL when they did not change. */
+static Store__Person *change_person(const struct object_edit *edit, struct arena *arena)
+{
+    static const char *const sources[] = {"display_name", "first_name", "last_name", "mail"};
+    Store__Person *person = object_value_new(&store__person__descriptor, arena);
+    char **targets[] = {&person->name, &person->given, &person->family, &person->email};
+    struct search_words words = {0};
+    bool is_changed = false;
+
+    for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++) {
+        const struct span text =
+            span_text(object_value_text(edit->object, sources[i], 0, NULL));
+        is_changed |= edit->former ? !object_value_equal(edit->former, edit->object, sources[i])
+                                   : text.size > 0;
+        *targets[i] = arena_text(arena, utf8_cut(text, CHANGE_PERSON_FIELD_MAX));
+        search_words_add(&words, span_text(*targets[i]), arena);
+    }
+    person->words = arena_zeroed(arena, words.count * sizeof(char *));
+    for (size_t i = 0; i < words.count; i++)
+        person->words[person->n_words++] = arena_text(arena, words.words[i]);
+    return is_changed ? person : NULL;
+}
+
+static Store__ObjectAccount *change_account(const struct object_edit *edit, struct arena *arena)
+{
+    const Presenced__Admin__V1__EndUser *user = edit->object, *former = edit->former;
+    Store__ObjectAccount *account = object_value_new(&store__object_account__descriptor, arena);
+
+    account->sets_disabled = !former || former->disabled != user->disabled;
+    account->is_disabled = user->disabled;
+    account->is_im_disabled = !user->home_cluster || !user->im_enabled;
+    account->person = change_person(edit, arena);
+    if (edit->password) {
+        const Store__UserPut *put = directory_user_rpc_row(arena, STORE__USER_PUT__MODE__CREATE,
+                                                           user->address, edit->password);
+        account->verifiers = put->verifiers;
+        account->n_verifiers = put->n_verifiers;
+    }
+    return account;
+}
+
+bool directory_change_stage(struct object_edit *edit)
+{
+    Presenced__Admin__V1__EndUser *user = edit->object;
+    struct object_batch *batch = edit->batch;
+
+    if (!user)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
+                                 "presencectl user remove", "users are not removed in batches");
+    const char *folded_id = directory_user_fold_id(span_text(user->name), edit->arena);
+    if (!folded_id)
+        return object_value_fail(
+            &edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+            "the user ID \"%.200s\" has a character that no IM address can hold", user->name);
+    if (!edit->former &&
+        (!change_apply_template(edit, user) || !change_assign_address(edit, user, folded_id)))
+        return false;
+    if (!change_has_free_id(edit, user) || !change_is_allowed(edit, user) ||
+        !phone_credential_stage(edit))
+        return false;
+    user->ldap_missing = user->ldap_missing && user->disabled;
+    if (user->im_enabled && !user->home_cluster)
+        edit->notice = "im_enabled has no effect while home_cluster is false";
+
+    edit->op = object_batch_put(batch, edit->kind, user,
+                                edit->former ? OBJECT_BATCH_REPLACE : OBJECT_BATCH_CREATE);
+    edit->op->key = arena_text(&batch->arena, span_text(user->address));
+    edit->op->account = change_account(edit, &batch->arena);
+    object_batch_index(batch, edit->op, object_value_field(user, "name")->id, folded_id, true);
+    return true;
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_team_rpc.h"
+
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/archive_policy.h"
+#include "cluster/services/directory/directory_account.h"
+#include "presenced/admin/v1/team.pb-c.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_team.h"
+#include "replication/replica.h"
+
+enum { TEAM_PAGE_MAX = 1000 };
+
+static const struct statedb_view *team_view(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
+static Presenced__Admin__V1__Team *team_make(struct arena *arena, struct span name,
+                                             const Store__TeamRow *row)
+{
+    static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
+    Presenced__Admin__V1__Team *team = arena_zeroed(arena, sizeof(*team));
+    presenced__admin__v1__team__init(team);
+    team->team = arena_text(arena, name);
+    team->users = row->user_count;
+    team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
+    return team;
+}
+
+static void team_fail_unknown(struct rpc_call *call, const char *team)
+{
+    rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl team list", "there is no team %.64s",
+                  team);
+}
+
+/* ---- Change and Remove ------------------------------------------------------------------ */
+
+static void team_propose(struct rpc_call *call, const Store__TeamChange *change,
+                         void (*answered)(struct rpc_call *call, const Store__Result *result))
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_TEAM_CHANGE;
+    command.team_change = (Store__TeamChange *)(uintptr_t)change;
+    services_propose(call, &command, answered);
+}
+
+static void team_changed(struct rpc_call *call, const Store__Result *result)
+{
+    const char *name = call->user;
+    Store__TeamRow *row = NULL;
+    if (result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list",
+                      "there is no user %s; nothing was changed", result->reason);
+    } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl user show USER",
+                      "a user is already in the maximum number of teams; nothing was changed");
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(
+            call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+            "a team name has 1 to 64 bytes, and one call changes at most 1,000 users");
+    } else if (read_team(team_view(call), name, &row) != 1) {
+        team_fail_unknown(call, name); /* removed meanwhile */
+    } else {
+        rpc_call_finish(call, &team_make(&call->arena, span_text(name), row)->base);
+        store__team_row__free_unpacked(row, NULL);
+    }
+}
+
+void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ChangeTeamRequest *ask = (const void *)request;
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    change.team = ask->team;
+    change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
+    change.n_joining = ask->n_joining;
+    if (!change.joining)
+        return;
+    change.leaving = directory_account_jids(call, ask->leaving, ask->n_leaving);
+    change.n_leaving = ask->n_leaving;
+    if (!change.leaving)
+        return;
+    call->user = ask->team;
+    team_propose(call, &change, team_changed);
+}
+
+static void team_remove_next(struct rpc_call *call);
+
+static void team_removed(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        team_fail_unknown(call, call->user);
+        return;
+    }
+    if (result->has_more) {
+        team_remove_next(call);
+        return;
+    }
+    Presenced__Admin__V1__RemoveTeamResponse answer =
+        PRESENCED__ADMIN__V1__REMOVE_TEAM_RESPONSE__INIT;
+    rpc_call_finish(call, &answer.base);
+}
+
+static void team_remove_next(struct rpc_call *call)
+{
+    Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
+    change.team = call->user;
+    change.is_removed = true;
+    team_propose(call, &change, team_removed);
+}
+
+void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RemoveTeamRequest *ask = (const void *)request;
+    call->user = ask->team;
+    team_remove_next(call);
+}
+
+/* ---- Lists ------------------------------------------------------------------------------ */
+
+struct team_page {
+    struct arena *arena;
+    void **items; /* messages */
+    size_t count, max;
+    const char *last, *next; /* next: token of another page, or "" */
+};
+
+static struct team_page team_page_new(struct rpc_call *call, uint32_t requested)
+{
+    struct team_page page = {.arena = &call->arena, .last = "", .next = ""};
+    page.max = requested > 0 && requested < TEAM_PAGE_MAX ? requested : TEAM_PAGE_MAX;
+    page.items = arena_zeroed(page.arena, page.max * sizeof(void *));
+    return page;
+}
+
+/* Whether there is room for it; else another page follows. */
+static bool team_page_has_room(struct team_page *page)
+{
+    if (page->count == page->max)
+        page->next = page->last;
+    return page->count < page->max;
+}
+
+static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg)
+{
+    struct team_page *page = arg;
+    if (!team_page_has_room(page))
+        return false;
+    Presenced__Admin__V1__Team *team = team_make(page->arena, name, row);
+    page->last = team->team;
+    page->items[page->count++] = team;
+    return true;
+}
+
+void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListTeamsRequest *ask = (const void *)request;
+    struct team_page page = team_page_new(call, ask->page_size);
+    const int rc = read_team_list(team_view(call),
+                                  ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE,
+                                  team_page_add, &page);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
+    }
+    Presenced__Admin__V1__ListTeamsResponse answer =
+        PRESENCED__ADMIN__V1__LIST_TEAMS_RESPONSE__INIT;
+    answer.teams = (Presenced__Admin__V1__Team **)page.items;
+    answer.n_teams = page.count;
+    answer.next_page_token = (char *)(uintptr_t)page.next;
+    rpc_call_finish(call, &answer.base);
+}
+
+static bool team_page_add_user(struct span name, void *arg)
+{
+    struct team_page *page = arg;
+    if (!team_page_has_room(page))
+        return false;
+    Presenced__Admin__V1__TeamUser *user = arena_zeroed(page->arena, sizeof(*user));
+    presenced__admin__v1__team_user__init(user);
+    user->user = arena_text(page->arena, name);
+    page->last = user->user;
+    page->items[page->count++] = user;
+    return true;
+}
+
+void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListTeamUsersRequest *ask = (const void *)request;
+    struct team_page page = team_page_new(call, ask->page_size);
+    Store__TeamRow *row = NULL;
+    int rc = read_team(team_view(call), ask->team, &row);
+    store__team_row__free_unpacked(row, NULL);
+    if (rc == 0) {
+        team_fail_unknown(call, ask->team);
+        return;
+    }
+    if (rc == 1)
+        rc = read_team_users(team_view(call), ask->team,
+                             ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE,
+                             team_page_add_user, &page);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
+    }
+    Presenced__Admin__V1__ListTeamUsersResponse answer =
+        PRESENCED__ADMIN__V1__LIST_TEAM_USERS_RESPONSE__INIT;
+    answer.users = (Presenced__Admin__V1__TeamUser **)page.items;
+    answer.n_users = page.count;
+    answer.next_page_token = (char *)(uintptr_t)page.next;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- Of one user ------------------------------------------------------------------------ */
+
+static bool team_add_name(struct span name, void *arg)
+{
+    struct team_page *page = arg;
+    if (team_page_has_room(page))
+        page->items[page->count++] = arena_text(page->arena, name);
+    return true;
+}
+
+void directory_team_rpc_fill(struct rpc_call *call, Presenced__Admin__V1__User *user)
+{
+    void *names[TEAM_PAGE_MAX];
+    struct team_page page = {
+        .arena = &call->arena, .last = "", .next = "", .items = names, .max = TEAM_PAGE_MAX};
+    Store__ArchivePolicy policy;
+    (void)read_account_policy(team_view(call), span_text(user->user), &policy);
+    user->archive = archive_policy_format(&call->arena, &policy);
+    (void)read_team_of(team_view(call), span_text(user->user), team_add_name, &page);
+    user->teams = arena_zeroed(&call->arena, (page.count + 1) * sizeof(char *));
+    memcpy(user->teams, names, page.count * sizeof(char *));
+    user->n_teams = page.count;
+}

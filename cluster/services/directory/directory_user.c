@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_user.h"
+
+#include <openssl/sha.h>
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/hex.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/apply/apply_object.h"
+#include "replication/read/read.h"
+#include "replication/read/read_object.h"
+
+enum { USER_ID_INDEX = 1 }; /* the field `name` */
+
+_Static_assert((int)KINDS_DIRECTORY_USER == (int)READ_OBJECT_USER &&
+                   (int)KINDS_DIRECTORY_DOMAIN == (int)READ_OBJECT_DOMAIN,
+               "the appliers know these two kinds");
+
+const char *directory_user_fold_id(struct span user_id, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf escaped = {0};
+    struct address_part storage;
+    struct span prepared;
+
+    for (size_t i = 0; i < user_id.size; i++)
+        if (user_id.ptr[i] && strchr(" \"&'/:<>@", user_id.ptr[i]))
+            strbuf_printf(&escaped, "\\%02x", (unsigned)user_id.ptr[i]);
+        else
+            strbuf_add_byte(&escaped, user_id.ptr[i]);
+    if (address_local(strbuf_span(&escaped), &storage, &prepared) < 0)
+        return NULL;
+    return arena_text(arena, prepared);
+}
+
+/* The uuid of an account without an entry; it is kept when the entry is made. RFC 9562, B.2. */
+static char *entry_derived_uuid(struct span address, struct arena *arena)
+{
+    enum { UUID_SIZE = 37 };
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+    char digits[2 * SHA256_DIGEST_LENGTH];
+    char *uuid = arena_zeroed(arena, UUID_SIZE);
+
+    (void)SHA256((const uint8_t *)address.ptr, address.size, hash);
+    (void)hex_write(span_of(hash, sizeof(hash)), digits);
+    (void)snprintf(uuid, UUID_SIZE, "%.8s-%.4s-8%.3s-8%.3s-%.12s", digits, digits + 8,
+                   digits + 13, digits + 17, digits + 20);
+    return uuid;
+}
+
+static Presenced__Admin__V1__EndUser *entry_defaults(const struct statedb_view *view,
+                                                     struct span address,
+                                                     const Store__UserRow *account,
+                                                     struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf owner = {0};
+    Presenced__Admin__V1__EndUser *user = object_rules_new(&kinds_directory_user, arena);
+    const struct span local = span_first(address, span_index(address, '@'));
+    const bool is_short =
+        span_is(address_domain_of(address), directory_domain_default(view, arena)) &&
+        read_object_unique(view, READ_OBJECT_USER, USER_ID_INDEX, local, &owner) == 0;
+
+    user->address = arena_text(arena, address);
+    user->name = is_short ? arena_text(arena, local) : user->address;
+    user->uuid = entry_derived_uuid(address, arena);
+    user->version = APPLY_OBJECT_NO_ENTRY;
+    user->disabled = account->is_disabled;
+    return user;
+}
+
+static int entry_of_account(const struct statedb_view *view, struct span address,
+                            const Store__UserRow *account, struct arena *arena,
+                            Presenced__Admin__V1__EndUser **ret_user)
+{
+    Store__ObjectRow *row = NULL;
+    const int rc = read_object(view, READ_OBJECT_USER, address, &row);
+
+    if (rc < 0)
+        return rc;
+    Presenced__Admin__V1__EndUser *user =
+        rc == 0 ? entry_defaults(view, address, account, arena)
+                : object_store_decode(&kinds_directory_user, row, arena);
+    if (row)
+        store__object_row__free_unpacked(row, NULL);
+    if (!user)
+        return ERR_CORRUPT;
+    /* The account decides, as `user disable` and `user enable` change only that. */
+    user->disabled = account->is_disabled;
+    user->ldap_missing = user->ldap_missing && account->is_disabled &&
+                         account->credentials_index <= user->version;
+    *ret_user = user;
+    return 1;
+}
+
+int directory_user_by_address(const struct statedb_view *view, struct span address,
+                              struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+{
+    Store__UserRow *account = NULL;
+    int rc = read_user(view, address, &account);
+
+    if (rc != 1)
+        return rc;
+    rc = entry_of_account(view, address, account, arena, ret_user);
+    store__user_row__free_unpacked(account, NULL);
+    return rc;
+}
+
+static int entry_by_index(const struct statedb_view *view, uint32_t index, const char *value,
+                          struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+{
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    const int rc =
+        read_object_unique(view, READ_OBJECT_USER, index, span_text(value), &address);
+    return rc == 1 ? directory_user_by_address(view, strbuf_span(&address), arena, ret_user)
+                   : rc;
+}
+
+/* By an address as typed. */
+static int entry_by_text(const struct statedb_view *view, struct span text, struct arena *arena,
+                         Presenced__Admin__V1__EndUser **ret_user)
+{
+    struct address address;
+
+    if (address_parse_in(text, arena, &address) < 0 || !address_is_bare(&address))
+        return 0;
+    return directory_user_by_address(view, address_bare(&address), arena, ret_user);
+}
+
+int directory_user_by_id(const struct statedb_view *view, struct span user_id,
+                         struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+{
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const char *folded = directory_user_fold_id(user_id, arena);
+    const char *domain = directory_domain_default(view, arena);
+
+    if (!folded || !domain)
+        return 0;
+    int rc = entry_by_index(view, USER_ID_INDEX, folded, arena, ret_user);
+    if (rc != 0)
+        return rc;
+    strbuf_printf(&address, "%s@%s", folded, domain);
+    rc = directory_user_by_address(view, strbuf_span(&address), arena, &user);
+    if (rc == 0 && span_index(user_id, '@') < user_id.size)
+        rc = entry_by_text(view, user_id, arena, &user);
+    if (rc != 1)
+        return rc;
+    const char *found = directory_user_fold_id(span_text(user->name), arena);
+    if (!found || strcmp(found, folded) != 0)
+        return 0; /* that account has another ID */
+    *ret_user = user;
+    return 1;
+}
+
+struct entry_search {
+    struct span wanted;
+    struct arena *arena;
+    struct span address; /* the last one found */
+    size_t count;
+};
+
+static bool entry_search_indexed(struct span address, void *arg)
+{
+    struct entry_search *search = arg;
+    search->address = arena_copy(search->arena, address);
+    return ++search->count < 2;
+}
+
+static bool entry_search_derived(struct span address, const Store__UserRow *account, void *arg)
+{
+    CLEANUP(arena_done) struct arena scratch = {0};
+    struct entry_search *search = arg;
+    (void)account;
+    if (span_is(search->wanted, entry_derived_uuid(address, &scratch)))
+        (void)entry_search_indexed(address, search);
+    return search->count == 0;
+}
+
+int directory_user_by_field(const struct statedb_view *view, const char *field,
+                            struct span value, struct arena *arena,
+                            Presenced__Admin__V1__EndUser **ret_user)
+{
+    enum { UUID_VERSION_AT = 14 };
+    const uint32_t index =
+        protobuf_c_message_descriptor_get_field_by_name(kinds_directory_user.type, field)->id;
+    const char *folded = object_rules_fold(value, arena);
+    struct entry_search search = {.wanted = span_text(folded), .arena = arena};
+    int rc = 0;
+
+    if (search.wanted.size != value.size)
+        return 0;
+    if (strcmp(field, "mail") == 0) {
+        rc = read_object_indexed(view, READ_OBJECT_USER, index, search.wanted,
+                                 entry_search_indexed, &search);
+    } else {
+        rc = entry_by_index(view, index, folded, arena, ret_user);
+        if (rc != 0 || index != READ_OBJECT_UUID || value.size <= UUID_VERSION_AT ||
+            folded[UUID_VERSION_AT] != '8')
+            return rc;
+        /* No index has the accounts without an entry. */
+        rc = read_users(view, SPAN_NONE, SIZE_MAX, entry_search_derived, &search);
+    }
+    if (rc < 0 || search.count != 1)
+        return rc;
+    return directory_user_by_address(view, search.address, arena, ret_user);
+}
+
+int directory_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
+                        Presenced__Admin__V1__EndUser **ret_user)
+{
+    int rc = directory_user_by_id(view, name, arena, ret_user);
+
+    if (rc != 0 || span_index(name, '@') == name.size)
+        return rc;
+    rc = entry_by_text(view, name, arena, ret_user);
+    if (rc == 0)
+        rc = directory_user_by_field(view, "directory_uri", name, arena, ret_user);
+    return rc == 0 ? directory_user_by_field(view, "mail", name, arena, ret_user) : rc;
+}
+
+struct entry_walk {
+    const struct statedb_view *view;
+    struct arena arena; /* of one user */
+    object_store_fn each;
+    void *arg;
+    int rc;
+};
+
+static bool entry_walk_account(struct span address, const Store__UserRow *account, void *arg)
+{
+    struct entry_walk *walk = arg;
+    Presenced__Admin__V1__EndUser *user = NULL;
+
+    arena_reset(&walk->arena);
+    walk->rc = entry_of_account(walk->view, address, account, &walk->arena, &user);
+    return walk->rc == 1 && walk->each(user, walk->arg);
+}
+
+int directory_user_list(const struct statedb_view *view, struct span after,
+                        object_store_fn each, void *arg)
+{
+    struct entry_walk walk = {.view = view, .each = each, .arg = arg};
+    const int rc =
+        read_users(view, after.size ? after : SPAN_NONE, SIZE_MAX, entry_walk_account, &walk);
+
+    arena_done(&walk.arena);
+    return rc < 0 || walk.rc >= 0 ? rc : walk.rc;
+}
+
+enum rpc_role directory_user_role(const struct statedb_view *view, struct span user)
+{
+    Store__UserRow *row = NULL;
+    if (read_user(view, user, &row) < 1)
+        return RPC_ROLE_UNSET;
+    const enum rpc_role role =
+        row->is_disabled ? RPC_ROLE_UNSET : rpc_table_role_parse(span_text(row->role));
+    store__user_row__free_unpacked(row, NULL);
+    return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
+}

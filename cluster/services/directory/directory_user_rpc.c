@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_user_rpc.h"
+
+#include <openssl/crypto.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/directory/directory_team_rpc.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/directory/user_purge.h"
+#include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum { PAGE_SIZE_STANDARD = 100, PAGE_SIZE_MAX = 1000 };
+
+static void user_row_free(Store__UserRow **row)
+{
+    store__user_row__free_unpacked(*row, NULL);
+}
+
+/* ---- Reading -------------------------------------------------------------------------- */
+
+static Presenced__Admin__V1__User *user_make(struct arena *arena, struct span name,
+                                             const Store__UserRow *row)
+{
+    Presenced__Admin__V1__User *user = arena_zeroed(arena, sizeof(*user));
+    presenced__admin__v1__user__init(user);
+    user->user = arena_text(arena, name);
+    user->is_disabled = row->is_disabled;
+    user->created_us = row->created_us;
+    user->contacts = row->roster_count;
+    user->waiting_messages = row->inbox_count;
+    user->role = arena_text(arena, span_text(row->role));
+    user->last_seen_us = row->last_seen_us;
+    user->name = arena_text(arena, span_text(row->person ? row->person->name : ""));
+    return user;
+}
+
+static bool user_count_session(const Store__SessionRow *row, void *arg)
+{
+    uint32_t *count = arg;
+    (void)row;
+    (*count)++;
+    return true;
+}
+
+static void user_add_details(struct rpc_call *call, Presenced__Admin__V1__User *user)
+{
+    (void)read_sessions_of(replica_view(services_context_of(call)->replica),
+                           span_text(user->user), user_count_session, &user->sessions);
+    directory_team_rpc_fill(call, user);
+}
+
+/* Answers with the user as the store has it now. */
+static void user_answer(struct rpc_call *call, const char *name)
+{
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    CLEANUP(user_row_free) Store__UserRow *row = NULL;
+    const int found = read_user(view, span_text(name), &row);
+    if (found != 1) {
+        rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
+                      "presencectl user list", "there is no user %s", name);
+        return;
+    }
+    Presenced__Admin__V1__User *user = user_make(&call->arena, span_text(name), row);
+
+    char **list = arena_zeroed(&call->arena, (row->n_verifiers + 1) * sizeof(*list));
+    for (size_t i = 0; i < row->n_verifiers; i++) {
+        const int kind = (int)row->verifiers[i]->kind;
+        if (kind >= 1 && kind <= SCRAM_VERIFIER_KINDS)
+            list[user->n_mechanisms++] =
+                (char *)(uintptr_t)scram_verifier_kind_name((enum scram_verifier_kind)kind);
+    }
+    user->mechanisms = list;
+    user_add_details(call, user);
+    rpc_call_finish(call, &user->base);
+}
+
+void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__GetUserRequest *ask = (const void *)request;
+    const char *name = directory_account_jid(call, ask->user);
+    if (name)
+        user_answer(call, name);
+}
+
+struct user_page {
+    struct span prefix;
+    struct arena *arena;
+    bool is_disabled; /* only these are wished */
+    struct span last; /* the last that was looked at */
+    Presenced__Admin__V1__User **users;
+    size_t count, seen, max;
+    bool has_more;
+};
+
+static bool user_page_add(struct span name, const Store__UserRow *row, void *arg)
+{
+    struct user_page *page = arg;
+    if (!span_has_prefix(name, page->prefix))
+        return false;
+    if (page->seen++ == page->max) {
+        page->has_more = true;
+        return false;
+    }
+    page->last = arena_copy(page->arena, name);
+    if (page->is_disabled && !row->is_disabled)
+        return true;
+    page->users[page->count++] = user_make(page->arena, name, row);
+    return true;
+}
+
+void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListUsersRequest *ask = (const void *)request;
+    if (!services_context_has_users(call))
+        return;
+    const size_t requested = ask->page_size ? ask->page_size : PAGE_SIZE_STANDARD;
+    const char *prefix = object_rules_fold(span_text(ask->prefix), &call->arena);
+    struct user_page page = {.prefix = span_text(prefix),
+                             .arena = &call->arena,
+                             .is_disabled = ask->is_disabled,
+                             .max = requested < PAGE_SIZE_MAX ? requested : PAGE_SIZE_MAX};
+    page.users = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const struct span after = services_context_page_start(call, ask->page_token, prefix);
+    const int rc =
+        read_users(replica_view(services_context_of(call)->replica),
+                   after.size ? after : SPAN_NONE, page.max + 1, user_page_add, &page);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
+    }
+    for (size_t i = 0; i < page.count; i++)
+        user_add_details(call, page.users[i]);
+    Presenced__Admin__V1__ListUsersResponse answer =
+        PRESENCED__ADMIN__V1__LIST_USERS_RESPONSE__INIT;
+    answer.users = page.users;
+    answer.n_users = page.count;
+    if (page.has_more)
+        answer.next_page_token = (char *)(uintptr_t)page.last.ptr;
+    rpc_call_finish(call, &answer.base);
+}
+
+/* ---- Create and SetPassword ----------------------------------------------------------- */
+
+/* directory_account_jid() of an account that may be there. Nobody changes that of somebody who
+ * may do more: who sets a password can sign in with it, and has the role. */
+static const char *user_to_change(struct rpc_call *call, const char *text)
+{
+    CLEANUP(user_row_free) Store__UserRow *row = NULL;
+    const char *name = directory_account_jid(call, text);
+    if (!name)
+        return NULL;
+    const int found =
+        read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
+    if (found == 0 ||
+        (found == 1 && rpc_table_role_parse(span_text(row->role)) <= call->caller.role))
+        return name;
+    if (found < 0)
+        rpc_call_fail(call, rpc_status_of_err(found), NULL, "the store cannot be read");
+    else
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "ask an administrator with that role",
+                      "%s has the role %s, which is above yours", name, row->role);
+    return NULL;
+}
+
+struct user_change {
+    Store__UserPut__Mode mode;
+    const char *name;
+    struct password_hash password;
+};
+
+Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode mode,
+                                       const char *user, const struct password_hash *password)
+{
+    Store__UserPut *row = arena_zeroed(arena, sizeof(*row));
+    store__user_put__init(row);
+    row->mode = mode;
+    row->user = arena_text(arena, span_text(user));
+    row->verifiers = arena_zeroed(arena, SCRAM_VERIFIER_KINDS * sizeof(void *));
+    for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
+        const struct scram_verifier *from = &password->verifiers[i];
+        const size_t key_size = scram_verifier_key_size(from->kind);
+        Store__Verifier *to = arena_zeroed(arena, sizeof(*to));
+        store__verifier__init(to);
+        to->kind = (Store__Verifier__Kind)from->kind;
+        to->iterations = from->iterations;
+        to->salt.len = from->salt_size;
+        to->salt.data = (uint8_t *)arena_text(arena, span_of(from->salt, from->salt_size));
+        to->stored_key.len = to->server_key.len = key_size;
+        to->stored_key.data = (uint8_t *)arena_text(arena, span_of(from->stored_key, key_size));
+        to->server_key.data = (uint8_t *)arena_text(arena, span_of(from->server_key, key_size));
+        row->verifiers[row->n_verifiers++] = to;
+    }
+    return row;
+}
+
+/* Fails the call if a peer cluster is home to the user. */
+static bool user_fail_if_remote(struct rpc_call *call, const char *user)
+{
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    const Store__PeerRow *peer =
+        read_peer(view, read_peer_home(view, span_text(user)), &call->arena);
+    if (peer)
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "run presencectl user move there",
+                      "peer cluster %s is already home to %s", peer->name, user);
+    return peer != NULL;
+}
+
+static void user_changed(struct rpc_call *call, const Store__Result *result)
+{
+    const struct user_change *change = call->user;
+    switch (result->outcome) {
+    case STORE__RESULT__OUTCOME__EXISTS:
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
+                      "presencectl user passwd sets a password", "user %s already exists",
+                      change->name);
+        return;
+    case STORE__RESULT__OUTCOME__NOT_FOUND:
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user add", "there is no user %s",
+                      change->name);
+        return;
+    case STORE__RESULT__OUTCOME__REFUSED:
+        if (!user_fail_if_remote(call, change->name))
+            rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                          "the store refused it: %s", result->reason);
+        return;
+    case STORE__RESULT__OUTCOME__STALE:
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "try again in a moment",
+                      "%s was changed by someone else", change->name);
+        return;
+    default:
+        user_answer(call, change->name);
+    }
+}
+
+static void user_derived(int rc, void *arg)
+{
+    struct rpc_call *call = arg;
+    struct user_change *change = call->user;
+    OPENSSL_cleanse((void *)(uintptr_t)change->password.password.ptr,
+                    change->password.password.size);
+    if (rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many passwords are being hashed");
+        return;
+    }
+    if (change->password.rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "choose another password", "%s",
+                      password_hash_error(change->password.rc));
+        return;
+    }
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_USER_PUT;
+    command.user_put =
+        directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password);
+    services_propose(call, &command, user_changed);
+}
+
+static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
+                              const char *user, const char *password)
+{
+    struct services_context *services = services_context_of(call);
+    /* Who makes an account learns of one that is there no more than that. */
+    const char *name = mode == STORE__USER_PUT__MODE__CREATE ? directory_account_jid(call, user)
+                                                             : user_to_change(call, user);
+    if (!name)
+        return;
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
+    change->mode = mode;
+    change->name = name;
+    change->password.password = span_text(password); /* of the request: lives as the call */
+    call->user = change;
+    (void)password_hash_derive(services->pool, services->loop, settings.auth_iterations,
+                               &change->password, 1, user_derived, call);
+}
+
+void directory_user_rpc_create(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__CreateUserRequest *ask = (const void *)request;
+    user_change_begin(call, STORE__USER_PUT__MODE__CREATE, ask->user, ask->password);
+}
+
+void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__SetPasswordRequest *ask = (const void *)request;
+    user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, ask->user, ask->password);
+}
+
+/* ---- SetDisabled and SetRole ------------------------------------------------------------ */
+
+/* Proposes what changes an account that is there, and answers with it. */
+static void user_propose(struct rpc_call *call, const char *name, const Store__Command *command)
+{
+    struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
+    change->name = name;
+    call->user = change;
+    services_propose(call, command, user_changed);
+}
+
+/* A user whom an LDAP sync disabled is from now on disabled by the administrator, and stays so
+ * when the LDAP entry returns. False if the user is not such a one. */
+static bool user_keep_disabled(struct rpc_call *call, const char *name)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    Presenced__Admin__V1__EndUser *former = NULL;
+    if (directory_user_by_address(view, span_text(name), &call->arena, &former) != 1 ||
+        !former->ldap_missing)
+        return false;
+    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &call->arena);
+    user->ldap_missing = false;
+    struct object_edit edit = {.view = view,
+                               .arena = &call->arena,
+                               .batch = &batch,
+                               .kind = &kinds_directory_user,
+                               .former = former,
+                               .object = user,
+                               .role = call->caller.role};
+    if (!object_edit_stage(&edit))
+        return false;
+    user_propose(call, name, object_batch_command(&batch));
+    return true;
+}
+
+void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__SetUserDisabledRequest *ask = (const void *)request;
+    const char *name = user_to_change(call, ask->user);
+    if (!name || (ask->is_disabled && user_keep_disabled(call, name)))
+        return;
+    Store__UserPut body = STORE__USER_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.mode = STORE__USER_PUT__MODE__REPLACE;
+    body.user = (char *)(uintptr_t)name;
+    body.is_disabled = ask->is_disabled;
+    command.body_case = STORE__COMMAND__BODY_USER_PUT;
+    command.user_put = &body;
+    user_propose(call, name, &command);
+}
+
+void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__SetUserRoleRequest *ask = (const void *)request;
+    const bool is_none = strcmp(ask->role, "none") == 0;
+    if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "use viewer, auditor, helpdesk, operator, admin or none",
+                      "\"%.40s\" is not a valid role", ask->role);
+        return;
+    }
+    const char *name = directory_account_jid(call, ask->user);
+    if (!name)
+        return;
+    Store__UserOffice office = STORE__USER_OFFICE__INIT;
+    Store__UserNote body = STORE__USER_NOTE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    office.role = is_none ? (char *)"" : ask->role;
+    body.user = (char *)(uintptr_t)name;
+    body.office = &office;
+    command.body_case = STORE__COMMAND__BODY_USER_NOTE;
+    command.user_note = &body;
+    user_propose(call, name, &command);
+}
+
+/* ---- Remove --------------------------------------------------------------------------- */
+
+struct user_removal {
+    const char *name;
+    uint32_t sessions;
+    const ProtobufCMessage *reply;
+};
+
+static void user_removed(struct rpc_call *call, const Store__Result *result)
+{
+    const struct user_removal *removal = call->user;
+    if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION,
+            "presencectl archive keep standard USER, or the user's @TEAM, ends the hold",
+            "the archive of %s is on hold", removal->name);
+        return;
+    }
+    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list",
+                      "there is no user %s", removal->name);
+        return;
+    }
+    Presenced__Admin__V1__RemoveUserResponse answer =
+        PRESENCED__ADMIN__V1__REMOVE_USER_RESPONSE__INIT;
+    answer.sessions_ended = removal->sessions;
+    rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
+}
+
+void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RemoveUserRequest *ask = (const void *)request;
+    directory_user_rpc_remove_account(call, ask->user, NULL);
+}
+
+void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
+                                       const ProtobufCMessage *reply)
+{
+    const char *name = user_to_change(call, user);
+    if (!name)
+        return;
+    struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
+    removal->name = name;
+    removal->reply = reply;
+    (void)read_sessions_of(replica_view(services_context_of(call)->replica), span_text(name),
+                           user_count_session, &removal->sessions);
+    call->user = removal;
+
+    Store__UserRemove body = STORE__USER_REMOVE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    body.user = (char *)(uintptr_t)name;
+    if (read_node_has_level(replica_view(services_context_of(call)->replica), 1))
+        body.rows_max = USER_PURGE_STEP_ROWS;
+    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
+    command.user_remove = &body;
+    services_propose(call, &command, user_removed);
+}

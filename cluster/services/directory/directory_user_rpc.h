@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* UserService handlers (services_context.h) for single accounts. */
+#pragma once
+
+#include "cluster/services/core/password_hash.h"
+#include "presenced/store/v1/store.pb-c.h"
+#include "proto/rpc/rpc_call.h"
+
+void directory_user_rpc_create(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request);
+void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
+
+/* Deletes an account and completes the call with reply (NULL: a RemoveUserResponse). */
+void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
+                                       const ProtobufCMessage *reply);
+
+/* Builds a UserPut with derived credentials, entirely in the arena. */
+Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode mode,
+                                       const char *user, const struct password_hash *password);

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* On the leader, proposes the steps that erase removed users' messages (apply_purge.h). It
+ * pauses after each step for as long as the step took, so other commands keep at least half of
+ * the replication thread. */
+#pragma once
+
+#include "cluster/services/core/services_module.h"
+
+enum { USER_PURGE_STEP_ROWS = 128 }; /* about 4 ms to apply */
+
+extern const struct services_module user_purge_module;

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/edge/edge_policy.h"
+
+#include <uv.h>
+
+#include "base/net/cidr.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/object/object_store.h"
+#include "proto/http/httpmsg.h"
+#include "proto/rpc/object/kinds_sso.h"
+#include "proto/rpc/object/object_rules.h"
+
+typedef Presenced__Admin__V1__RemoteAccess edge_config;
+
+const edge_config *edge_policy_read(const struct statedb_view *view, struct arena *arena)
+{
+    edge_config *config = NULL;
+    return object_store_read(view, &kinds_sso_edge, SPAN(OBJECT_SINGLETON_NAME), arena,
+                             &config) == 1
+               ? config
+               : object_rules_new(&kinds_sso_edge, arena);
+}
+
+static bool edge_is_listed(char *const *networks, size_t count,
+                           const struct sockaddr_storage *peer)
+{
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    struct cidr network;
+    cidr_address(peer, address);
+    for (size_t i = 0; i < count; i++)
+        if (cidr_parse(span_text(networks[i]), &network) == 0 && cidr_has(&network, address))
+            return true;
+    return false;
+}
+
+static unsigned edge_outside_flags(const edge_config *config)
+{
+    const bool is_saml_only = strcmp(config->authentication_path, "saml") == 0;
+    return EDGE_OUTSIDE | (config->enabled ? 0U : EDGE_DISABLED) |
+           (config->user_credentials && !is_saml_only ? 0U : EDGE_NO_PASSWORD) |
+           (is_saml_only ? EDGE_NO_FORM : 0U) |
+           (config->oauth_refresh || config->oauth_token ? 0U : EDGE_NO_TOKEN) |
+           (config->oauth_refresh ? 0U : EDGE_NO_REFRESH);
+}
+
+bool edge_policy_accept(const struct statedb_view *view, bool is_http,
+                        struct sockaddr_storage *peer)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (object_store_version(view, &kinds_sso_edge) == 0)
+        return false;
+    const edge_config *config = edge_policy_read(view, &arena);
+    const bool is_edge = edge_is_listed(config->proxies, config->n_proxies, peer);
+    if (!is_edge && !edge_is_listed(config->load_balancers, config->n_load_balancers, peer))
+        return false;
+    const bool has_header = strcmp(config->proxy_protocol, "all") == 0 ||
+                            (strcmp(config->proxy_protocol, "xmpp") == 0 && !is_http);
+    const bool forwards = is_http && !has_header && config->forwarded_for;
+    proxy_header_set_flags(peer, (is_edge ? edge_outside_flags(config) : 0U) |
+                                     (forwards ? EDGE_FORWARDS : 0U));
+    return has_header;
+}
+
+void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy)
+{
+    char address[INET6_ADDRSTRLEN] = "";
+    (void)uv_ip_name((const struct sockaddr *)proxy, address, sizeof(address));
+    if (rc != ERR_CLOSED) /* a health check */
+        log_warn("edge: closed a proxy's connection that has no valid PROXY header",
+                 LOG_STR("proxy", address), LOG_RC(rc));
+}
+
+/* Each proxy appends its own peer, so the list is read from its end, up to the first address
+ * that is no proxy's. Whatever precedes that is the client's own claim. Returns whether an edge
+ * proxy was passed. */
+static bool edge_follow_forwarded(const edge_config *config, const struct httpmsg *request,
+                                  struct sockaddr_storage *peer)
+{
+    bool has_edge = false;
+    for (size_t i = request->field_count; i-- > 0;) {
+        struct span list = request->fields[i].value;
+        while (span_is(request->fields[i].name, "x-forwarded-for") && list.size > 0) {
+            const char *comma = memrchr(list.ptr, ',', list.size);
+            const size_t before = comma ? (size_t)(comma - list.ptr) : 0;
+            struct span item = span_from(list, before);
+            list.size = before;
+            if (proxy_header_parse_address(cidr_next(&item), peer) < 0)
+                return has_edge;
+            const bool is_edge = edge_is_listed(config->proxies, config->n_proxies, peer);
+            if (!is_edge &&
+                !edge_is_listed(config->load_balancers, config->n_load_balancers, peer))
+                return has_edge;
+            has_edge |= is_edge;
+        }
+    }
+    return has_edge;
+}
+
+void edge_policy_apply(const struct statedb_view *view, const struct httpmsg *request,
+                       bool has_prefix, struct sockaddr_storage *peer)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    if (!has_prefix && !proxy_header_flags(peer))
+        return;
+    const edge_config *config = edge_policy_read(view, &arena);
+    const bool has_edge =
+        edge_policy_has(peer, EDGE_FORWARDS) && edge_follow_forwarded(config, request, peer);
+    const bool is_outside = has_edge || has_prefix || edge_policy_has(peer, EDGE_OUTSIDE);
+    proxy_header_set_flags(peer, is_outside ? edge_outside_flags(config) : 0U);
+}

@@ -1,0 +1,555 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/http/httpd.h"
+
+#include <stdio.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/net/bytestream.h"
+#include "base/net/cidr.h"
+#include "base/net/listener.h"
+#include "base/net/proxy_reader.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/hashmap.h"
+#include "base/util/mem.h"
+#include "proto/http/edge_prefix.h"
+#include "proto/http/http1.h"
+
+enum {
+    /* An oversized body is read and dropped up to this size. A client that is still sending
+     * when the connection closes would not see the reply. */
+    HTTPD_DISCARD_MAX = 32 << 20,
+    HTTPD_BUFFERED_MAX = 128 << 20, /* all request bodies larger than HTTPD_BODY_DEFAULT */
+    HTTPD_STATUS_CLASSES = 4,       /* 2xx to 5xx */
+};
+
+struct httpd_service {
+    struct httpd_mount mount;
+    struct metric *requests[HTTPD_STATUS_CLASSES];
+    struct metric *seconds;
+};
+
+struct httpd {
+    struct httpd_config config;
+    struct httpd_service *services; /* one per mount, and a last one for unknown paths */
+    struct listener *listener;
+    struct proxy_reader headers;
+    struct hashmap addresses; /* client address -> uint32_t count of its connections */
+    struct httpd_connection *connections;
+    size_t call_count, buffered;
+    struct metric *open, *refused;
+    void (*closed)(void *arg); /* set while closing */
+    void *closed_arg;
+};
+
+struct httpd_connection {
+    struct httpd *server;
+    struct httpd_connection *next, **where;
+    struct bytestream *stream;
+    struct http1 *http;
+    struct http_exchange *exchange; /* valid while there is a call */
+    struct httpd_call *call;
+    struct wheel_timer deadline;
+    struct httpd_request origin; /* only the addresses are set */
+    uint8_t customer[CIDR_ADDRESS_SIZE];
+    bool is_sending; /* a reply has not been taken by the kernel yet */
+    bool is_idle;    /* no byte of the next request has arrived */
+};
+
+enum httpd_call_state { HTTPD_RECEIVING, HTTPD_COMPLETE, HTTPD_HANDLING };
+
+struct httpd_call {
+    struct httpd_request request; /* must stay first */
+    struct httpd *server;
+    struct httpd_connection *connection; /* NULL once the client is gone */
+    const struct httpd_service *service;
+    enum httpd_call_state state;
+    int refusal; /* the status that the server answers with itself, or 0 */
+    size_t received, buffered;
+    uint64_t began_us;
+    struct httpmsg_field headers[HTTPD_REPLY_HEADERS_MAX + 4];
+    size_t header_count;
+    bool has_bad_header;
+};
+
+/* ---- Routing ---------------------------------------------------------------------------- */
+
+static bool httpd_path_matches(const char *pattern, struct span path, struct span *ret_rest)
+{
+    const struct span whole = span_of(pattern, strlen(pattern));
+    const bool is_prefix = whole.ptr[whole.size - 1] == '*';
+    const struct span fixed = span_first(whole, whole.size - is_prefix);
+    *ret_rest = span_from(path, fixed.size);
+    return is_prefix ? span_has_prefix(path, fixed) : span_equal(path, fixed);
+}
+
+static void httpd_find_route(struct httpd_call *call)
+{
+    const struct httpd *server = call->server;
+    struct httpd_request *request = &call->request;
+    const struct httpmsg *m = &request->message;
+    const struct span method = span_is(m->method, "HEAD") ? SPAN("GET") : m->method;
+    CLEANUP(strbuf_done) struct strbuf allowed = {0};
+
+    for (size_t i = 0; i < server->config.mount_count; i++) {
+        const struct httpd_service *service = &server->services[i];
+        for (const struct httpd_route *r = service->mount.routes; r->method; r++) {
+            if (!httpd_path_matches(r->path, m->path, &request->rest))
+                continue;
+            if (span_is(method, r->method)) {
+                request->route = r;
+                request->context = service->mount.context;
+                call->service = service;
+                return;
+            }
+            if (!strstr(strbuf_span(&allowed).ptr, r->method))
+                strbuf_printf(&allowed, "%s%s", allowed.size ? ", " : "", r->method);
+        }
+    }
+    call->service = &server->services[server->config.mount_count];
+    call->refusal = allowed.size ? 405 : 404;
+    if (allowed.size)
+        httpd_add_header(request, "allow", strbuf_span(&allowed));
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void httpd_finish_closing(struct httpd *server)
+{
+    if (!server->closed || server->connections || server->call_count > 0)
+        return;
+    void (*closed)(void *arg) = server->closed;
+    void *arg = server->closed_arg;
+    hashmap_done(&server->addresses);
+    free(server->services);
+    free(server);
+    closed(arg);
+}
+
+static void httpd_drop_body(struct httpd_call *call)
+{
+    call->server->buffered -= call->buffered;
+    call->buffered = 0;
+    strbuf_wipe(&call->request.message.body);
+}
+
+static void httpd_call_free(struct httpd_call *call)
+{
+    if (call->connection)
+        call->connection->call = NULL;
+    call->server->call_count--;
+    httpd_drop_body(call);
+    arena_wipe(&call->request.message.arena); /* holds the Authorization header */
+    free(call);
+}
+
+/* Takes the head over from the exchange, which may end before the handler does. */
+static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http_exchange *x)
+{
+    struct httpd_call *call = mem_zeroed(1, sizeof(*call));
+    call->request = c->origin;
+    call->request.message = x->request;
+    x->request = (struct httpmsg){.method = x->request.method};
+    call->server = c->server;
+    call->connection = c;
+    call->began_us = monoclock_us();
+    c->server->call_count++;
+    c->call = call;
+    c->exchange = x;
+    struct span *path = &call->request.message.path;
+    call->request.prefix = c->server->config.proxy ? edge_prefix_find(*path) : SPAN("");
+    *path = span_from(*path, call->request.prefix.size);
+    httpd_find_route(call);
+    return call;
+}
+
+static size_t httpd_body_limit(const struct httpd_call *call)
+{
+    const struct httpd_route *route = call->request.route;
+    return route && route->body_max ? route->body_max : HTTPD_BODY_DEFAULT;
+}
+
+static void httpd_on_request(struct http_exchange *x, void *arg)
+{
+    httpd_call_new(arg, x)->state = HTTPD_COMPLETE;
+}
+
+static bool httpd_on_head(struct http_exchange *x, void *arg)
+{
+    struct httpd_call *call = httpd_call_new(arg, x);
+    const struct httpmsg *m = &call->request.message;
+    uint64_t length = 0;
+    (void)decimal_u64(httpmsg_find(m, "content-length"), &length);
+    if (!call->refusal && length > httpd_body_limit(call))
+        call->refusal = 413;
+    if (length > HTTPD_DISCARD_MAX)
+        call->state = HTTPD_COMPLETE;
+    return true;
+}
+
+static void httpd_on_body(struct http_exchange *x, struct span bytes, void *arg)
+{
+    const struct httpd_connection *c = arg;
+    struct httpd_call *call = c->call;
+    (void)x;
+    if (call->state != HTTPD_RECEIVING)
+        return;
+    call->received += bytes.size;
+    if (span_is_none(bytes) || call->received > HTTPD_DISCARD_MAX)
+        call->state = HTTPD_COMPLETE;
+    if (!call->refusal && call->received > httpd_body_limit(call))
+        call->refusal = 413;
+    if (!call->refusal && call->received > HTTPD_BODY_DEFAULT) {
+        call->buffered += bytes.size;
+        c->server->buffered += bytes.size;
+        if (c->server->buffered > HTTPD_BUFFERED_MAX)
+            call->refusal = 503;
+    }
+    if (call->refusal)
+        httpd_drop_body(call);
+    else if (bytes.size > 0)
+        httpmsg_add_body(&call->request.message, bytes);
+}
+
+static void httpd_on_cancel(struct http_exchange *x, void *arg)
+{
+    struct httpd_connection *c = arg;
+    (void)x;
+    if (c->call->state != HTTPD_HANDLING)
+        httpd_call_free(c->call);
+    else
+        STEAL(c->call)->connection = NULL;
+}
+
+static void httpd_set_deadline(struct httpd_connection *c, uint32_t after_ms)
+{
+    struct loop *loop = c->server->config.loop;
+    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + after_ms);
+}
+
+static void httpd_flush(void *arg)
+{
+    struct httpd_connection *c = arg;
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    http1_fetch(c->http, &out);
+    if (out.size > 0) {
+        c->is_sending = true;
+        bytestream_write(c->stream, strbuf_span(&out));
+    }
+}
+
+/* Runs the next request once the previous reply has left, so a client that pipelines requests
+ * without reading holds one reply at most. */
+static void httpd_advance(struct httpd_connection *c)
+{
+    struct httpd_call *call = c->call;
+    if (c->is_sending || bytestream_is_closing(c->stream))
+        return;
+    if (http1_is_done(c->http)) {
+        bytestream_close(c->stream);
+        return;
+    }
+    if (!call || call->state != HTTPD_COMPLETE)
+        return;
+    call->state = HTTPD_HANDLING;
+    wheel_cancel(loop_wheel(c->server->config.loop), &c->deadline);
+    const struct httpd_route *route = call->request.route;
+    const struct httpd_config *config = &c->server->config;
+    const char *reason = config->unavailable ? config->unavailable(config->arg) : NULL;
+    const char *denial = !reason && config->proxy
+                             ? config->proxy->screen(&call->request, config->proxy_arg)
+                             : NULL;
+    if (reason)
+        httpd_reply_text(&call->request, 503, reason);
+    else if (denial)
+        httpd_reply_text(&call->request, 403, denial);
+    else if (!call->refusal)
+        route->handle(&call->request);
+    else if (call->refusal == 413 && route->too_large)
+        route->too_large(&call->request);
+    else
+        httpd_reply_text(&call->request, call->refusal, httpmsg_reason(call->refusal));
+}
+
+/* ---- Replies ---------------------------------------------------------------------------- */
+
+void httpd_add_header(struct httpd_request *request, const char *name, struct span value)
+{
+    struct httpd_call *call = (struct httpd_call *)request;
+    for (size_t i = 0; i < value.size; i++)
+        call->has_bad_header |= (uint8_t)value.ptr[i] < ' ' || value.ptr[i] == 0x7f;
+    call->has_bad_header |= call->header_count == HTTPD_REPLY_HEADERS_MAX;
+    if (!call->has_bad_header)
+        call->headers[call->header_count++] =
+            (struct httpmsg_field){span_text(name), arena_copy(&request->message.arena, value)};
+}
+
+static void httpd_send(struct httpd_call *call, int status, const char *type, struct span body)
+{
+    struct httpd_connection *c = STEAL(call->connection);
+    struct httpmsg_field *h = call->headers;
+    size_t count = call->header_count;
+    char digits[DECIMAL_SIZE];
+
+    if (type)
+        h[count++] = (struct httpmsg_field){SPAN("content-type"), span_text(type)};
+    if (body.size > 0)
+        h[count++] =
+            (struct httpmsg_field){SPAN("content-length"), decimal_write(body.size, digits)};
+    h[count++] = (struct httpmsg_field){SPAN("cache-control"), SPAN("no-store")};
+    h[count++] = (struct httpmsg_field){SPAN("x-content-type-options"), SPAN("nosniff")};
+    c->call = NULL;
+    httpd_set_deadline(c, c->server->config.request_ms);
+    c->is_idle = true;
+    httpmsg_head(c->exchange, status, h, count);
+    httpmsg_body(c->exchange, body);
+    httpmsg_end(c->exchange, NULL, 0);
+}
+
+void httpd_reply(struct httpd_request *request, int status, const char *content_type,
+                 struct span body)
+{
+    struct httpd_call *call = (struct httpd_call *)request;
+    struct httpd *server = call->server;
+    if (call->has_bad_header || body.size > HTTPD_REPLY_MAX) {
+        call->header_count = 0;
+        status = 500;
+        content_type = "text/plain";
+        body = SPAN("The reply has an invalid header or is too large\n");
+    }
+    metric_add(call->service->requests[status < 300   ? 0
+                                       : status < 500 ? status / 100 - 2
+                                                      : 3],
+               1);
+    metric_observe(call->service->seconds, (double)(monoclock_us() - call->began_us) / 1e6);
+    if (call->connection)
+        httpd_send(call, status, content_type, body);
+    httpd_call_free(call);
+    httpd_finish_closing(server);
+}
+
+void httpd_reply_text(struct httpd_request *request, int status, const char *text)
+{
+    CLEANUP(strbuf_done) struct strbuf line = {0};
+    strbuf_printf(&line, "%s\n", text);
+    httpd_reply(request, status, "text/plain; charset=utf-8", strbuf_span(&line));
+}
+
+/* ---- Connections ------------------------------------------------------------------------ */
+
+static void httpd_on_bytes(struct span bytes, void *arg)
+{
+    struct httpd_connection *c = arg;
+    if (c->is_idle && !c->is_sending)
+        httpd_set_deadline(c, c->server->config.request_ms);
+    c->is_idle = false;
+    const int rc = http1_receive(c->http, bytes);
+    httpd_flush(c);
+    if (rc < 0)
+        bytestream_close(c->stream);
+    else
+        httpd_advance(c);
+}
+
+static void httpd_on_drained(void *arg)
+{
+    struct httpd_connection *c = arg;
+    c->is_sending = false;
+    if (c->is_idle && !c->call)
+        httpd_set_deadline(c, c->server->config.idle_ms);
+    httpd_advance(c);
+}
+
+static void httpd_on_deadline(struct wheel_timer *timer, void *arg)
+{
+    const struct httpd_connection *c = arg;
+    (void)timer;
+    bytestream_close(c->stream);
+}
+
+/* Returns false if the address is at its limit. */
+static bool httpd_count_address(struct httpd *server, const uint8_t *customer, bool is_shared)
+{
+    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
+    const uint32_t max = is_shared ? 0 : server->config.connections_per_address_max;
+    uint32_t *count = hashmap_find(&server->addresses, key);
+    if (!count) {
+        count = mem_zeroed(1, sizeof(*count));
+        (void)hashmap_set(&server->addresses, key, count);
+    }
+    if (max > 0 && *count >= max)
+        return false;
+    ++*count;
+    return true;
+}
+
+static void httpd_uncount_address(struct httpd *server, const uint8_t *customer)
+{
+    const struct span key = span_of(customer, CIDR_ADDRESS_SIZE);
+    uint32_t *count = hashmap_find(&server->addresses, key);
+    if (--*count == 0)
+        free(hashmap_remove(&server->addresses, key));
+}
+
+static void httpd_on_closed(int rc, void *arg)
+{
+    struct httpd_connection *c = arg;
+    struct httpd *server = c->server;
+    (void)rc;
+    http1_free(c->http);
+    wheel_cancel(loop_wheel(server->config.loop), &c->deadline);
+    *c->where = c->next;
+    if (c->next)
+        c->next->where = c->where;
+    httpd_uncount_address(server, c->customer);
+    if (server->config.connections_max)
+        listener_release(server->listener);
+    metric_add(server->open, -1);
+    free(c);
+    httpd_finish_closing(server);
+}
+
+static void httpd_read_local_address(int fd, struct httpd_request *origin)
+{
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+    struct sockaddr_storage local = {0};
+    socklen_t size = sizeof(local);
+    uint8_t bytes[CIDR_ADDRESS_SIZE];
+    (void)getsockname(fd, (struct sockaddr *)&local, &size);
+    cidr_address(&local, bytes);
+    const bool is_ipv4 = memcmp(bytes, mapped, sizeof(mapped)) == 0;
+    (void)uv_inet_ntop(is_ipv4 ? AF_INET : AF_INET6, is_ipv4 ? bytes + sizeof(mapped) : bytes,
+                       origin->local_address, sizeof(origin->local_address));
+}
+
+static int httpd_connection_start(struct httpd_connection *c, int fd)
+{
+    static const struct bytestream_events stream_events = {
+        .received = httpd_on_bytes, .drained = httpd_on_drained, .closed = httpd_on_closed};
+    const struct httpmsg_events events = {.requested = httpd_on_request,
+                                          .opened = httpd_on_head,
+                                          .received = httpd_on_body,
+                                          .cancelled = httpd_on_cancel,
+                                          .wrote = httpd_flush,
+                                          .arg = c};
+    struct httpd *server = c->server;
+    httpd_read_local_address(fd, &c->origin);
+    const int rc = bytestream_open(server->config.loop, fd, &stream_events, c, &c->stream);
+    if (rc < 0)
+        return rc;
+    bytestream_set_output_max(c->stream, 2 * (size_t)HTTPD_REPLY_MAX);
+    c->origin.local_port = httpd_port(server);
+    c->origin.is_tls = server->config.tls != NULL;
+    c->http = http1_new(HTTPD_BODY_DEFAULT, &events); /* bounds pipelined input only */
+    c->deadline = (struct wheel_timer){.expired = httpd_on_deadline, .arg = c};
+    httpd_set_deadline(c, server->config.request_ms);
+    c->next = server->connections;
+    c->where = &server->connections;
+    if (c->next)
+        c->next->where = &c->next;
+    server->connections = c;
+    metric_add(server->open, 1);
+    if (server->config.tls && bytestream_start_tls(c->stream, server->config.tls) < 0)
+        bytestream_abort(c->stream);
+    return 0;
+}
+
+static void httpd_admit(struct httpd *server, int fd, const struct sockaddr_storage *peer,
+                        bool is_shared)
+{
+    struct httpd_connection *c = mem_zeroed(1, sizeof(*c));
+    c->server = server;
+    c->origin.peer = *peer;
+    cidr_address(peer, c->customer);
+    cidr_customer(c->customer);
+    if (!httpd_count_address(server, c->customer, is_shared))
+        (void)close(fd);
+    else if (httpd_connection_start(c, fd) == 0)
+        return;
+    else
+        httpd_uncount_address(server, c->customer);
+    metric_add(server->refused, 1);
+    listener_release(server->listener);
+    free(c);
+}
+
+static void httpd_on_proxy_header(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct httpd *server = arg;
+    if (fd >= 0) {
+        httpd_admit(server, fd, peer, false);
+        return;
+    }
+    server->config.proxy->failed(fd, peer);
+    listener_release(server->listener);
+}
+
+static void httpd_on_accept(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct httpd *server = arg;
+    const struct httpd_config *config = &server->config;
+    struct sockaddr_storage client = *peer;
+    const enum httpd_proxy kind =
+        config->proxy ? config->proxy->accepted(&client, config->proxy_arg) : HTTPD_PROXY_NONE;
+    if (kind == HTTPD_PROXY_HEADER)
+        proxy_reader_start(&server->headers, config->loop, fd, &client, httpd_on_proxy_header,
+                           server);
+    else
+        httpd_admit(server, fd, &client, kind == HTTPD_PROXY_SHARED);
+}
+
+/* ---- The server ------------------------------------------------------------------------- */
+
+static void httpd_service_init(struct httpd_service *service, const struct httpd_mount *mount)
+{
+    static const char *const classes[HTTPD_STATUS_CLASSES] = {"2xx", "3xx", "4xx", "5xx"};
+    service->mount = *mount;
+    for (size_t i = 0; i < HTTPD_STATUS_CLASSES; i++)
+        service->requests[i] =
+            metric_counter("http_requests_total", "HTTP requests by service and status class.",
+                           "service", mount->name, "status", classes[i]);
+    service->seconds = metric_histogram(
+        "http_request_seconds", "Time to answer an HTTP request.", "service", mount->name);
+}
+
+int httpd_open(const struct httpd_config *config, struct httpd **ret_server)
+{
+    static const struct httpd_mount unknown = {.name = "none"};
+    const struct listener_limits limits = {.connections_max = config->connections_max};
+    CLEANUP(mem_release) struct httpd *server = mem_zeroed(1, sizeof(*server));
+    const int rc = listener_open(config->loop, config->address, config->port, &limits,
+                                 httpd_on_accept, server, &server->listener);
+    if (rc < 0)
+        return rc;
+    server->config = *config;
+    server->config.port = listener_port(server->listener);
+    server->services = mem_zeroed(config->mount_count + 1, sizeof(*server->services));
+    for (size_t i = 0; i <= config->mount_count; i++)
+        httpd_service_init(&server->services[i],
+                           i < config->mount_count ? &config->mounts[i] : &unknown);
+    server->open = metric_gauge("http_connections", "Open connections to the web services.");
+    server->refused = metric_counter("http_connections_refused_total",
+                                     "Connections refused at the limit for one address.");
+    *ret_server = STEAL(server);
+    return 0;
+}
+
+uint16_t httpd_port(const struct httpd *server)
+{
+    return server->config.port;
+}
+
+void httpd_close(struct httpd *server, void (*closed)(void *arg), void *arg)
+{
+    server->closed = closed;
+    server->closed_arg = arg;
+    proxy_reader_cancel(&server->headers);
+    listener_close(server->listener);
+    for (struct httpd_connection *c = server->connections; c; c = c->next)
+        bytestream_abort(c->stream);
+    httpd_finish_closing(server);
+}

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/http/webclient.h"
+
+#include <curl/curl.h>
+
+#include "base/event/loop.h"
+#include "base/net/cidr.h"
+#include "base/sys/monoclock.h"
+#include "base/util/mem.h"
+#include "base/util/strbuf.h"
+
+struct webclient {
+    struct loop *loop;
+    CURLM *multi;
+    struct wheel_timer timer;
+    struct webclient_transfer *transfers;
+};
+
+struct webclient_transfer {
+    struct webclient_transfer *next, **where;
+    CURL *easy;
+    struct curl_slist *headers;
+    struct strbuf request, response; /* both may hold secrets */
+    struct strbuf networks;
+    bool has_refused, has_connected; /* an address outside, and one inside the networks */
+    size_t response_max;
+    char error[CURL_ERROR_SIZE];
+    webclient_done_fn done;
+    void *arg;
+};
+
+struct webclient_socket {
+    uv_poll_t poll; /* must stay first */
+    struct webclient *client;
+    curl_socket_t fd;
+};
+
+static enum webclient_outcome webclient_outcome_of(CURLcode code)
+{
+    switch (code) {
+    case CURLE_OK:
+        return WEBCLIENT_ANSWERED;
+    case CURLE_OPERATION_TIMEDOUT:
+        return WEBCLIENT_TIMEOUT;
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+        return WEBCLIENT_UNTRUSTED;
+    case CURLE_WRITE_ERROR:
+        return WEBCLIENT_TOO_LARGE;
+    case CURLE_ABORTED_BY_CALLBACK:
+        return WEBCLIENT_CANCELLED;
+    default:
+        return WEBCLIENT_UNREACHABLE;
+    }
+}
+
+static void webclient_finish(struct webclient *client, struct webclient_transfer *t,
+                             CURLcode code)
+{
+    long status = 0;
+    curl_off_t retry_s = 0;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &retry_s);
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    (void)curl_multi_remove_handle(client->multi, t->easy);
+    curl_easy_cleanup(t->easy);
+    curl_slist_free_all(t->headers);
+    *t->where = t->next;
+    if (t->next)
+        t->next->where = t->where;
+
+    struct webclient_response response = {.outcome = webclient_outcome_of(code),
+                                          .status = (int)status,
+                                          .body = strbuf_span(&t->response),
+                                          .error = t->error};
+    if (retry_s > 0)
+        response.retry_after_s = retry_s < UINT32_MAX ? (uint32_t)retry_s : UINT32_MAX;
+    if (response.outcome == WEBCLIENT_TOO_LARGE)
+        response.error = "the response is too large";
+    else if (t->has_refused && !t->has_connected)
+        response.error = "the address is outside the allowed networks";
+    else if (!t->error[0])
+        response.error = curl_easy_strerror(code);
+    t->done(&response, t->arg);
+    strbuf_wipe(&t->request);
+    strbuf_wipe(&t->response);
+    strbuf_done(&t->networks);
+    free(t);
+}
+
+static void webclient_drive(struct webclient *client, curl_socket_t fd, int events)
+{
+    int count = 0;
+    const CURLMsg *message = NULL;
+    (void)curl_multi_socket_action(client->multi, fd, events, &count);
+    while ((message = curl_multi_info_read(client->multi, &count))) {
+        char *transfer = NULL;
+        (void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
+        if (message->msg == CURLMSG_DONE)
+            webclient_finish(client, (void *)transfer, message->data.result);
+    }
+}
+
+/* ---- libcurl's sockets and timer on the loop -------------------------------------------- */
+
+static void webclient_on_poll(uv_poll_t *poll, int status, int events)
+{
+    const struct webclient_socket *s = (void *)poll;
+    webclient_drive(s->client, s->fd,
+                    (status < 0 ? CURL_CSELECT_ERR : 0) |
+                        (events & UV_READABLE ? CURL_CSELECT_IN : 0) |
+                        (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0));
+}
+
+static void webclient_on_poll_closed(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+/* Always returns 0: an error would abort every transfer. A socket that cannot be polled runs
+ * into its deadline instead. */
+static int webclient_watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *data)
+{
+    struct webclient *client = arg;
+    struct webclient_socket *s = data;
+    (void)easy;
+    if (what == CURL_POLL_REMOVE) {
+        if (s)
+            uv_close((uv_handle_t *)&s->poll, webclient_on_poll_closed);
+        return 0;
+    }
+    if (!s) {
+        s = mem_zeroed(1, sizeof(*s));
+        s->client = client;
+        s->fd = fd;
+        if (uv_poll_init_socket(loop_uv(client->loop), &s->poll, fd) < 0) {
+            free(s);
+            return 0;
+        }
+        (void)curl_multi_assign(client->multi, fd, s);
+    }
+    (void)uv_poll_start(&s->poll,
+                        (what & CURL_POLL_IN ? UV_READABLE : 0) |
+                            (what & CURL_POLL_OUT ? UV_WRITABLE : 0),
+                        webclient_on_poll);
+    return 0;
+}
+
+static void webclient_on_timer(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    webclient_drive(arg, CURL_SOCKET_TIMEOUT, 0);
+}
+
+static int webclient_set_timer(CURLM *multi, long after_ms, void *arg)
+{
+    struct webclient *client = arg;
+    struct wheel *wheel = loop_wheel(client->loop);
+    (void)multi;
+    /* One more millisecond: libcurl ignores a timer that fires early by its finer clock. */
+    if (after_ms < 0)
+        wheel_cancel(wheel, &client->timer);
+    else
+        wheel_set(wheel, &client->timer, monoclock_ms() + (uint64_t)after_ms + 1);
+    return 0;
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static size_t webclient_on_data(const char *bytes, size_t one, size_t size, void *arg)
+{
+    struct webclient_transfer *t = arg;
+    (void)one;
+    if (size > t->response_max - t->response.size)
+        return 0;
+    strbuf_add(&t->response, span_of(bytes, size));
+    return size;
+}
+
+static curl_socket_t webclient_open_socket(void *arg, curlsocktype purpose,
+                                           struct curl_sockaddr *to)
+{
+    struct webclient_transfer *t = arg;
+    struct sockaddr_storage peer = {0};
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    struct cidr network;
+    struct span list = strbuf_span(&t->networks);
+    (void)purpose;
+    /* libcurl keeps a whole sockaddr_storage where it declares a sockaddr. */
+    memcpy(&peer, (const char *)to + offsetof(struct curl_sockaddr, addr),
+           to->addrlen < sizeof(peer) ? to->addrlen : sizeof(peer));
+    cidr_address(&peer, address);
+    for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
+        if (cidr_parse(next, &network) < 0 || !cidr_has(&network, address))
+            continue;
+        t->has_connected = true;
+        return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    }
+    t->has_refused = true;
+    return CURL_SOCKET_BAD;
+}
+
+static void webclient_set_policy(CURL *easy, const struct webclient_request *request)
+{
+    (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR,
+                           request->allows_http ? "http,https" : "https");
+    (void)curl_easy_setopt(
+        easy, CURLOPT_HTTP_VERSION,
+        (long)(request->prefers_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
+    (void)curl_easy_setopt(easy, CURLOPT_PIPEWAIT, request->prefers_http2 ? 1L : 0L);
+    (void)curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    /* A kept connection would outlive a change of the CA. */
+    (void)curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keeps_connection ? 0L : 1L);
+    /* Otherwise a timeout waits for the resolver thread, and blocks the loop. */
+    (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+    (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    if (request->ca.size > 0) {
+        struct curl_blob ca = {(void *)(uintptr_t)request->ca.ptr, request->ca.size,
+                               CURL_BLOB_COPY};
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &ca);
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    } else if (request->ca_file) {
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, request->ca_file);
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
+}
+
+void webclient_send(struct webclient *client, const struct webclient_request *request,
+                    webclient_done_fn done, void *arg)
+{
+    struct webclient_transfer *t = mem_zeroed(1, sizeof(*t));
+    CURL *easy = curl_easy_init();
+    if (!easy)
+        abort();
+    *t = (struct webclient_transfer){.next = client->transfers,
+                                     .where = &client->transfers,
+                                     .easy = easy,
+                                     .headers = curl_slist_append(NULL, "Expect:"),
+                                     .response_max = request->response_max,
+                                     .done = done,
+                                     .arg = arg};
+    if (t->next)
+        t->next->where = &t->next;
+    client->transfers = t;
+    for (const char *const *h = request->headers; h && *h; h++)
+        t->headers = curl_slist_append(t->headers, *h);
+
+    webclient_set_policy(easy, request);
+    (void)curl_easy_setopt(easy, CURLOPT_URL, request->url);
+    (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, t->headers);
+    (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "presenced");
+    (void)curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
+    (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->error);
+    (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, webclient_on_data);
+    (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+    if (request->networks) {
+        strbuf_add_text(&t->networks, request->networks);
+        (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, webclient_open_socket);
+        (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, t);
+    }
+    if (request->user) {
+        (void)curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
+        (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, request->password);
+    }
+    if (request->uses_ntlm)
+        (void)curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_NTLM);
+    if (request->method)
+        (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
+    if (!span_is_none(request->body)) {
+        strbuf_add(&t->request, request->body);
+        (void)curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)t->request.size);
+        (void)curl_easy_setopt(easy, CURLOPT_POSTFIELDS, strbuf_span(&t->request).ptr);
+    }
+    if (curl_multi_add_handle(client->multi, easy) != CURLM_OK)
+        abort(); /* out of memory */
+}
+
+struct webclient *webclient_new(struct loop *loop)
+{
+    struct webclient *client = mem_zeroed(1, sizeof(*client));
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) /* thread-safe since 7.84 */
+        abort();
+    client->loop = loop;
+    client->multi = curl_multi_init();
+    if (!client->multi)
+        abort();
+    client->timer = (struct wheel_timer){.expired = webclient_on_timer, .arg = client};
+    (void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, webclient_watch_socket);
+    (void)curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
+    (void)curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, webclient_set_timer);
+    (void)curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
+    return client;
+}
+
+void webclient_free(struct webclient *client)
+{
+    if (!client)
+        return;
+    for (struct webclient_transfer *t = client->transfers, *next = NULL; t; t = next) {
+        next = t->next;
+        webclient_finish(client, t, CURLE_ABORTED_BY_CALLBACK);
+    }
+    (void)curl_multi_cleanup(client->multi);
+    wheel_cancel(loop_wheel(client->loop), &client->timer);
+    curl_global_cleanup();
+    free(client);
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Mutual authentication of ILS clusters, after the TLS handshake.
+ *
+ * Both sides present their node's certificate. With TLS authentication it must be one of the
+ * configured certificates or chain to one. With password authentication each side sends an HMAC
+ * of the connection's channel binding (RFC 9266), so the password never crosses the network and
+ * a proof is useless on another connection.
+ *
+ * Threads: the stream's loop. */
+#pragma once
+
+#include "cluster/services/ils/ils_store.h"
+
+struct bytestream;
+struct node_config;
+struct tlsctx;
+
+enum ils_auth_side { ILS_AUTH_CALLER, ILS_AUTH_CALLEE };
+
+/* A context with the node's certificate that verifies nothing by itself. The caller frees it.
+ * NULL: why says why not. */
+struct tlsctx *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
+                            struct strbuf *why);
+
+/* IlsConfig.password_key for a password. Takes tens of milliseconds. */
+char *ils_auth_derive(const char *password, struct arena *arena);
+
+/* Whether TLS authentication is off or accepts the other side. host: what the certificate must
+ * name, or NULL. */
+bool ils_auth_check_certificate(const Presenced__Admin__V1__IlsConfig *config,
+                                struct bytestream *stream, const char *host,
+                                struct strbuf *why);
+
+/* A Hello from this side, in the arena. */
+Peering__IlsHello *ils_auth_hello(const Presenced__Admin__V1__IlsConfig *config,
+                                  const Peering__IlsMember *own,
+                                  const struct bytestream *stream, enum ils_auth_side side,
+                                  struct arena *arena);
+
+/* Whether the Hello from that side uses the same methods and the same password. */
+bool ils_auth_check_hello(const Presenced__Admin__V1__IlsConfig *config,
+                          const Peering__IlsHello *hello, const struct bytestream *stream,
+                          enum ils_auth_side side, struct strbuf *why);

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ils/ils_directory.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_user.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_object.h"
+
+static bool ils_directory_is_plain(struct span text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        if ((uint8_t)text.ptr[i] < ' ')
+            return false;
+    return text.size > 0;
+}
+
+/* Writes the beginning of a page's entry. Returns false for a name that cannot be a key. */
+static bool ils_directory_write_key(enum ils_directory_key kind, struct span name,
+                                    struct arena *arena, struct strbuf *key)
+{
+    const bool is_id = kind == ILS_DIRECTORY_USER_ID;
+
+    if (!ils_directory_is_plain(name))
+        return false;
+    const char *folded =
+        is_id ? directory_user_fold_id(name, arena) : object_rules_fold(name, arena);
+    strbuf_clear(key);
+    if (folded)
+        strbuf_printf(key, "\n%c%s\t", is_id ? 'u' : 'm', folded);
+    return folded != NULL;
+}
+
+static size_t ils_directory_page_of(const struct strbuf *key)
+{
+    return ils_store_digest(strbuf_span(key)) % ILS_STORE_PAGES;
+}
+
+/* ---- Building --------------------------------------------------------------------------- */
+
+static bool ils_directory_add_user(const void *object, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct ils_directory *directory = arg;
+    const struct span id = span_text(user->name);
+    const char *const names[] = {
+        user->name, user->mail,
+        ils_store_is_same(user->mail, user->directory_uri) ? "" : user->directory_uri};
+
+    if (!user->home_cluster || user->disabled || !ils_directory_is_plain(id))
+        return true;
+    directory->user_count++;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (!ils_directory_write_key(i == 0 ? ILS_DIRECTORY_USER_ID : ILS_DIRECTORY_MAIL,
+                                     span_text(names[i]), &arena, &key))
+            continue;
+        struct strbuf *page = &directory->pages[ils_directory_page_of(&key)];
+        strbuf_add(&key, id);
+        if (page->size + key.size > ILS_STORE_PAGE_SIZE_MAX)
+            directory->omitted_count++;
+        else
+            strbuf_add(page, strbuf_span(&key));
+    }
+    return true;
+}
+
+int ils_directory_build(const struct statedb_view *view, struct ils_directory *directory)
+{
+    ils_directory_done(directory);
+    const int rc = directory_user_list(view, SPAN(""), ils_directory_add_user, directory);
+    for (size_t i = 0; i < ILS_STORE_PAGES; i++)
+        directory->digests[i] = ils_store_digest(strbuf_span(&directory->pages[i]));
+    return rc;
+}
+
+void ils_directory_done(struct ils_directory *directory)
+{
+    for (size_t i = 0; i < ILS_STORE_PAGES; i++)
+        strbuf_done(&directory->pages[i]);
+    *directory = (struct ils_directory){0};
+}
+
+/* ---- Lookup ----------------------------------------------------------------------------- */
+
+const Peering__Endpoint *ils_directory_server(const Peering__IlsMember *member)
+{
+    for (size_t i = 0; i < member->n_endpoints; i++)
+        if (member->endpoints[i]->client_host[0] && member->endpoints[i]->services_port)
+            return member->endpoints[i];
+    return NULL;
+}
+
+struct ils_search {
+    const struct statedb_view *view;
+    struct arena *arena;
+    struct strbuf key;
+    struct ils_home home;
+};
+
+static bool ils_directory_search_page(struct span name, const Store__ObjectRow *row, void *arg)
+{
+    struct ils_search *search = arg;
+    const Peering__IlsCluster *cluster = NULL;
+
+    if (!memmem(row->data.data, row->data.len, search->key.data, search->key.size))
+        return true; /* most pages need not be decoded */
+    const Peering__IlsPage *page = object_store_decode(&kinds_ils_page, row, search->arena);
+    const char *entry = page ? strstr(page->entries, search->key.data) : NULL;
+    if (!entry ||
+        object_store_read(search->view, &kinds_ils_cluster,
+                          span_from(name, span_index(name, '/') + 1), search->arena,
+                          &cluster) != 1 ||
+        !cluster->via[0])
+        return true;
+    entry += search->key.size;
+    search->home.user_id = arena_text(search->arena, span_of(entry, strcspn(entry, "\n")));
+    search->home.node = ils_directory_server(cluster->member);
+    return !search->home.node;
+}
+
+bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct span name,
+                        struct arena *arena, struct ils_home *ret_home)
+{
+    static const enum ils_directory_key kinds[] = {ILS_DIRECTORY_USER_ID, ILS_DIRECTORY_MAIL};
+    struct ils_search search = {.view = view, .arena = arena};
+
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && !search.home.node; i++) {
+        if (!(keys & kinds[i]) || !ils_directory_write_key(kinds[i], name, arena, &search.key))
+            continue;
+        const char *prefix = ils_store_page_name(ils_directory_page_of(&search.key), "", arena);
+        (void)read_object_list(view, KINDS_ILS_PAGE, span_text(prefix), SPAN(""),
+                               ils_directory_search_page, &search);
+    }
+    strbuf_done(&search.key);
+    *ret_home = search.home;
+    return search.home.node != NULL;
+}

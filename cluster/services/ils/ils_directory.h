@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which cluster is home to a user.
+ *
+ * A cluster publishes the user IDs, mail addresses and directory URIs of its home users in 256
+ * pages; a key's digest selects its page. The pages with one number are adjacent in the store,
+ * so a lookup is one short scan of the local replica, however many clusters there are.
+ *
+ * Threads: any. */
+#pragma once
+
+#include "cluster/services/ils/ils_store.h"
+
+enum ils_directory_key { ILS_DIRECTORY_USER_ID = 1, ILS_DIRECTORY_MAIL = 2 };
+
+/* Zeroed is empty. */
+struct ils_directory {
+    struct strbuf pages[ILS_STORE_PAGES];
+    uint64_t digests[ILS_STORE_PAGES];
+    uint32_t user_count;
+    uint32_t omitted_count; /* keys for which their page had no room */
+};
+
+/* Lists this cluster's enabled home users. Reads every user. Returns 0 or a store error. */
+int ils_directory_build(const struct statedb_view *view, struct ils_directory *directory);
+void ils_directory_done(struct ils_directory *directory);
+
+struct ils_home {
+    const char *user_id;
+    const Peering__Endpoint *node; /* with a UDS address */
+};
+
+/* Looks in the other clusters; of several, the first cluster ID in the alphabet wins. keys: a
+ * set of ils_directory_key. The result lives in the arena. */
+bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct span name,
+                        struct arena *arena, struct ils_home *ret_home);
+
+/* The first node that serves UDS, or NULL. */
+const Peering__Endpoint *ils_directory_server(const Peering__IlsMember *member);

@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Administration of the Intercluster Lookup Service (docs/ils.md). */
+#pragma once
+
+#include "cluster/services/core/services_module.h"
+
+extern const struct services_module ils_module;

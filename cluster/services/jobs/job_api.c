@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/jobs/job_api.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "replication/replica.h"
+
+enum { JOB_PAGE_DEFAULT = 100, JOB_PAGE_MAX = 300 };
+
+const struct statedb_view *job_api_view(struct rpc_call *call)
+{
+    return services_context_has_directory(call)
+               ? replica_view(services_context_of(call)->replica)
+               : NULL;
+}
+
+Presenced__Admin__V1__Job *job_api_read(struct rpc_call *call, const char *id)
+{
+    const struct statedb_view *view = job_api_view(call);
+    if (!view)
+        return NULL;
+    Presenced__Admin__V1__Job *job = job_store_read(view, id, &call->arena);
+    if (!job)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl job list",
+                      "there is no job %.64s", id);
+    return job;
+}
+
+void job_api_present(struct rpc_call *call, Presenced__Admin__V1__Job *job)
+{
+    job->cancel_requested =
+        !job->finished_us &&
+        job_store_read_chunk(replica_view(services_context_of(call)->replica), job->name,
+                             JOB_CANCEL, 0, &call->arena);
+    job->checkpoint = NULL;
+    object_value_clear(job, "lock");
+}
+
+static void job_reply(struct rpc_call *call, const char *id)
+{
+    Presenced__Admin__V1__Job *job = job_api_read(call, id);
+    if (!job)
+        return;
+    job_api_present(call, job);
+    rpc_call_finish(call, &job->base);
+}
+
+void job_api_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    job_reply(call, ((const Presenced__Admin__V1__ObjectRequest *)request)->name);
+}
+
+static void job_submitted(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        job_reply(call, call->user);
+    else
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "presencectl job list",
+                      "a concurrent request has changed the job or started the same work");
+}
+
+void job_api_submit(struct rpc_call *call, struct object_batch *batch, const char *id)
+{
+    call->user = arena_text(&call->arena, span_text(id));
+    services_propose(call, object_batch_command(batch), job_submitted);
+}
+
+void job_api_cancel_job(struct rpc_call *call, Presenced__Admin__V1__Job *job)
+{
+    if (job->finished_us) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "job %s has already ended: %s", job->name, job->state);
+        return;
+    }
+    /* A running job ends itself when it sees the request, so that its counts are complete. */
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Presenced__Admin__V1__JobChunk request = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    (void)job_store_put_chunk(&batch, job, JOB_CANCEL, 0, &request);
+    if (!job_store_is(job, JOB_RUNNING)) {
+        job_store_end(job, JOB_CANCELLED, "cancelled before it started");
+        job_store_put(&batch, job)->is_required = false;
+        job_store_delete_input(&batch, job);
+    }
+    job_api_submit(call, &batch, job->name);
+}
+
+void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    Presenced__Admin__V1__Job *job =
+        job_api_read(call, ((const Presenced__Admin__V1__ObjectRequest *)request)->name);
+    if (job)
+        job_api_cancel_job(call, job);
+}
+
+struct job_page {
+    struct rpc_call *call;
+    const struct statedb_view *view;
+    Presenced__Admin__V1__JobList list;
+    size_t max;
+};
+
+static bool job_page_add(const void *object, void *arg)
+{
+    struct job_page *page = arg;
+    Presenced__Admin__V1__JobList *list = &page->list;
+    if (job_store_is_expired(object))
+        return true;
+    if (list->n_objects == page->max) {
+        list->next_page_token = list->objects[list->n_objects - 1]->name;
+        return false;
+    }
+    Presenced__Admin__V1__Job *job =
+        job_store_read(page->view, *object_value_name(object), &page->call->arena);
+    if (job) {
+        job_api_present(page->call, job);
+        job->n_ignored_columns = 0; /* keeps the page small; Get has them */
+        list->objects[list->n_objects++] = job;
+    }
+    return true;
+}
+
+void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
+    struct job_page page = {call, job_api_view(call), PRESENCED__ADMIN__V1__JOB_LIST__INIT,
+                            ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
+    if (!page.view)
+        return;
+    page.max = page.max < JOB_PAGE_MAX ? page.max : JOB_PAGE_MAX;
+    page.list.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const int rc = object_store_list(page.view, &kinds_ldap_job, SPAN(""),
+                                     span_text(ask->page_token), job_page_add, &page);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_finish(call, &page.list.base);
+}
+
+void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__JobReportRequest *ask = (const void *)request;
+    const Presenced__Admin__V1__Job *job = job_api_read(call, ask->name);
+    if (!job)
+        return;
+    char *end = NULL;
+    const unsigned long number = strtoul(ask->page_token, &end, 10);
+    if (*end || (number > 0 && number >= job->checkpoint->report_count)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the page token is not valid");
+        return;
+    }
+    Presenced__Admin__V1__JobReport report = PRESENCED__ADMIN__V1__JOB_REPORT__INIT;
+    const Presenced__Admin__V1__JobChunk *chunk = job_store_read_chunk(
+        job_api_view(call), job->name, JOB_REPORT, (uint32_t)number, &call->arena);
+    if (chunk && number < job->checkpoint->report_count) {
+        report.lines = chunk->lines;
+        report.n_lines = chunk->n_lines;
+    }
+    char token[24];
+    (void)snprintf(token, sizeof(token), "%lu", number + 1);
+    if (number + 1 < job->checkpoint->report_count)
+        report.next_page_token = token;
+    rpc_call_finish(call, &report.base);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/jobs/job_module.h"
+
+#include "base/event/loop.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/jobs/job_run.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "replication/replica.h"
+
+enum {
+    JOB_POLL_MS = 200,
+    JOB_SLOTS = 1 + JOB_RUN_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
+    JOB_UPLOAD_IDLE_S = 600,
+};
+
+struct job_scheduler {
+    struct services_context *services;
+    struct wheel_timer timer;
+    struct job_run *runs[JOB_SLOTS];
+};
+
+bool job_module_is_runner(struct services_context *services)
+{
+    struct replica_status status;
+    replica_status(services->replica, &status);
+    /* A witness has no users. It hands the leadership to a full node. */
+    return status.is_leader && status.is_ready && services->node->role == NODE_CONFIG_FULL &&
+           object_store_is_writable(replica_view(services->replica));
+}
+
+static const struct job_type *job_type_named(const char *name)
+{
+    const struct services_module *module = NULL;
+    for (size_t i = 0; (module = services_module_at(i)); i++)
+        for (size_t k = 0; k < module->job_type_count; k++)
+            if (strcmp(module->job_types[k]->name, name) == 0)
+                return module->job_types[k];
+    return NULL;
+}
+
+static bool job_start_if_due(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__Job *job = object;
+    struct job_scheduler *s = arg;
+    const struct job_type *type = job_type_named(job->type);
+    if (!type || (job_store_is(job, JOB_UPLOADING) &&
+                  wallclock_us() < job->updated_us + JOB_UPLOAD_IDLE_S * UINT64_C(1000000)))
+        return true;
+    struct job_run **slot = NULL;
+    for (size_t i = 0; i < JOB_SLOTS; i++) {
+        if (s->runs[i] && strcmp(s->runs[i]->job->name, job->name) == 0)
+            return true;
+        if (!s->runs[i] && (i > 0) == type->is_concurrent)
+            slot = &s->runs[i];
+    }
+    if (slot)
+        *slot = job_run_start(s->services, type, job->name);
+    return true;
+}
+
+static void job_poll(struct wheel_timer *timer, void *arg)
+{
+    static const char *const states[] = {JOB_RUNNING, JOB_QUEUED, JOB_UPLOADING};
+    struct job_scheduler *s = arg;
+    const struct statedb_view *view = replica_view(s->services->replica);
+    const bool is_runner =
+        object_store_version(view, &kinds_ldap_job) > 0 && job_module_is_runner(s->services);
+    for (size_t i = 0; i < JOB_SLOTS; i++) {
+        if (s->runs[i] && !is_runner)
+            job_run_stop(s->runs[i]);
+        if (s->runs[i] && job_run_is_over(s->runs[i]))
+            job_run_free(STEAL(s->runs[i]));
+    }
+    for (size_t i = 0; is_runner && i < sizeof(states) / sizeof(states[0]); i++)
+        (void)object_store_list_by(view, &kinds_ldap_job, "state", span_text(states[i]),
+                                   job_start_if_due, s);
+    wheel_set(loop_wheel(s->services->loop), timer,
+              loop_now_ms(s->services->loop) + JOB_POLL_MS);
+}
+
+static void *job_scheduler_open(struct services_context *services)
+{
+    struct job_scheduler *s = mem_zeroed(1, sizeof(*s));
+    s->services = services;
+    s->timer = (struct wheel_timer){.expired = job_poll, .arg = s};
+    wheel_set(loop_wheel(services->loop), &s->timer, loop_now_ms(services->loop) + JOB_POLL_MS);
+    return s;
+}
+
+static void job_scheduler_close(void *state)
+{
+    struct job_scheduler *s = state;
+    wheel_cancel(loop_wheel(s->services->loop), &s->timer);
+    for (size_t i = 0; i < JOB_SLOTS; i++)
+        if (s->runs[i])
+            job_run_stop(s->runs[i]);
+}
+
+static void job_scheduler_free(void *state)
+{
+    struct job_scheduler *s = state;
+    for (size_t i = 0; i < JOB_SLOTS; i++)
+        if (s->runs[i])
+            job_run_free(s->runs[i]);
+    free(s);
+}
+
+static const struct rpc_method job_methods[] = {
+    SERVICES_METHOD("JobService", "Get", object_request, job, VIEWER, job_api_get),
+    SERVICES_METHOD("JobService", "List", list_objects_request, job_list, VIEWER, job_api_list),
+    SERVICES_METHOD("JobService", "GetReport", job_report_request, job_report, VIEWER,
+                    job_api_get_report),
+    SERVICES_METHOD("JobService", "Cancel", object_request, job, ADMIN, job_api_cancel),
+};
+
+const struct services_module job_module = {
+    SERVICES_METHODS(job_methods),
+    .open = job_scheduler_open,
+    .close = job_scheduler_close,
+    .free = job_scheduler_free,
+};

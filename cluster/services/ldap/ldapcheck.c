@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldapcheck.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/ldap/ldapschedule.h"
+#include "cluster/services/ldap/ldapsync.h"
+#include "replication/replica.h"
+
+enum {
+    LDAPCHECK_SERVERS_MAX = 3,
+    LDAPCHECK_BUDGET_MS = 15000, /* after which no further server is probed */
+};
+
+/* The servers of one directory, or of LDAP authentication. */
+struct ldapcheck_target {
+    const char *id, *title, *fix, *search_base;
+    struct ldapconn_config connection;
+};
+
+static int ldapcheck_ignore_entry(struct ldapconn *c, LDAPMessage *entry, void *arg)
+{
+    (void)c;
+    (void)entry;
+    (void)arg;
+    return 0;
+}
+
+static int ldapcheck_probe(const struct ldapcheck_target *t, size_t server,
+                           struct ldapconn *conn)
+{
+    struct ldapconn_search search = {.base = t->search_base,
+                                     .scope = LDAP_SCOPE_BASE,
+                                     .filter = "(objectClass=*)",
+                                     .attributes = (const char *[]){LDAP_NO_ATTRS, NULL},
+                                     .entry = ldapcheck_ignore_entry};
+    conn->timeout_ms = LDAPCONN_CONNECT_MS;
+    int rc = ldapconn_open(conn, &t->connection, server);
+    if (rc == 0)
+        rc = ldapconn_search(conn, &search);
+    ldapconn_close(conn);
+    return rc;
+}
+
+static void ldapcheck_servers(struct check_report *c, const struct ldapcheck_target *t,
+                              uint64_t deadline_ms)
+{
+    struct ldapconn conns[LDAPCHECK_SERVERS_MAX] = {0};
+    int results[LDAPCHECK_SERVERS_MAX] = {0};
+    size_t probed = 0, failed = 0;
+    const size_t count = t->connection.server_count;
+    for (; probed < count && probed < LDAPCHECK_SERVERS_MAX && monoclock_ms() < deadline_ms;
+         probed++) {
+        results[probed] = ldapcheck_probe(t, probed, &conns[probed]);
+        failed += results[probed] < 0;
+    }
+    for (size_t i = 0; i < probed; i++) {
+        const char *uri = t->connection.servers[i];
+        if (results[i] < 0)
+            check_report_add(c, t->id, failed < count ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL,
+                             t->fix, "%s: %s", t->title, strbuf_span(&conns[i].error).ptr);
+        else if (t->connection.is_plaintext && uri[strlen("ldap")] == ':')
+            check_report_add(c, t->id, CHECK_REPORT_WARN, "use ldaps:// or --plaintext false",
+                             "%s: %s works, but without TLS", t->title, uri);
+        else
+            check_report_add(c, t->id, CHECK_REPORT_PASS, NULL,
+                             "%s: %s accepts the bind and the search", t->title, uri);
+        ldapconn_done(&conns[i]);
+    }
+    if (probed < count)
+        check_report_add(c, t->id, CHECK_REPORT_WARN, "fix the servers that do not respond",
+                         "%s: no time was left to probe %zu servers", t->title, count - probed);
+}
+
+static const char *ldapcheck_join(struct arena *arena, const char *start, const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_printf(&text, "%s %s", start, name);
+    return arena_text(arena, strbuf_span(&text));
+}
+
+static void ldapcheck_last_sync(struct check_report *c, const struct statedb_view *view,
+                                const Presenced__Admin__V1__LdapDirectory *d,
+                                struct arena *arena)
+{
+    const Presenced__Admin__V1__LdapSyncState *state = ldapsync_state(view, d, arena);
+    const Presenced__Admin__V1__Job *job = job_store_read(view, state->last_job, arena);
+    const char *show = ldapcheck_join(arena, "presencectl job show", state->last_job);
+    if (job && job->finished_us && !job_store_is(job, JOB_SUCCEEDED))
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN, show,
+                         "directory %s: last sync %s: %s", d->name, job->state, job->message);
+    else if (job && job->failed)
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN, show,
+                         "directory %s: %u entries failed in the last sync", d->name,
+                         job->failed);
+    else if (!state->last_success_us)
+        check_report_add(c, "ldap.sync", CHECK_REPORT_WARN,
+                         ldapcheck_join(arena, "presencectl ldap sync", d->name),
+                         "directory %s has not been synced yet", d->name);
+    else
+        check_report_add(c, "ldap.sync", CHECK_REPORT_PASS, NULL,
+                         "directory %s: synced at %s UTC", d->name,
+                         ldapschedule_write_time(state->last_success_us, arena));
+}
+
+void ldapcheck_run(struct check_report *c)
+{
+    const struct statedb_view *view = replica_view(c->services->replica);
+    const uint64_t deadline_ms = monoclock_ms() + LDAPCHECK_BUDGET_MS;
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    Presenced__Admin__V1__LdapDirectory **directories = NULL;
+    size_t count = 0;
+    (void)object_store_all(view, &kinds_ldap_directory, &arena, &directories, &count);
+    for (size_t i = 0; i < count; i++) {
+        const Presenced__Admin__V1__LdapDirectory *d = directories[i];
+        const struct ldapcheck_target target = {
+            "ldap.directory", ldapcheck_join(&arena, "directory", d->name),
+            ldapcheck_join(&arena, "check the server, or presencectl ldap update", d->name),
+            d->search_base, LDAPSOURCE_CONNECTION(d)};
+        ldapcheck_servers(c, &target, deadline_ms);
+        ldapcheck_last_sync(c, view, d, &arena);
+    }
+    const Presenced__Admin__V1__LdapAuthentication *a = ldapsource_authentication(view, &arena);
+    if (a && a->n_servers > 0) {
+        const struct ldapcheck_target target = {
+            "ldap.authentication", "authentication",
+            "check the server, or presencectl ldapauth update", a->search_base,
+            LDAPSOURCE_CONNECTION(a)};
+        ldapcheck_servers(c, &target, deadline_ms);
+    } else if (count > 0) {
+        check_report_add(c, "ldap.authentication", CHECK_REPORT_PASS, NULL, "%s",
+                         a ? "passwords are checked by the servers of each user's directory"
+                           : "disabled: synced users need a local password or a token");
+    }
+}

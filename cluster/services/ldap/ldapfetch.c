@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldapfetch.h"
+
+#include <ctype.h>
+#include <stdalign.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "base/util/utf8.h"
+
+enum { LDAPFETCH_RESPONSE_MS = 30000, LDAPFETCH_BLOCK_SIZE = 63 * 1024 };
+
+#define LDAPFETCH_RANGE "member;range="
+
+static int ldapfetch_check_limits(const struct ldapfetch *f, struct ldapconn *c)
+{
+    if (f->user_count <= LDAPFETCH_USERS_MAX && f->group_count <= LDAPFETCH_GROUPS_MAX &&
+        arena_size(&f->arena) <= LDAPFETCH_SIZE_MAX)
+        return 0;
+    strbuf_clear(&c->error);
+    strbuf_printf(&c->error, "%s: more than %d users, %d groups or %d MiB; narrow the filters",
+                  c->server, LDAPFETCH_USERS_MAX, LDAPFETCH_GROUPS_MAX,
+                  LDAPFETCH_SIZE_MAX >> 20);
+    return ERR_FULL;
+}
+
+/* Packs the many short values into large blocks, which takes a third less memory than the
+ * arena's own small, fully aligned allocations. */
+static void *ldapfetch_allocate(struct ldapfetch *f, size_t size, size_t alignment)
+{
+    if (size > LDAPFETCH_BLOCK_SIZE / 16)
+        return arena_zeroed(&f->arena, size);
+    if (f->block_left < size) {
+        f->block = arena_zeroed(&f->arena, LDAPFETCH_BLOCK_SIZE);
+        f->block_left = LDAPFETCH_BLOCK_SIZE;
+    }
+    f->block_left = (f->block_left - size) / alignment * alignment;
+    return f->block + f->block_left;
+}
+
+static char *ldapfetch_copy(struct ldapfetch *f, struct span text)
+{
+    char *copy = ldapfetch_allocate(f, text.size + 1, 1);
+    if (text.size > 0)
+        memcpy(copy, text.ptr, text.size);
+    return copy;
+}
+
+/* A trimmed copy with blanks for control characters; NULL if it is not UTF-8. */
+static const char *ldapfetch_text(struct ldapfetch *f, struct span value)
+{
+    if (!utf8_is_valid(value))
+        return NULL;
+    while (value.size > 0 && (uint8_t)value.ptr[0] <= ' ')
+        value = span_from(value, 1);
+    while (value.size > 0 && (uint8_t)value.ptr[value.size - 1] <= ' ')
+        value.size--;
+    if (value.size == 0)
+        return "";
+    char *text = ldapfetch_copy(f, value);
+    for (size_t i = 0; i < value.size; i++)
+        if ((uint8_t)text[i] < ' ')
+            text[i] = ' ';
+    return text;
+}
+
+static const char *ldapfetch_value(struct ldapfetch *f, struct ldapconn *c, LDAPMessage *entry,
+                                   const char *attribute)
+{
+    strbuf_clear(&f->scratch);
+    if (attribute)
+        (void)ldapconn_value(c, entry, attribute, &f->scratch);
+    return ldapfetch_text(f, strbuf_span(&f->scratch));
+}
+
+static const char *ldapfetch_dn(struct ldapfetch *f, struct ldapconn *c, LDAPMessage *entry)
+{
+    char *dn = ldap_get_dn(c->ld, entry);
+    const char *copy =
+        dn && utf8_is_valid(span_text(dn)) ? ldapfetch_copy(f, span_text(dn)) : "(invalid DN)";
+    ldap_memfree(dn);
+    return copy;
+}
+
+/* The lookup key of a DN, or of a user ID as posixGroup lists it. Valid until the next call. */
+static struct span ldapfetch_key(struct ldapfetch *f, const char *name)
+{
+    char *normal = NULL;
+    strbuf_clear(&f->scratch);
+    if (!strchr(name, '=') ||
+        ldap_dn_normalize(name, LDAP_DN_FORMAT_LDAP, &normal, LDAP_DN_FORMAT_LDAPV3) != 0)
+        strbuf_add_byte(&f->scratch, '\0');
+    for (const char *c = normal ? normal : name; *c; c++)
+        strbuf_add_byte(&f->scratch, (char)tolower((uint8_t)*c));
+    ldap_memfree(normal);
+    return strbuf_span(&f->scratch);
+}
+
+static void ldapfetch_link_add(struct ldapfetch *f, struct ldapfetch_link **list, void *item)
+{
+    struct ldapfetch_link *link = ldapfetch_allocate(f, sizeof(*link), alignof(void *));
+    *link = (struct ldapfetch_link){*list, item};
+    *list = link;
+}
+
+/* Makes room for one more pointer in an array whose capacity is a power of two. */
+static void *ldapfetch_grow(void *array, size_t count)
+{
+    return (count & (count - 1)) == 0
+               ? mem_resized(array, count ? 2 * count : 1, sizeof(void *))
+               : array;
+}
+
+static void ldapfetch_mark_incomplete(struct ldapfetch *f, const char *why, const char *detail)
+{
+    if (!f->is_incomplete)
+        strbuf_printf(&f->message, "%s%s", why, detail);
+    f->is_incomplete = true;
+}
+
+/* Runs a paged subtree search. A limit of the server or a referral leaves a usable result. */
+static int ldapfetch_search(struct ldapfetch *f, struct ldapconn *c,
+                            struct ldapconn_search *search)
+{
+    search->scope = LDAP_SCOPE_SUBTREE;
+    search->page_size = f->source->directory->page_size;
+    search->arg = f;
+    const int rc = ldapconn_search(c, search);
+    if (rc == ERR_NOT_FOUND)
+        strbuf_printf(&c->error, "; the manager account cannot see %s", search->base);
+    if (rc == ERR_TOO_BIG)
+        ldapfetch_mark_incomplete(f, c->error.data, "; raise the manager account's limit");
+    if (search->referral[0])
+        ldapfetch_mark_incomplete(f, "a referral was not followed: ", search->referral);
+    return rc == ERR_TOO_BIG ? 0 : rc;
+}
+
+/* ---- Users ---------------------------------------------------------------------------- */
+
+static int ldapfetch_add_user(struct ldapconn *c, LDAPMessage *entry, void *arg)
+{
+    struct ldapfetch *f = arg;
+    struct ldapfetch_user *user = ldapfetch_allocate(f, sizeof(*user), alignof(void *));
+    user->dn = ldapfetch_dn(f, c, entry);
+    strbuf_clear(&f->scratch);
+    if (ldapschema_entry_id(&f->schema, c, entry, &f->scratch))
+        user->id = ldapfetch_copy(f, strbuf_span(&f->scratch));
+    else
+        ldapfetch_mark_incomplete(f, "an entry has no readable ", f->schema.id_attribute);
+    if (user->id && hashmap_find(&f->users_by_id, span_text(user->id)))
+        return ldapfetch_check_limits(f, c); /* paging can return a changed entry twice */
+    if (user->id)
+        (void)hashmap_set(&f->users_by_id, span_text(user->id), user);
+
+    for (size_t i = 0; i < LDAPSCHEMA_FIELD_COUNT; i++) {
+        const char *value = ldapfetch_value(f, c, entry, f->schema.attributes[i]);
+        if (!value)
+            user->bad_attribute = f->schema.attributes[i];
+        user->values[i] = value ? value : "";
+    }
+    if (strncasecmp(user->values[LDAPSCHEMA_DIRECTORY_URI], "sip:", 4) == 0)
+        user->values[LDAPSCHEMA_DIRECTORY_URI] += 4; /* msRTCSIP-PrimaryUserAddress */
+    (void)hashmap_set(&f->users_by_name, ldapfetch_key(f, user->dn), user);
+    if (f->source->directory->sync_groups && !strchr(user->values[LDAPSCHEMA_USER_ID], '='))
+        (void)hashmap_set(&f->users_by_name, ldapfetch_key(f, user->values[LDAPSCHEMA_USER_ID]),
+                          user);
+    f->users = ldapfetch_grow(f->users, f->user_count);
+    f->users[f->user_count++] = user;
+    atomic_cell_set(&f->read_count, f->user_count);
+    return ldapfetch_check_limits(f, c);
+}
+
+static int ldapfetch_users(struct ldapfetch *f, struct ldapconn *c)
+{
+    const char *attributes[LDAPSCHEMA_FIELD_COUNT + 2] = {f->schema.id_attribute};
+    for (size_t i = 0, count = 1; i < LDAPSCHEMA_FIELD_COUNT; i++)
+        if (f->schema.attributes[i])
+            attributes[count++] = f->schema.attributes[i];
+    struct ldapconn_search search = {.base = f->source->search_base,
+                                     .filter = f->schema.user_filter,
+                                     .attributes = attributes,
+                                     .entry = ldapfetch_add_user};
+    const int rc = ldapfetch_search(f, c, &search);
+    for (size_t i = 0; rc == 0 && i < f->user_count; i++) {
+        const char **manager = &f->users[i]->values[LDAPSCHEMA_MANAGER];
+        if (!strchr(*manager, '='))
+            continue;
+        const struct ldapfetch_user *other =
+            hashmap_find(&f->users_by_name, ldapfetch_key(f, *manager));
+        *manager = other ? other->values[LDAPSCHEMA_USER_ID] : "";
+    }
+    return rc;
+}
+
+/* ---- Groups --------------------------------------------------------------------------- */
+
+/* Adds the values of all member attributes. Active Directory returns a large attribute in parts
+ * named "member;range=FIRST-LAST", where LAST is "*" in the last part. */
+static void ldapfetch_add_members(struct ldapfetch *f, struct ldapconn *c, LDAPMessage *entry,
+                                  struct ldapfetch_group *group)
+{
+    const size_t requested = group->next_range;
+    BerElement *position = NULL;
+    group->next_range = 0;
+    for (char *name = ldap_first_attribute(c->ld, entry, &position); name;
+         name = ldap_next_attribute(c->ld, entry, position)) {
+        struct berval **values =
+            strcasestr(name, "member") ? ldap_get_values_len(c->ld, entry, name) : NULL;
+        size_t count = 0;
+        for (; values && values[count]; count++)
+            ldapfetch_link_add(
+                f, &group->members,
+                ldapfetch_copy(f, span_of(values[count]->bv_val, values[count]->bv_len)));
+        if (count > 0 && strncasecmp(name, LDAPFETCH_RANGE, strlen(LDAPFETCH_RANGE)) == 0 &&
+            !strchr(name, '*'))
+            group->next_range = requested + count;
+        ldap_value_free_len(values);
+        ldap_memfree(name);
+    }
+    ber_free(position, 0);
+}
+
+static int ldapfetch_add_group(struct ldapconn *c, LDAPMessage *entry, void *arg)
+{
+    struct ldapfetch *f = arg;
+    struct ldapfetch_group *group = ldapfetch_allocate(f, sizeof(*group), alignof(void *));
+    const char *name = ldapfetch_value(f, c, entry, "cn");
+    group->name = name ? name : "";
+    group->dn = ldapfetch_dn(f, c, entry);
+    ldapfetch_add_members(f, c, entry, group);
+    (void)hashmap_set(&f->groups_by_dn, ldapfetch_key(f, group->dn), group);
+    f->groups = ldapfetch_grow(f->groups, f->group_count);
+    f->groups[f->group_count++] = group;
+    return ldapfetch_check_limits(f, c);
+}
+
+struct ldapfetch_range {
+    struct ldapfetch *fetch;
+    struct ldapfetch_group *group;
+    bool is_answered;
+    char attribute[64];
+};
+
+static void ldapfetch_name_range(struct ldapfetch_range *range, size_t first)
+{
+    (void)snprintf(range->attribute, sizeof(range->attribute), LDAPFETCH_RANGE "%zu-%zu", first,
+                   first + range->fetch->source->directory->page_size - 1);
+}
+
+static int ldapfetch_add_range(struct ldapconn *c, LDAPMessage *entry, void *arg)
+{
+    struct ldapfetch_range *range = arg;
+    range->is_answered = true;
+    ldapfetch_add_members(range->fetch, c, entry, range->group);
+    return ldapfetch_check_limits(range->fetch, c);
+}
+
+static int ldapfetch_remaining_members(struct ldapfetch *f, struct ldapconn *c,
+                                       struct ldapfetch_group *group)
+{
+    int rc = 0;
+    while (rc == 0 && group->next_range) {
+        struct ldapfetch_range range = {.fetch = f, .group = group};
+        ldapfetch_name_range(&range, group->next_range);
+        struct ldapconn_search search = {.base = group->dn,
+                                         .scope = LDAP_SCOPE_BASE,
+                                         .filter = "(objectClass=*)",
+                                         .attributes = (const char *[]){range.attribute, NULL},
+                                         .entry = ldapfetch_add_range,
+                                         .arg = &range};
+        rc = ldapconn_search(c, &search);
+        if (rc == 0 && !range.is_answered) {
+            ldapfetch_mark_incomplete(f, "members are missing from ", group->dn);
+            break;
+        }
+    }
+    return rc;
+}
+
+/* Collects the users of a group and its nested groups, breadth first; groups may form cycles.
+ */
+static void ldapfetch_expand(struct ldapfetch *f, struct ldapfetch_group *group, size_t visit,
+                             struct ldapfetch_group **queue)
+{
+    size_t queued = 0;
+    queue[queued++] = group;
+    group->visit = visit;
+    for (size_t i = 0; i < queued; i++) {
+        for (const struct ldapfetch_link *m = queue[i]->members; m; m = m->next) {
+            const struct span key = ldapfetch_key(f, m->item);
+            struct ldapfetch_user *user = hashmap_find(&f->users_by_name, key);
+            struct ldapfetch_group *nested = hashmap_find(&f->groups_by_dn, key);
+            if (nested && nested->visit != visit) {
+                nested->visit = visit;
+                queue[queued++] = nested;
+            }
+            if (!user || user->visit == visit)
+                continue;
+            user->visit = visit;
+            ldapfetch_link_add(f, &user->groups, group);
+            group->users = ldapfetch_grow(group->users, group->user_count);
+            group->users[group->user_count++] = user;
+        }
+    }
+}
+
+static int ldapfetch_groups(struct ldapfetch *f, struct ldapconn *c)
+{
+    const char *base = f->source->directory->group_search_base;
+    struct ldapfetch_range first = {.fetch = f};
+    ldapfetch_name_range(&first, 0);
+    const char *const ranged[] = {"cn", first.attribute, NULL};
+    const char *const plain[] = {"cn", "member", "uniqueMember", "memberUid", NULL};
+    struct ldapconn_search search = {.base = base[0] ? base : f->source->search_base,
+                                     .filter = f->schema.group_filter,
+                                     .attributes =
+                                         f->schema.is_active_directory ? ranged : plain,
+                                     .entry = ldapfetch_add_group};
+    int rc = ldapfetch_search(f, c, &search);
+    for (size_t i = 0; rc == 0 && i < f->group_count; i++)
+        rc = ldapfetch_remaining_members(f, c, f->groups[i]);
+    struct ldapfetch_group **queue = arena_zeroed(&f->arena, f->group_count * sizeof(void *));
+    for (size_t i = 0; rc == 0 && i < f->group_count; i++) {
+        ldapfetch_expand(f, f->groups[i], i + 1, queue);
+        rc = atomic_cell_get(&f->cancel) ? ERR_CLOSED : ldapfetch_check_limits(f, c);
+    }
+    return rc;
+}
+
+/* ---- Servers -------------------------------------------------------------------------- */
+
+static void ldapfetch_clear(struct ldapfetch *f)
+{
+    for (size_t i = 0; i < f->group_count; i++)
+        free(f->groups[i]->users);
+    free(STEAL(f->users));
+    free(STEAL(f->groups));
+    f->user_count = f->group_count = f->block_left = 0;
+    f->is_incomplete = false;
+    strbuf_clear(&f->message);
+    hashmap_done(&f->users_by_id);
+    hashmap_done(&f->users_by_name);
+    hashmap_done(&f->groups_by_dn);
+    arena_done(&f->arena);
+}
+
+void ldapfetch_run(struct ldapfetch *f)
+{
+    const struct ldapconn_config *config = &f->source->connection;
+    CLEANUP(ldapconn_done)
+    struct ldapconn c = {.cancel = &f->cancel, .timeout_ms = LDAPFETCH_RESPONSE_MS};
+    f->rc = ERR_INVALID;
+    for (size_t i = 0; i < config->server_count && f->rc != ERR_CLOSED; i++) {
+        f->server = config->servers[i];
+        f->rc = ldapconn_open(&c, config, i);
+        if (f->rc == 0)
+            f->rc = ldapschema_resolve(&c, f->source, &f->schema);
+        if (f->rc == 0)
+            f->rc = ldapfetch_users(f, &c);
+        if (f->rc == 0 && f->source->directory->sync_groups)
+            f->rc = ldapfetch_groups(f, &c);
+        if (f->rc == 0) {
+            hashmap_done(&f->users_by_name);
+            return;
+        }
+        strbuf_printf(&f->skipped, "%s%s", i ? "; " : "", strbuf_span(&c.error).ptr);
+        ldapfetch_clear(f);
+    }
+    strbuf_add(&f->message, strbuf_span(&f->skipped));
+}
+
+void ldapfetch_done(struct ldapfetch *f)
+{
+    ldapfetch_clear(f);
+    strbuf_done(&f->message);
+    strbuf_done(&f->skipped);
+    strbuf_done(&f->scratch);
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the users and groups of an LDAP directory into memory, from the first server that
+ * works.
+ *
+ * Threads: ldapfetch_run() blocks and belongs on an LDAP thread. While it runs, other threads
+ * touch only the two cells. */
+#pragma once
+
+#include "base/util/hashmap.h"
+#include "cluster/services/ldap/ldapschema.h"
+
+enum {
+    LDAPFETCH_USERS_MAX = 500000,
+    LDAPFETCH_GROUPS_MAX = 4000,
+    LDAPFETCH_SIZE_MAX = 512 << 20, /* bytes of all entries */
+};
+
+struct ldapfetch_group {
+    const char *dn, *name;
+    struct ldapfetch_user **users; /* also those of nested groups */
+    size_t user_count;
+    bool is_team, is_shared; /* for the caller */
+
+    /* Private. */
+    struct ldapfetch_link *members;
+    size_t next_range; /* first member that is still to be requested; 0: none */
+    size_t visit;
+};
+
+/* An item of a list of groups, or of member names. */
+struct ldapfetch_link {
+    struct ldapfetch_link *next;
+    void *item;
+};
+
+struct ldapfetch_user {
+    const char *dn;
+    const char *id;                             /* NULL: the server returned none */
+    const char *values[LDAPSCHEMA_FIELD_COUNT]; /* "" where absent */
+    const char *bad_attribute;                  /* whose value is not text, or NULL */
+    struct ldapfetch_link *groups;
+    const char *address; /* for the caller */
+    size_t visit;        /* private */
+};
+
+/* Zero it and set `source`. */
+struct ldapfetch {
+    const struct ldapsource *source;
+    struct atomic_cell cancel;     /* set it to interrupt */
+    struct atomic_cell read_count; /* users so far */
+
+    /* The result. */
+    int rc;                /* negative: no server delivered a result */
+    bool is_incomplete;    /* entries may be missing, so nobody may be treated as gone */
+    struct strbuf message; /* why it failed or is incomplete */
+    struct strbuf skipped; /* why earlier servers were not used */
+    const char *server;
+    struct ldapschema schema;
+    struct ldapfetch_user **users;
+    size_t user_count;
+    struct ldapfetch_group **groups;
+    size_t group_count;
+    struct hashmap users_by_id;
+
+    /* Private. */
+    struct arena arena;
+    char *block;
+    size_t block_left;
+    struct hashmap users_by_name, groups_by_dn; /* see ldapfetch_key() */
+    struct strbuf scratch;
+};
+
+void ldapfetch_run(struct ldapfetch *f);
+void ldapfetch_done(struct ldapfetch *f);

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldapsource.h"
+
+#include "cluster/services/object/object_store.h"
+#include "proto/rpc/object/kinds_ldap.h"
+
+static bool source_load_filter(const struct statedb_view *view, const char *name,
+                               struct arena *arena, const char **ret_filter)
+{
+    const Presenced__Admin__V1__LdapFilter *filter = NULL;
+    if (name[0] &&
+        object_store_read(view, &kinds_ldap_filter, span_text(name), arena, &filter) != 1)
+        return false;
+    *ret_filter = filter ? filter->filter : NULL;
+    return true;
+}
+
+bool ldapsource_load(const struct statedb_view *view, const char *name, struct arena *arena,
+                     struct ldapsource *ret_source)
+{
+    const Presenced__Admin__V1__LdapDirectory *d = NULL;
+    const Presenced__Admin__V1__LdapSystem *system = NULL;
+    if (!name || !name[0] ||
+        object_store_read(view, &kinds_ldap_directory, span_text(name), arena, &d) != 1 ||
+        object_store_read(view, &kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena,
+                          &system) != 1)
+        return false;
+    *ret_source = (struct ldapsource){
+        .directory = d,
+        .connection = LDAPSOURCE_CONNECTION(d),
+        .search_base = d->search_base,
+        .server_type =
+            strcmp(d->server_type, "auto") != 0 ? d->server_type : system->server_type,
+        .user_id_attribute =
+            d->user_id_attribute[0] ? d->user_id_attribute : system->user_id_attribute,
+        .is_sync_enabled = system->sync_enabled,
+        .is_own_server = true};
+    return source_load_filter(view, d->filter, arena, &ret_source->user_filter) &&
+           source_load_filter(view, d->group_filter, arena, &ret_source->group_filter);
+}
+
+const Presenced__Admin__V1__LdapAuthentication *
+ldapsource_authentication(const struct statedb_view *view, struct arena *arena)
+{
+    const Presenced__Admin__V1__LdapAuthentication *a = NULL;
+    const int rc = object_store_read(view, &kinds_ldap_authentication,
+                                     SPAN(OBJECT_SINGLETON_NAME), arena, &a);
+    return rc == 1 && a->enabled ? a : NULL;
+}
+
+bool ldapsource_load_for_bind(const struct statedb_view *view, const char *name,
+                              struct arena *arena, struct ldapsource *ret_source)
+{
+    const Presenced__Admin__V1__LdapAuthentication *a = ldapsource_authentication(view, arena);
+    if (!a || !ldapsource_load(view, name, arena, ret_source))
+        return false;
+    if (a->n_servers == 0)
+        return true;
+    bool is_own = false;
+    for (size_t i = 0; i < ret_source->connection.server_count; i++)
+        is_own = is_own || strcmp(ret_source->connection.servers[i], a->servers[0]) == 0;
+    ret_source->is_own_server = is_own;
+    ret_source->connection = (struct ldapconn_config)LDAPSOURCE_CONNECTION(a);
+    if (a->search_base[0])
+        ret_source->search_base = a->search_base;
+    return true;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The settings of one LDAP directory, with its filters and the system defaults looked up. It is
+ * a copy in an arena, so it can be handed to an LDAP thread. Threads: any. */
+#pragma once
+
+#include "base/util/arena.h"
+#include "cluster/services/ldap/ldapconn.h"
+#include "presenced/admin/v1/ldap.pb-c.h"
+
+struct statedb_view;
+
+/* Initializes a struct ldapconn_config from an LdapDirectory or LdapAuthentication. */
+#define LDAPSOURCE_CONNECTION(o)                                                               \
+    {                                                                                          \
+        (o)->servers, (o)->n_servers, (o)->plaintext, (o)->ca_certificate, (o)->bind_dn,       \
+            (o)->bind_password                                                                 \
+    }
+
+struct ldapsource {
+    const Presenced__Admin__V1__LdapDirectory *directory;
+    struct ldapconn_config connection;
+    const char *search_base;
+    const char *server_type;                /* "auto", "active-directory" or "openldap" */
+    const char *user_id_attribute;          /* "": that of the server type */
+    const char *user_filter, *group_filter; /* NULL: that of the server type */
+    bool is_sync_enabled;
+    bool is_own_server; /* the connection is the directory's, so LDAP IDs can be compared */
+};
+
+/* name: of a directory, or its uuid in braces. False if there is none or it cannot be read.
+ * The arena then holds a password: release it with arena_wipe(). */
+bool ldapsource_load(const struct statedb_view *view, const char *name, struct arena *arena,
+                     struct ldapsource *ret_source);
+
+/* The same with the servers of LDAP authentication, if it has any. False if that is disabled.
+ */
+bool ldapsource_load_for_bind(const struct statedb_view *view, const char *name,
+                              struct arena *arena, struct ldapsource *ret_source);
+
+/* The settings of LDAP authentication, with their password; NULL if it is disabled. */
+const Presenced__Admin__V1__LdapAuthentication *
+ldapsource_authentication(const struct statedb_view *view, struct arena *arena);

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldapusers.h"
+
+#include <strings.h>
+
+#include "base/util/err.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_edit.h"
+#include "proto/rpc/object/object_rules.h"
+
+static bool ldapusers_is_ours(const struct ldapsync *s,
+                              const Presenced__Admin__V1__EndUser *user)
+{
+    return strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
+}
+
+static bool ldapusers_is_missing(const struct ldapsync *s,
+                                 const Presenced__Admin__V1__EndUser *user)
+{
+    return ldapusers_is_ours(s, user) && !s->fetch.is_incomplete &&
+           !hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
+}
+
+/* ---- Users who have left -------------------------------------------------------------- */
+
+struct ldapusers_scan {
+    struct ldapsync *sync;
+    size_t count;
+};
+
+static bool ldapusers_visit(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct ldapusers_scan *scan = arg;
+    struct ldapsync *s = scan->sync;
+    struct job_run *run = s->run;
+    if (++scan->count == LDAPSYNC_STEP_USERS)
+        job_run_set_cursor(run, user->address);
+    s->active_count += ldapusers_is_ours(s, user) && !user->disabled;
+    if (!ldapusers_is_missing(s, user) ||
+        hashmap_find(&s->by_user_id,
+                     span_text(object_rules_fold(span_text(user->name), &run->scratch))))
+        return scan->count < LDAPSYNC_STEP_USERS;
+    if (!user->disabled) {
+        struct ldapfetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
+        *link = (struct ldapfetch_link){s->missing,
+                                        arena_text(&s->arena, span_text(user->address))};
+        s->missing = link;
+        s->missing_count++;
+    } else if (user->ldap_missing && job_run_wrote(run, user->version)) {
+        run->job->disabled++; /* before a leader change */
+    }
+    return scan->count < LDAPSYNC_STEP_USERS;
+}
+
+bool ldapusers_find_missing(struct ldapsync *s)
+{
+    struct job_run *run = s->run;
+    for (; run->job->checkpoint->relink && s->position < s->fetch.user_count; s->position++) {
+        const char *id = s->fetch.users[s->position]->values[LDAPSCHEMA_USER_ID];
+        (void)hashmap_set(&s->by_user_id,
+                          span_text(object_rules_fold(span_text(id), &run->scratch)), s);
+    }
+    struct ldapusers_scan scan = {.sync = s};
+    const struct span after =
+        arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
+    const int rc = directory_user_list(run->view, after, ldapusers_visit, &scan);
+    if (rc < 0) {
+        job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
+        job_run_finish(run, JOB_FAILED);
+    }
+    return rc == 0 && scan.count < LDAPSYNC_STEP_USERS;
+}
+
+bool ldapusers_disable(struct ldapsync *s)
+{
+    struct job_run *run = s->run;
+    for (; s->missing && !job_run_is_full(run); s->missing = s->missing->next) {
+        Presenced__Admin__V1__EndUser *former = NULL;
+        if (directory_user_by_address(run->view, span_text(s->missing->item), &run->scratch,
+                                      &former) != 1 ||
+            former->disabled || !ldapusers_is_missing(s, former))
+            continue;
+        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        user->disabled = user->ldap_missing = true;
+        (void)job_run_edit(run, (struct job_item){0, user->name, &run->job->disabled}, former,
+                           user);
+    }
+    return !s->missing;
+}
+
+/* ---- Entries -------------------------------------------------------------------------- */
+
+static bool ldapusers_is_usable(struct ldapsync *s, const struct ldapfetch_user *entry)
+{
+    const struct ldapschema *schema = &s->fetch.schema;
+    const struct job_item item = {0, entry->dn, NULL};
+    if (!entry->id)
+        job_run_report(s->run, item, "error", "the entry has no %s", schema->id_attribute);
+    else if (entry->bad_attribute)
+        job_run_report(s->run, item, "error", "%s is not UTF-8 text", entry->bad_attribute);
+    else if (!entry->values[LDAPSCHEMA_USER_ID][0])
+        job_run_report(s->run, item, "error", "the entry has no %s",
+                       schema->attributes[LDAPSCHEMA_USER_ID]);
+    else if (schema->attributes[LDAPSCHEMA_LAST_NAME] &&
+             !entry->values[LDAPSCHEMA_LAST_NAME][0])
+        job_run_report(s->run, item, "warning", "skipped: the entry has no last name (%s)",
+                       schema->attributes[LDAPSCHEMA_LAST_NAME]);
+    else
+        return true;
+    return false;
+}
+
+static bool ldapusers_has_other_directory(const struct ldapsync *s,
+                                          const Presenced__Admin__V1__EndUser *user)
+{
+    void *directory = NULL;
+    return user->ldap_directory[0] && !ldapusers_is_ours(s, user) &&
+           object_store_read(s->run->view, &kinds_ldap_directory,
+                             span_text(user->ldap_directory), &s->run->scratch,
+                             &directory) != 0;
+}
+
+/* Finds the user of an entry (NULL: it is new). False if the entry is reported and skipped. */
+static bool ldapusers_match(struct ldapsync *s, const struct ldapfetch_user *entry,
+                            Presenced__Admin__V1__EndUser **ret_user)
+{
+    struct job_run *run = s->run;
+    const struct job_item item = {0, entry->dn, NULL};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    int rc = directory_user_by_field(run->view, "ldap_id", span_text(entry->id), &run->scratch,
+                                     &user);
+    const bool is_same_entry = rc == 1;
+    if (rc == 0)
+        rc = directory_user_by_id(run->view, span_text(entry->values[LDAPSCHEMA_USER_ID]),
+                                  &run->scratch, &user);
+    *ret_user = rc == 1 ? user : NULL;
+    if (rc < 0)
+        job_run_report(run, item, "error", "the store cannot be read: %s", err_name(rc));
+    if (rc != 1)
+        return rc == 0;
+    if (ldapusers_has_other_directory(s, user) && !(is_same_entry && user->ldap_missing)) {
+        job_run_report(run, item, is_same_entry ? "warning" : "error",
+                       "user %s is synced from the directory %s", user->name,
+                       user->ldap_directory);
+        return false;
+    }
+    /* A local user becomes an LDAP user. A synced one is not handed to another person. */
+    const bool may_relink = run->job->checkpoint->relink &&
+                            (!ldapusers_is_ours(s, user) || ldapusers_is_missing(s, user));
+    if (is_same_entry || !user->ldap_id[0] || may_relink)
+        return true;
+    job_run_report(
+        run, item, "error",
+        "the user ID %s belongs to another LDAP entry; remove that user, or sync with "
+        "--relink if it is the same person",
+        user->name);
+    return false;
+}
+
+static Presenced__Admin__V1__EndUser *
+ldapusers_merge(struct ldapsync *s, const struct ldapfetch_user *entry,
+                const Presenced__Admin__V1__EndUser *former)
+{
+    struct arena *arena = &s->run->scratch;
+    Presenced__Admin__V1__EndUser *user = former
+                                              ? object_value_clone(former, arena)
+                                              : object_rules_new(&kinds_directory_user, arena);
+    for (size_t i = 0; i < LDAPSCHEMA_FIELD_COUNT; i++)
+        if (s->fetch.schema.attributes[i])
+            *(const char **)object_value_at(user, ldapschema_field(i)) = entry->values[i];
+    /* The manager's entry may be among those that an incomplete result lacks. */
+    if (former && s->fetch.is_incomplete && !user->manager[0])
+        user->manager = former->manager;
+    user->ldap_directory = s->source.directory->name;
+    user->ldap_id = (char *)(uintptr_t)entry->id;
+    if (user->ldap_missing)
+        user->disabled = user->ldap_missing = false;
+    if (!former)
+        user->feature_group_template = s->source.directory->feature_group_template;
+    return user;
+}
+
+static void ldapusers_apply_entry(struct ldapsync *s, const struct ldapfetch_user *entry)
+{
+    struct job_run *run = s->run;
+    Presenced__Admin__V1__Job *job = run->job;
+    Presenced__Admin__V1__EndUser *former = NULL;
+    if (!ldapusers_is_usable(s, entry) || !ldapusers_match(s, entry, &former))
+        return;
+    Presenced__Admin__V1__EndUser *user = ldapusers_merge(s, entry, former);
+    struct job_item item = {0, user->name, &job->created};
+    const struct object_edit edit = {
+        .kind = &kinds_directory_user, .former = former, .object = user};
+    if (!former) {
+        user->uuid = job_run_uuid(run, span_text(entry->id));
+    } else if (!object_edit_is_unchanged(&edit)) {
+        /* The rules normalize some values, which may leave nothing to change. */
+        struct object_error error;
+        if (object_rules_check(edit.kind, user, &run->scratch, &error) &&
+            object_edit_is_unchanged(&edit)) {
+            job->unchanged++;
+            return;
+        }
+        item.counter = former->ldap_missing ? &job->enabled : &job->updated;
+    } else if (!job_run_wrote(run, former->version)) {
+        job->unchanged++;
+        return;
+    } else { /* applied before a leader change */
+        const bool was_created =
+            strcmp(former->uuid, job_run_uuid(run, span_text(entry->id))) == 0;
+        ++*(was_created ? &job->created : &job->updated);
+        return;
+    }
+    (void)job_run_edit(run, item, former, user);
+}
+
+bool ldapusers_apply(struct ldapsync *s)
+{
+    for (size_t n = 0; n < LDAPSYNC_STEP_USERS && s->position < s->fetch.user_count &&
+                       !job_run_is_full(s->run);
+         n++) {
+        ldapusers_apply_entry(s, s->fetch.users[s->position++]);
+        s->run->job->processed++;
+    }
+    return s->position == s->fetch.user_count;
+}

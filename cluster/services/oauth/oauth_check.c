@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/oauth/oauth_check.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldapauth.h"
+#include "proto/auth/address.h"
+#include "proto/auth/verifier_record.h"
+#include "proto/rpc/object/kinds_oauth.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+/* The affected users of one domain. */
+struct lockout {
+    size_t count;
+    const char *example;
+};
+
+struct lockout_domain {
+    bool has_scram;
+    struct lockout by_scram; /* LDAP users where SCRAM is offered */
+    struct lockout by_plain; /* users who need PLAIN while it is off */
+};
+
+struct lockout_scan {
+    const struct statedb_view *view;
+    struct arena arena;
+    struct directory_domain_list names;
+    struct lockout_domain *domains; /* parallel to names */
+    bool has_plain;
+    const char *directory; /* of the last LDAP user, and: */
+    bool uses_ldap;
+};
+
+static void lockout_add(struct lockout_scan *scan, struct lockout *lockout, const char *address)
+{
+    if (lockout->count++ == 0)
+        lockout->example = arena_text(&scan->arena, span_text(address));
+}
+
+static bool lockout_scan_user(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct lockout_scan *scan = arg;
+    if (user->ldap_directory[0] && strcmp(user->ldap_directory, scan->directory) != 0) {
+        scan->directory = arena_text(&scan->arena, span_text(user->ldap_directory));
+        scan->uses_ldap = ldapauth_is_enabled(scan->view, scan->directory);
+    }
+    const bool uses_ldap = user->ldap_directory[0] && scan->uses_ldap;
+    for (size_t i = 0; directory_user_has_im(user) && i < scan->names.count; i++) {
+        struct lockout_domain *domain = &scan->domains[i];
+        if (!span_is(address_domain_of(span_text(user->address)), scan->names.names[i]))
+            continue;
+        if (uses_ldap && domain->has_scram)
+            lockout_add(scan, &domain->by_scram, user->address);
+        if (!scan->has_plain && (uses_ldap || !domain->has_scram))
+            lockout_add(scan, &domain->by_plain, user->address);
+    }
+    return true;
+}
+
+/* Returns whether there was anything to report. */
+static bool lockout_report(struct check_report *c, struct lockout_scan *scan, size_t n)
+{
+    const struct lockout_domain *domain = &scan->domains[n];
+    const char *name = scan->names.names[n];
+    CLEANUP(strbuf_done) struct strbuf fix = {0};
+    const void *object = NULL;
+    const bool has_object = object_store_read(scan->view, &kinds_directory_domain,
+                                              span_text(name), &scan->arena, &object) == 1;
+    strbuf_printf(&fix, "presencectl domain %s %s --authentication ldap",
+                  has_object ? "update" : "add", name);
+    if (domain->by_scram.count)
+        check_report_add(
+            c, "auth.scram", CHECK_REPORT_WARN, fix.data,
+            "%s offers SCRAM, which XMPP clients prefer, but it fails for users who "
+            "log in by LDAP bind: %zu, such as %s",
+            name, domain->by_scram.count, domain->by_scram.example);
+    if (domain->by_plain.count)
+        check_report_add(c, "auth.plain", CHECK_REPORT_WARN,
+                         "presencectl setting set auth.plain true",
+                         "%s offers no PLAIN, so some users cannot log in to XMPP with a "
+                         "password: %zu, such as %s",
+                         name, domain->by_plain.count, domain->by_plain.example);
+    return domain->by_scram.count || domain->by_plain.count;
+}
+
+static void oauth_check_mechanisms(struct check_report *c, const struct statedb_view *view,
+                                   bool has_plain, bool has_scram)
+{
+    struct lockout_scan scan = {.view = view, .has_plain = has_plain, .directory = ""};
+    scan.names = directory_domain_all(view, &scan.arena);
+    scan.domains = arena_zeroed(&scan.arena, scan.names.count * sizeof(*scan.domains));
+    for (size_t i = 0; i < scan.names.count; i++)
+        scan.domains[i].has_scram =
+            has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
+    const int rc = has_plain && !ldapauth_is_enabled(view, NULL)
+                       ? 0
+                       : directory_user_list(view, SPAN(""), lockout_scan_user, &scan);
+    bool has_findings = false;
+    for (size_t i = 0; i < scan.names.count; i++)
+        has_findings |= lockout_report(c, &scan, i);
+    if (rc < 0)
+        check_report_add(c, "auth.mechanisms", CHECK_REPORT_FAIL, NULL,
+                         "the users cannot be read: %s", err_name(rc));
+    else if (!has_findings)
+        check_report_add(c, "auth.mechanisms", CHECK_REPORT_PASS, NULL,
+                         "the offered SASL mechanisms lock out no user");
+    arena_done(&scan.arena);
+}
+
+/* Imported accounts may have a verifier for only some mechanisms. */
+struct verifier_scan {
+    struct arena arena;
+    unsigned offered, common; /* SCRAM_VERIFIER_BIT()s */
+    struct lockout users;
+};
+
+static bool verifier_scan_user(struct span user, const Store__UserRow *row, void *arg)
+{
+    struct verifier_scan *scan = arg;
+    const unsigned kinds = verifier_record_kinds(row->verifiers, row->n_verifiers);
+    if (kinds == 0 || row->is_disabled || (scan->offered & ~kinds) == 0)
+        return true;
+    scan->common &= kinds;
+    if (scan->users.count++ == 0)
+        scan->users.example = arena_text(&scan->arena, user);
+    return true;
+}
+
+static void oauth_check_verifiers(struct check_report *c, const struct statedb_view *view,
+                                  unsigned offered)
+{
+    struct verifier_scan scan = {.offered = offered, .common = offered};
+    CLEANUP(strbuf_done) struct strbuf fix = {0};
+    (void)read_users(view, SPAN(""), SIZE_MAX, verifier_scan_user, &scan);
+    strbuf_add_text(&fix, "presencectl setting set auth.scram_mechanisms ");
+    for (enum scram_verifier_kind kind = 1; kind <= SCRAM_VERIFIER_KINDS; kind++)
+        if (scan.common & SCRAM_VERIFIER_BIT(kind))
+            strbuf_printf(&fix, "%s%s", fix.data[fix.size - 1] == ' ' ? "" : ",",
+                          scram_verifier_kind_name(kind));
+    strbuf_add_text(&fix, scan.common ? "" : "none");
+    if (scan.users.count > 0)
+        check_report_add(
+            c, "auth.verifiers", CHECK_REPORT_WARN, fix.data,
+            "an offered SCRAM mechanism fails for users with imported credentials, until "
+            "they log in with PLAIN or change their password: %zu, such as %s",
+            scan.users.count, scan.users.example);
+    arena_done(&scan.arena);
+}
+
+void oauth_check_run(struct check_report *c)
+{
+    const struct services_context *services = c->services;
+    const struct statedb_view *view = replica_view(services->replica);
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct cluster_settings settings;
+    void *clients = NULL;
+    size_t client_count = 0;
+    (void)cluster_settings_load(&settings, view);
+    if (services->node->kind == NODE_CONFIG_CENTRAL) {
+        const unsigned offered =
+            verifier_record_named(span_text(settings.auth_scram_mechanisms));
+        oauth_check_mechanisms(c, view, settings.auth_plain, offered != 0);
+        oauth_check_verifiers(c, view, offered);
+    }
+    if (settings.oauth_enabled &&
+        object_store_all(view, &kinds_oauth_client, &arena, &clients, &client_count) >= 0 &&
+        client_count == 0)
+        check_report_add(c, "auth.oauth", CHECK_REPORT_WARN,
+                         "presencectl oauthclient add NAME --redirect-uri URI",
+                         "OAuth is enabled, but no client is registered");
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/oauth/oauth_module.h"
+
+#include <stdlib.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/oauth/oauth_check.h"
+#include "cluster/services/oauth/oauth_revocation.h"
+#include "cluster/services/oauth/oauth_rotation.h"
+#include "cluster/services/object/object_edit.h"
+#include "proto/auth/verifier_record.h"
+#include "proto/rpc/object/kinds_oauth.h"
+
+/* ---- OAuth clients ---------------------------------------------------------------------- */
+
+static bool oauth_client_stage(struct object_edit *edit)
+{
+    Presenced__Admin__V1__OauthClient *client = edit->object;
+    for (size_t i = 0; client && i < client->n_redirect_uris; i++)
+        if (strchr(client->redirect_uris[i], '#')) /* RFC 6749, 3.1.2 */
+            return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                     "a redirect URI cannot have a fragment");
+    for (size_t i = 0; client && edit->password && i < SCRAM_VERIFIER_KINDS; i++) {
+        Store__Verifier record;
+        if (edit->password->verifiers[i].kind != SCRAM_VERIFIER_SHA_256)
+            continue;
+        verifier_record_fill(&edit->password->verifiers[i], &record);
+        client->verifier.len = store__verifier__get_packed_size(&record);
+        client->verifier.data = arena_zeroed(edit->arena, client->verifier.len);
+        (void)store__verifier__pack(&record, client->verifier.data);
+        client->confidential = true;
+    }
+    return object_edit_put(edit);
+}
+
+/* ---- RevokeTokens ----------------------------------------------------------------------- */
+
+static void oauth_tokens_revoked(struct rpc_call *call, const Store__Result *result)
+{
+    Presenced__Admin__V1__RevokeOauthTokensResponse answer =
+        PRESENCED__ADMIN__V1__REVOKE_OAUTH_TOKENS_RESPONSE__INIT;
+    answer.user = call->user;
+    if (oauth_revocation_is_done(result))
+        rpc_call_finish(call, &answer.base);
+    else
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the address or the client ID is too long");
+}
+
+static void oauth_revoke_tokens(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RevokeOauthTokensRequest *ask = (const void *)request;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const char *user = directory_account_existing(call, ask->user);
+    if (!user)
+        return;
+    call->user = arena_text(&call->arena, span_text(user));
+    oauth_revocation_stage_user(&batch, user, ask->client_id);
+    services_propose(call, object_batch_command(&batch), oauth_tokens_revoked);
+}
+
+static const struct rpc_method oauth_methods[] = {
+    SERVICES_METHOD("OauthService", "ListKeys", list_oauth_keys_request, oauth_key_list, VIEWER,
+                    oauth_rotation_list),
+    SERVICES_METHOD("OauthService", "RotateKeys", rotate_oauth_keys_request, oauth_key_list,
+                    ADMIN, oauth_rotation_rotate),
+    SERVICES_METHOD("OauthService", "RevokeTokens", revoke_oauth_tokens_request,
+                    revoke_oauth_tokens_response, HELPDESK, oauth_revoke_tokens),
+};
+
+static const struct object_hooks oauth_hooks[] = {
+    {.kind = &kinds_oauth_client, .stage = oauth_client_stage},
+};
+
+static const struct check_report_family oauth_checks[] = {
+    {.name = "auth", .run = oauth_check_run},
+};
+
+const struct services_module oauth_module = {
+    SERVICES_METHODS(oauth_methods), SERVICES_HOOKS(oauth_hooks),
+    SERVICES_CHECKS(oauth_checks),   .open = oauth_rotation_open,
+    .close = oauth_rotation_close,   .free = free,
+};

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes this cluster's token keys: the first ones by itself on the leader, later ones on
+ * request. Keys are generated on the pool. Threads: the admin loop. */
+#pragma once
+
+#include "cluster/services/core/services_context.h"
+
+/* The open and close members of the admin module. The state is released with free(). */
+void *oauth_rotation_open(struct services_context *services);
+void oauth_rotation_close(void *state);
+
+/* Handlers of OauthService. */
+void oauth_rotation_rotate(struct rpc_call *call, const ProtobufCMessage *request);
+void oauth_rotation_list(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/oauth/oauth_sharing.h"
+
+#include <jansson.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/oauth/oauth_revocation.h"
+
+enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
+
+int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id,
+                            const char *directory_uri, struct arena *arena,
+                            Presenced__Admin__V1__EndUser **ret_user)
+{
+    int rc = 0;
+    if (directory_uri[0])
+        rc = directory_user_by_field(view, "directory_uri", span_text(directory_uri), arena,
+                                     ret_user);
+    if (rc != 0 || !user_id[0])
+        return rc;
+    rc = directory_user_by_id(view, span_text(user_id), arena, ret_user);
+    return rc == 1 && directory_uri[0] && (*ret_user)->directory_uri[0] ? 0 : rc;
+}
+
+struct sharing_export {
+    const struct statedb_view *view;
+    struct strbuf *out;
+    size_t count, size_max;
+};
+
+static bool sharing_export_one(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__TokenRevocation *row = object;
+    struct sharing_export *export = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const json_int_t at = (json_int_t)row->revoked_ms;
+    json_t *entry = NULL;
+    if (row->token_id[0])
+        entry = json_pack("{s:I,s:s}", "at", at, "tid", row->token_id);
+    else if (directory_user_by_address(export->view, span_text(row->address), &arena, &user) ==
+             1)
+        entry = json_pack("{s:I,s:s,s:s,s:s}", "at", at, "uid", user->name, "uri",
+                          user->directory_uri, "ccid", row->client_id);
+    char *text = entry ? json_dumps(entry, JSON_COMPACT) : NULL;
+    if (text)
+        strbuf_printf(export->out, "%s%s", export->count++ ? "," : "", text);
+    free(text);
+    json_decref(entry);
+    return export->count < OAUTH_SHARING_REVOCATIONS_MAX &&
+           export->out->size < export->size_max;
+}
+
+int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out)
+{
+    struct sharing_export export = {view, out, 0, out->size + OAUTH_KEYS_DOCUMENT_MAX / 2};
+    strbuf_add_byte(out, '[');
+    const int rc = oauth_revocation_list_recent(view, sharing_export_one, &export);
+    strbuf_add_byte(out, ']');
+    return rc;
+}
+
+static void sharing_import_one(const struct statedb_view *view, json_t *entry,
+                               struct object_batch *batch)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const char *id = "", *user_id = "", *uri = "", *client_id = "";
+    json_int_t at = 0;
+    /* A time in the future would lock the user out until then. */
+    if (json_unpack(entry, "{s:I,s?s,s?s,s?s,s?s}", "at", &at, "tid", &id, "uid", &user_id,
+                    "uri", &uri, "ccid", &client_id) != 0 ||
+        (uint64_t)at > monoclock_wall_us() / 1000 + SHARING_CLOCK_AHEAD_MAX_MS ||
+        strlen(id) > SHARING_ID_MAX || strlen(client_id) > SHARING_ID_MAX)
+        return;
+    if (id[0] || oauth_sharing_find_user(view, user_id, uri, &arena, &user) == 1)
+        oauth_revocation_stage_copy(view, batch, id, user ? user->address : "", client_id,
+                                    (uint64_t)at);
+}
+
+void oauth_sharing_stage_import(const struct statedb_view *view, struct span document,
+                                struct object_batch *batch)
+{
+    json_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
+    const json_t *entries = json_object_get(json, "revocations");
+    const size_t count = json_array_size(entries);
+    /* The oldest first, so that a user's latest revocation is the one that stays. */
+    for (size_t i = count < OAUTH_SHARING_REVOCATIONS_MAX ? count
+                                                          : OAUTH_SHARING_REVOCATIONS_MAX;
+         i > 0; i--)
+        sharing_import_one(view, json_array_get(entries, i - 1), batch);
+    json_decref(json);
+}

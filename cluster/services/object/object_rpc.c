@@ -1,0 +1,416 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/object/object_rpc.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/password_hash.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_edit.h"
+#include "presenced/admin/v1/object.pb-c.h"
+#include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/replica.h"
+
+enum {
+    OBJECT_PAGE_DEFAULT = 100,
+    OBJECT_PAGE_MAX = 1000,
+    OBJECT_PAGE_BYTES = 512 * 1024,
+    /* An update that names no version is repeated when the object changed under it, or when
+     * this node had not yet applied the latest change. */
+    OBJECT_ATTEMPTS_MAX = 5,
+};
+
+/* A Create, Update or Delete in progress; in the call's arena. */
+struct object_call {
+    struct object_edit edit;
+    struct object_batch batch;
+    struct password_hash password;
+    bool (*prepare)(struct rpc_call *call, struct object_edit *edit);
+    bool may_retry;
+    unsigned attempts;
+};
+
+static const struct statedb_view *object_call_view(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
+void object_rpc_fail(struct rpc_call *call, const struct object_error *error)
+{
+    rpc_call_fail(call, error->status, error->hint[0] ? error->hint : NULL, "%s", error->text);
+}
+
+void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name)
+{
+    void *object = NULL;
+    char hint[64];
+
+    if (!services_context_has_directory(call))
+        return NULL;
+    const int rc =
+        object_edit_read(object_call_view(call), kind, span_text(name), &call->arena, &object);
+    if (rc == 1)
+        return object;
+    (void)snprintf(hint, sizeof(hint), "presencectl %s list", kind->noun ? kind->noun : "");
+    if (rc == 0)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, kind->noun ? hint : NULL,
+                      "there is no %s %.200s", kind->title, name);
+    else
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+    return NULL;
+}
+
+/* A copy in the call's arena that may leave the node. */
+static void *object_call_public(struct rpc_call *call, const struct object_kind *kind,
+                                const void *object)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const struct object_hooks *hooks = object_edit_hooks(kind);
+    ProtobufCMessage *copy = object_value_clone(object, &call->arena);
+
+    object_rules_clear(kind, copy, OBJECT_SECRET | OBJECT_PASSWORD);
+    copy->n_unknown_fields = 0; /* of a later version: they may be secrets */
+    rpc_message_pack(copy, &bytes);
+    if (rpc_message_unpack(kind->type, strbuf_span(&bytes), &call->arena, &copy) < 0)
+        copy = object_value_new(kind->type, &call->arena);
+    if (hooks->complete)
+        hooks->complete(services_context_of(call), copy, &call->arena);
+    return copy;
+}
+
+void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit)
+{
+    const void *object = edit->object ? edit->object : edit->former;
+    void *stored = NULL;
+
+    if (edit->object &&
+        object_edit_read(edit->view, edit->kind, span_text(*object_value_name(object)),
+                         &call->arena, &stored) == 1)
+        object = stored;
+    void *reply = object_call_public(call, edit->kind, object);
+    if (edit->notice)
+        (void)object_value_parse(reply, "notice", span_text(edit->notice), &call->arena,
+                                 &(struct object_error){0});
+    rpc_call_finish(call, reply);
+}
+
+/* ---- Get and List ----------------------------------------------------------------------- */
+
+static void object_call_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct object_kind *kind = call->method->data;
+    const void *object = object_rpc_read(call, kind, *object_value_name(request));
+    if (object)
+        rpc_call_finish(call, object_call_public(call, kind, object));
+}
+
+struct object_page {
+    const char *key_field, *prefix;
+    struct rpc_call *call;
+    void **objects;
+    size_t count, max, size;
+    bool has_more;
+};
+
+static bool object_page_add(const void *object, void *arg)
+{
+    struct object_page *page = arg;
+
+    const int order = strncasecmp(object_value_text(object, page->key_field, 0, NULL),
+                                  page->prefix, strlen(page->prefix));
+    if (order != 0)
+        return order < 0;
+    page->has_more = page->count == page->max || page->size > OBJECT_PAGE_BYTES;
+    if (page->has_more)
+        return false;
+    page->objects[page->count] =
+        object_call_public(page->call, page->call->method->data, object);
+    page->size += protobuf_c_message_get_packed_size(page->objects[page->count++]);
+    return true;
+}
+
+static void object_call_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
+    const struct object_kind *kind = call->method->data;
+    const char *key_field = object_edit_hooks(kind)->key_field;
+    const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
+    struct object_page page = {
+        .key_field = key_field ? key_field : "name",
+        .prefix = object_rules_fold(span_text(ask->prefix), &call->arena),
+        .call = call,
+        .max = requested < OBJECT_PAGE_MAX ? requested : OBJECT_PAGE_MAX};
+
+    if (!services_context_has_directory(call))
+        return;
+    page.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const int rc =
+        object_edit_list(object_call_view(call), kind,
+                         services_context_page_start(call, ask->page_token, page.prefix),
+                         object_page_add, &page);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
+                      err_name(rc));
+        return;
+    }
+    void *list = object_value_new(kind->list, &call->arena);
+    memcpy(object_value_at(list, "objects"), &page.objects, sizeof(page.objects));
+    *object_value_count_at(list, "objects") = page.count;
+    if (page.has_more)
+        *(char **)object_value_at(list, "next_page_token") =
+            *(char **)object_value_at(page.objects[page.count - 1], page.key_field);
+    rpc_call_finish(call, list);
+}
+
+/* ---- Create, Update and Delete ---------------------------------------------------------- */
+
+static void object_call_attempt(struct rpc_call *call);
+
+static void object_call_applied(int rc, const Store__Result *result, void *arg)
+{
+    struct rpc_call *call = arg;
+    struct object_call *c = call->user;
+    const struct object_hooks *hooks = object_edit_hooks(c->edit.kind);
+    bool is_done = true;
+
+    for (size_t i = 0; rc == 0 && is_done && i < c->batch.count; i++)
+        if (c->batch.ops[i]->is_required)
+            is_done = object_batch_outcome(&c->batch, result, i, &c->edit.error);
+    object_batch_done(&c->batch);
+    c->edit.op = NULL;
+    if (!services_propose_succeeded(call, rc, result))
+        return;
+    if (result->outcome == STORE__RESULT__OUTCOME__STALE && c->may_retry &&
+        ++c->attempts < OBJECT_ATTEMPTS_MAX)
+        object_call_attempt(call);
+    else if (!is_done)
+        object_rpc_fail(call, &c->edit.error);
+    else if (hooks->committed)
+        hooks->committed(call, &c->edit);
+    else
+        object_rpc_reply(call, &c->edit);
+}
+
+static void object_call_hashed(int rc, void *arg)
+{
+    struct rpc_call *call = arg;
+    struct object_call *c = call->user;
+
+    if (rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
+                      "too many passwords are being hashed");
+    } else if (c->password.rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "choose another password", "%s",
+                      password_hash_error(c->password.rc));
+    } else {
+        c->edit.password = &c->password;
+        object_call_attempt(call);
+    }
+}
+
+/* Whether the call goes on without hashing a password first. */
+static bool object_call_has_password(struct rpc_call *call, struct object_call *c)
+{
+    const struct object_kind *kind = c->edit.kind;
+    struct services_context *services = services_context_of(call);
+    struct cluster_settings settings;
+
+    for (size_t i = 0; c->edit.object && !c->edit.password && i < kind->field_count; i++) {
+        const struct object_field *field = &kind->fields[i];
+        if (!(field->flags & OBJECT_PASSWORD))
+            continue;
+        c->password.password =
+            span_text(object_value_text(c->edit.object, field->name, 0, NULL));
+        if (c->password.password.size > 0) {
+            (void)cluster_settings_load(&settings, c->edit.view);
+            (void)password_hash_derive(services->pool, services->loop, settings.auth_iterations,
+                                       &c->password, 1, object_call_hashed, call);
+            return false;
+        }
+        if ((field->flags & OBJECT_REQUIRED) && !c->edit.former) {
+            rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s is required",
+                          field->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+void object_rpc_proceed(struct rpc_call *call, bool is_approved)
+{
+    struct object_call *c = call->user;
+
+    if (!is_approved) {
+        object_batch_done(&c->batch);
+        object_rpc_fail(call, &c->edit.error);
+        return;
+    }
+    services_propose_for(services_context_of(call), object_batch_command(&c->batch),
+                         object_call_applied, call);
+}
+
+static void object_call_attempt(struct rpc_call *call)
+{
+    struct object_call *c = call->user;
+    const struct object_hooks *hooks = object_edit_hooks(c->edit.kind);
+
+    if (!c->prepare(call, &c->edit) || !object_call_has_password(call, c))
+        return;
+    const bool is_staged = object_edit_stage(&c->edit);
+    if (is_staged && hooks->approve)
+        hooks->approve(call, &c->edit);
+    else
+        object_rpc_proceed(call, is_staged);
+}
+
+static void object_call_begin(struct rpc_call *call,
+                              bool (*prepare)(struct rpc_call *call, struct object_edit *edit))
+{
+    struct object_call *c = arena_zeroed(&call->arena, sizeof(*c));
+
+    if (!services_context_has_directory(call))
+        return;
+    c->prepare = prepare;
+    c->edit = (struct object_edit){.view = object_call_view(call),
+                                   .arena = &call->arena,
+                                   .batch = &c->batch,
+                                   .kind = call->method->data,
+                                   .role = call->caller.role,
+                                   .node = services_context_of(call)->node};
+    call->user = c;
+    object_call_attempt(call);
+}
+
+/* The parts of an XRequest. */
+struct object_request {
+    const char *name;
+    void *object;
+    char **fields;
+    size_t field_count;
+};
+
+static struct object_request object_request_of(struct rpc_call *call)
+{
+    const struct object_kind *kind = call->method->data;
+    struct object_request r = {.name = *object_value_name(call->request),
+                               .fields = *(char ***)object_value_at(call->request, "fields"),
+                               .field_count = object_value_count(call->request, "fields")};
+
+    memcpy(&r.object, object_value_at(call->request, "object"), sizeof(r.object));
+    if (!r.object)
+        r.object = object_value_new(kind->type, &call->arena);
+    if (!r.name[0])
+        r.name = *object_value_name(r.object);
+    return r;
+}
+
+static bool object_prepare_create(struct rpc_call *call, struct object_edit *edit)
+{
+    const struct object_kind *kind = edit->kind;
+    const struct object_request r = object_request_of(call);
+
+    edit->object = object_rules_new(kind, &call->arena);
+    for (size_t i = 0; r.field_count == 0 && i < kind->field_count; i++)
+        if (!(kind->fields[i].flags & OBJECT_READ_ONLY))
+            object_value_copy(edit->object, r.object, kind->fields[i].name);
+    if (r.field_count == 0)
+        object_rules_fill(kind, edit->object, &call->arena);
+    if (!object_rules_merge(kind, edit->object, r.object, r.fields, r.field_count, true,
+                            &edit->error)) {
+        object_rpc_fail(call, &edit->error);
+        return false;
+    }
+    *object_value_name(edit->object) = arena_text(&call->arena, span_text(r.name));
+    return true;
+}
+
+static bool object_prepare_update(struct rpc_call *call, struct object_edit *edit)
+{
+    struct object_call *c = call->user;
+    const struct object_request r = object_request_of(call);
+
+    if (r.field_count == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "no field to change was named");
+        return false;
+    }
+    const void *former = object_rpc_read(call, edit->kind, r.name);
+    if (!former)
+        return false;
+    edit->former = former;
+    edit->object = object_value_clone(former, &call->arena);
+    c->may_retry = *object_value_version(r.object) == 0;
+    if (!c->may_retry)
+        object_value_copy(edit->object, r.object, "version");
+    if (object_rules_merge(edit->kind, edit->object, r.object, r.fields, r.field_count, false,
+                           &edit->error))
+        return true;
+    object_rpc_fail(call, &edit->error);
+    return false;
+}
+
+static bool object_prepare_delete(struct rpc_call *call, struct object_edit *edit)
+{
+    const struct object_hooks *hooks = object_edit_hooks(edit->kind);
+    const void *former = object_rpc_read(call, edit->kind, *object_value_name(call->request));
+
+    if (!former)
+        return false;
+    edit->former = former;
+    if (hooks->remove)
+        hooks->remove(call, former);
+    return !hooks->remove;
+}
+
+static void object_call_create(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    object_call_begin(call, object_prepare_create);
+}
+
+static void object_call_update(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    object_call_begin(call, object_prepare_update);
+}
+
+static void object_call_delete(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    object_call_begin(call, object_prepare_delete);
+}
+
+size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
+                          struct rpc_method *ret_methods)
+{
+    const ProtobufCMessageDescriptor *by_name =
+        &presenced__admin__v1__object_request__descriptor;
+    /* Removing a user destroys messages; it needs the role that UserService/Remove needs. */
+    const enum rpc_role delete_role =
+        kind->write_role < RPC_ROLE_OPERATOR ? RPC_ROLE_OPERATOR : kind->write_role;
+    const struct rpc_method methods[OBJECT_RPC_METHODS_MAX] = {
+        {"Get", by_name, kind->type, .role = kind->read_role, .handle = object_call_get},
+        {"Update", kind->request, kind->type, .role = kind->write_role,
+         .handle = object_call_update},
+        {"Create", kind->request, kind->type, .role = kind->write_role,
+         .handle = object_call_create},
+        {"List", &presenced__admin__v1__list_objects_request__descriptor, kind->list,
+         .role = kind->read_role, .handle = object_call_list},
+        {"Delete", by_name, kind->type, .role = delete_role, .handle = object_call_delete},
+    };
+    const size_t count = object_kind_is_singleton(kind) ? 2 : OBJECT_RPC_METHODS_MAX;
+
+    for (size_t i = 0; i < count; i++) {
+        CLEANUP(strbuf_done) struct strbuf path = {0};
+        strbuf_printf(&path, "/presenced.admin.v1.%s/%s", kind->service, methods[i].path);
+        ret_methods[i] = methods[i];
+        ret_methods[i].path = arena_text(arena, strbuf_span(&path));
+        ret_methods[i].data = kind;
+    }
+    return count;
+}

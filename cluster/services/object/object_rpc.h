@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The gRPC methods that every kind of configuration object has (object.proto). Admin loop only.
+ */
+#pragma once
+
+#include "cluster/services/object/object_edit.h"
+#include "proto/rpc/rpc_call.h"
+
+enum { OBJECT_RPC_METHODS_MAX = 5 };
+
+/* Writes the methods of a kind with an API; returns how many. Their paths are in the arena. */
+size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
+                          struct rpc_method *ret_methods);
+
+/* Ends a call with the object as it is stored now (a deleted one: as it was), without secrets.
+ */
+void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit);
+
+/* Ends object_hooks.approve: proposes the change, or fails the call with the edit's error. */
+void object_rpc_proceed(struct rpc_call *call, bool is_approved);
+
+/* Ends a call with the error. */
+void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
+
+/* An object for a handler, in the call's arena; NULL after the call has been failed. */
+void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name);

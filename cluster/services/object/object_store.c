@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/object/object_store.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_object.h"
+
+enum { OBJECT_COMMAND_LEVEL = 1 };
+
+char *object_store_key(const struct object_kind *kind, struct span name, struct arena *arena)
+{
+    return kind->noun ? object_rules_fold(name, arena)
+                      : arena_text(arena, name.size ? name : SPAN(""));
+}
+
+static void *object_store_allocate(void *arena, size_t size)
+{
+    return arena_zeroed(arena, size);
+}
+
+static void object_store_deallocate(void *arena, void *pointer)
+{
+    (void)arena, (void)pointer; /* freed with the arena */
+}
+
+void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow *row,
+                          struct arena *arena)
+{
+    ProtobufCAllocator allocator = {object_store_allocate, object_store_deallocate, arena};
+    void *object =
+        protobuf_c_message_unpack(kind->type, &allocator, row->data.len, row->data.data);
+
+    if (!object)
+        return NULL;
+    *object_value_name(object) = arena_text(arena, span_text(row->name));
+    *object_value_uuid(object) = arena_text(arena, span_text(row->uuid));
+    *object_value_version(object) = row->version;
+    return object;
+}
+
+static int store_read_key(const struct statedb_view *view, const struct object_kind *kind,
+                          struct span key, struct arena *arena, void *ret_object)
+{
+    Store__ObjectRow *row = NULL;
+    const int rc = read_object(view, kind->id, key, &row);
+
+    if (rc != 1)
+        return rc;
+    void *object = object_store_decode(kind, row, arena);
+    store__object_row__free_unpacked(row, NULL);
+    memcpy(ret_object, &object, sizeof(object));
+    return object ? 1 : ERR_CORRUPT;
+}
+
+int object_store_read(const struct statedb_view *view, const struct object_kind *kind,
+                      struct span name, struct arena *arena, void *ret_object)
+{
+    if (object_kind_is_singleton(kind)) {
+        void *defaults = object_rules_new(kind, arena);
+        memcpy(ret_object, &defaults, sizeof(defaults));
+        const int rc =
+            store_read_key(view, kind, SPAN(OBJECT_SINGLETON_NAME), arena, ret_object);
+        return rc < 0 ? rc : 1;
+    }
+    if (span_index(name, '\0') < name.size)
+        return 0;
+    if (kind->noun && name.size > 2 && name.ptr[0] == '{' && name.ptr[name.size - 1] == '}')
+        return object_store_find(view, kind, "uuid", span_of(name.ptr + 1, name.size - 2),
+                                 arena, ret_object);
+    return store_read_key(view, kind, span_text(object_store_key(kind, name, arena)), arena,
+                          ret_object);
+}
+
+static uint32_t store_index(const struct object_kind *kind, const char *field)
+{
+    return protobuf_c_message_descriptor_get_field_by_name(kind->type, field)->id;
+}
+
+int object_store_find(const struct statedb_view *view, const struct object_kind *kind,
+                      const char *field, struct span value, struct arena *arena,
+                      void *ret_object)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    if (span_index(value, '\0') < value.size)
+        return 0;
+    const int rc = read_object_unique(view, kind->id, store_index(kind, field),
+                                      span_text(object_store_key(kind, value, arena)), &key);
+    return rc == 1 ? store_read_key(view, kind, strbuf_span(&key), arena, ret_object) : rc;
+}
+
+struct store_walk {
+    const struct statedb_view *view;
+    const struct object_kind *kind;
+    struct arena arena; /* of one object */
+    object_store_fn each;
+    void *arg;
+    int rc;
+};
+
+static bool store_walk_row(struct span key, const Store__ObjectRow *row, void *arg)
+{
+    struct store_walk *walk = arg;
+    (void)key;
+    arena_reset(&walk->arena);
+    const void *object = object_store_decode(walk->kind, row, &walk->arena);
+    walk->rc = object ? 0 : ERR_CORRUPT;
+    return object && walk->each(object, walk->arg);
+}
+
+static bool store_walk_key(struct span key, void *arg)
+{
+    struct store_walk *walk = arg;
+    void *object = NULL;
+    arena_reset(&walk->arena);
+    const int rc = store_read_key(walk->view, walk->kind, key, &walk->arena, &object);
+    walk->rc = rc < 0 ? rc : 0;
+    return rc == 0 || (rc == 1 && walk->each(object, walk->arg));
+}
+
+int object_store_list(const struct statedb_view *view, const struct object_kind *kind,
+                      struct span prefix, struct span after, object_store_fn each, void *arg)
+{
+    CLEANUP(arena_done) struct arena keys = {0};
+    struct store_walk walk = {.kind = kind, .each = each, .arg = arg};
+    const int rc = read_object_list(
+        view, kind->id, span_text(object_store_key(kind, prefix, &keys)),
+        span_text(object_store_key(kind, after, &keys)), store_walk_row, &walk);
+    arena_done(&walk.arena);
+    return rc < 0 ? rc : walk.rc;
+}
+
+int object_store_list_by(const struct statedb_view *view, const struct object_kind *kind,
+                         const char *field, struct span value, object_store_fn each, void *arg)
+{
+    CLEANUP(arena_done) struct arena keys = {0};
+    struct store_walk walk = {.view = view, .kind = kind, .each = each, .arg = arg};
+
+    if (span_index(value, '\0') < value.size)
+        return 0;
+    const int rc = read_object_indexed(view, kind->id, store_index(kind, field),
+                                       span_text(object_store_key(kind, value, &keys)),
+                                       store_walk_key, &walk);
+    arena_done(&walk.arena);
+    return rc < 0 ? rc : walk.rc;
+}
+
+struct store_array {
+    const struct object_kind *kind;
+    struct arena *arena;
+    struct strbuf pointers;
+    int rc;
+};
+
+static bool store_array_add(struct span key, const Store__ObjectRow *row, void *arg)
+{
+    struct store_array *array = arg;
+    const void *object = object_store_decode(array->kind, row, array->arena);
+    (void)key;
+    if (object)
+        strbuf_add(&array->pointers, span_of(&object, sizeof(object)));
+    array->rc = object ? 0 : ERR_CORRUPT;
+    return object != NULL;
+}
+
+int object_store_all(const struct statedb_view *view, const struct object_kind *kind,
+                     struct arena *arena, void *ret_objects, size_t *ret_count)
+{
+    struct store_array array = {.kind = kind, .arena = arena};
+    const int rc =
+        read_object_list(view, kind->id, SPAN(""), SPAN(""), store_array_add, &array);
+    const struct span pointers = strbuf_span(&array.pointers);
+    const void *objects =
+        memcpy(arena_zeroed(arena, pointers.size), pointers.ptr, pointers.size);
+
+    memcpy(ret_objects, &objects, sizeof(objects));
+    *ret_count = pointers.size / sizeof(void *);
+    strbuf_done(&array.pointers);
+    return rc < 0 ? rc : array.rc;
+}
+
+uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind)
+{
+    return read_object_version(view, kind->id);
+}
+
+bool object_store_is_writable(const struct statedb_view *view)
+{
+    uint32_t level = 0;
+    return read_node_level(view, &level) == 0 && level >= OBJECT_COMMAND_LEVEL;
+}

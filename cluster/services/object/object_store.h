@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads configuration objects from the local replica, decoded into their messages.
+ *
+ * ret_object is the address of a pointer to the kind's struct; the object lives in the arena
+ * and has its secrets. Lookups return 1 found, 0 not there; walks 0; all of them ERR_STORAGE or
+ * ERR_CORRUPT. No quorum is needed. Users are read through
+ * cluster/services/directory/directory_user.h. An expired object stays readable until it is
+ * purged: its reader compares the time. Threads: any. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/arena.h"
+#include "presenced/store/v1/store.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+struct statedb_view;
+
+/* By name, or by "{UUID}" for a kind with an API. A singleton that was never changed is found
+ * with its defaults. */
+int object_store_read(const struct statedb_view *view, const struct object_kind *kind,
+                      struct span name, struct arena *arena, void *ret_object);
+
+/* By "uuid" or an OBJECT_UNIQUE field. */
+int object_store_find(const struct statedb_view *view, const struct object_kind *kind,
+                      const char *field, struct span value, struct arena *arena,
+                      void *ret_object);
+
+/* Walks in the order of names. The object is borrowed; false stops the walk. */
+typedef bool (*object_store_fn)(const void *object, void *arg);
+
+/* Those whose names begin with prefix, after a name. Either may be empty. */
+int object_store_list(const struct statedb_view *view, const struct object_kind *kind,
+                      struct span prefix, struct span after, object_store_fn each, void *arg);
+
+/* Those with a value in an OBJECT_INDEXED field. */
+int object_store_list_by(const struct statedb_view *view, const struct object_kind *kind,
+                         const char *field, struct span value, object_store_fn each, void *arg);
+
+/* All objects of a kind that has few, as an array in the arena. ret_objects: address of a
+ * pointer to pointers. */
+int object_store_all(const struct statedb_view *view, const struct object_kind *kind,
+                     struct arena *arena, void *ret_objects, size_t *ret_count);
+
+/* Changes whenever an object of the kind does; 0 before the first. One lookup. */
+uint64_t object_store_version(const struct statedb_view *view, const struct object_kind *kind);
+
+/* Whether every node runs a version that knows objects. Until then changes are refused. */
+bool object_store_is_writable(const struct statedb_view *view);
+
+/* The key under which a name or an indexed value is stored. */
+char *object_store_key(const struct object_kind *kind, struct span name, struct arena *arena);
+
+/* The message of a stored row, or NULL when it is damaged. */
+void *object_store_decode(const struct object_kind *kind, const Store__ObjectRow *row,
+                          struct arena *arena);

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_info.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
+#include "cluster/pki/cluster_ca.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/host_port.h"
+#include "cluster/services/config/node_config.h"
+#include "proto/auth/address.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_object.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/read_room.h"
+#include "replication/state/keyspace.h"
+
+#define INFO_ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+enum { INFO_DOMAINS_MAX = 256, INFO_ENDPOINTS_MAX = 64, INFO_CA_MAX = 8192 };
+
+struct info_builder {
+    Peering__ClusterInfo *info;
+    const Store__PeeringRow *identity;
+    struct arena *arena;
+    uint64_t first_joined_us;
+    bool is_named, wants_down;
+};
+
+static bool info_add_domain(struct span domain, const Store__ObjectRow *row, void *arg)
+{
+    const struct info_builder *b = arg;
+    (void)row;
+    b->info->domains[b->info->n_domains++] = arena_text(b->arena, domain);
+    return b->info->n_domains < INFO_DOMAINS_MAX;
+}
+
+static bool info_add_node(const Store__NodeRow *node, void *arg)
+{
+    struct info_builder *b = arg;
+
+    if (node->is_removed || node->is_down != b->wants_down)
+        return true;
+    if (!b->is_named && node->joined_us < b->first_joined_us) {
+        b->first_joined_us = node->joined_us;
+        b->info->name = arena_text(b->arena, span_text(node->name));
+    }
+    for (size_t i = 0; i < b->identity->n_endpoints; i++) {
+        const Store__PeerEndpoint *at = b->identity->endpoints[i];
+        if (at->node_id == node->node_id && !at->error[0] &&
+            b->info->n_endpoints < INFO_ENDPOINTS_MAX)
+            b->info->endpoints[b->info->n_endpoints++] = at->endpoint;
+    }
+    return true;
+}
+
+Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf service = {0};
+    struct info_builder b = {.identity = read_peer_identity(view, arena),
+                             .arena = arena,
+                             .first_joined_us = UINT64_MAX};
+    struct cluster_settings settings;
+    Store__ClusterRow *cluster = NULL;
+
+    if (!b.identity || read_cluster(view, &cluster) != 1)
+        return NULL;
+    b.info = arena_zeroed(arena, sizeof(*b.info));
+    peering__cluster_info__init(b.info);
+    b.info->authority = b.identity->certificate;
+    b.info->domains = arena_zeroed(arena, INFO_DOMAINS_MAX * sizeof(void *));
+    b.info->endpoints = arena_zeroed(arena, INFO_ENDPOINTS_MAX * sizeof(void *));
+    strbuf_printf(&service, READ_ROOM_SERVICE "%s", cluster->domain);
+    (void)info_add_domain(span_text(cluster->domain), NULL, &b);
+    (void)info_add_domain(strbuf_span(&service), NULL, &b);
+    store__cluster_row__free_unpacked(cluster, NULL);
+    (void)read_object_list(view, READ_OBJECT_DOMAIN, SPAN(""), SPAN(""), info_add_domain, &b);
+    (void)cluster_settings_load(&settings, view);
+    b.is_named = strcmp(settings.cluster_id, "StandAloneCluster") != 0;
+    b.info->name = arena_text(arena, span_text(settings.cluster_id));
+    (void)read_node_table(view, info_add_node, &b);
+    b.wants_down = true; /* last, and without a client address */
+    const size_t up_count = b.info->n_endpoints;
+    (void)read_node_table(view, info_add_node, &b);
+    for (size_t i = up_count; i < b.info->n_endpoints; i++)
+        b.info->endpoints[i]->client_host = arena_text(arena, SPAN(""));
+    return b.info;
+}
+
+static uint32_t info_port(const struct node_config_listener *listener)
+{
+    return listener->is_enabled ? listener->port : 0;
+}
+
+Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena)
+{
+    const char *address = node->listeners.peering.address;
+    const bool is_wildcard = strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
+    Peering__Endpoint *endpoint = host_port_parse(node->peering.advertise, arena);
+
+    if (!endpoint) {
+        endpoint = arena_zeroed(arena, sizeof(*endpoint));
+        peering__endpoint__init(endpoint);
+        endpoint->host =
+            arena_text(arena, span_text(is_wildcard ? node->addresses[0] : address));
+        endpoint->port = node->listeners.peering.port;
+    }
+    endpoint->client_host = arena_text(arena, span_text(node_config_client_address(node)));
+    endpoint->xmpp_port = info_port(&node->listeners.xmpp);
+    endpoint->xmpps_port = info_port(&node->listeners.xmpps);
+    endpoint->services_port = info_port(&node->listeners.services);
+    return endpoint;
+}
+
+uint64_t peer_info_id(const char *authority)
+{
+    uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE];
+
+    if (cluster_ca_fingerprint(span_text(authority), fingerprint) < 0)
+        return 0;
+    return keyspace_tail_u64(span_of(fingerprint, sizeof(fingerprint)), sizeof(fingerprint));
+}
+
+const char *peer_info_fault(const Peering__ClusterInfo *info)
+{
+    if (!info)
+        return "the cluster's description is missing";
+    const char *first = strstr(info->authority, "-----BEGIN");
+    if (strlen(info->authority) > INFO_CA_MAX || !peer_info_id(info->authority) || !first ||
+        strstr(first + 1, "-----BEGIN"))
+        return "authority must be one PEM certificate";
+    if (info->n_domains > INFO_DOMAINS_MAX || info->n_endpoints > INFO_ENDPOINTS_MAX)
+        return "there are more than 256 domains or 64 endpoints";
+    for (size_t i = 0; i < info->n_domains; i++) {
+        struct address_part storage;
+        struct span domain;
+        if (address_domain(span_text(info->domains[i]), &storage, &domain) < 0 ||
+            !span_is(domain, info->domains[i]))
+            return "a domain is malformed";
+    }
+    for (size_t i = 0; i < info->n_endpoints; i++) {
+        const Peering__Endpoint *at = info->endpoints[i];
+        if (!at->host[0] || !host_port_is_host(at->host) ||
+            !host_port_is_host(at->client_host) ||
+            (at->port | at->xmpp_port | at->xmpps_port | at->services_port) > UINT16_MAX)
+            return "an endpoint is malformed";
+    }
+    return strlen(info->name) > HOST_PORT_HOST_MAX ? "the name is too long" : NULL;
+}
+
+bool peer_info_is_name(const char *name)
+{
+    const size_t size = strlen(name);
+    return size > 0 && size <= PEER_INFO_NAME_MAX && name[0] != '-' &&
+           strspn(name, INFO_ALPHANUMERIC "._-") == size;
+}
+
+char *peer_info_name(const struct statedb_view *view, const Peering__ClusterInfo *info,
+                     struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    const struct read_peer_list all = read_peer_all(view, arena);
+    const uint64_t id = peer_info_id(info->authority);
+    bool is_taken = false;
+
+    strbuf_add_text(&name, peer_info_is_name(info->name) ? info->name : "peer");
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.rows[i]->id == id)
+            return all.rows[i]->name;
+        is_taken = is_taken || strcmp(all.rows[i]->name, name.data) == 0;
+    }
+    if (is_taken)
+        strbuf_printf(&name, "-%04x", (unsigned)(id >> 48));
+    return arena_text(arena, strbuf_span(&name));
+}
+
+const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64_t peer,
+                                         struct span user, struct arena *arena)
+{
+    const Store__PeerRow *row = peer ? read_peer(view, peer, arena) : NULL;
+    const size_t count = row ? row->cluster->n_endpoints : 0;
+    const size_t first = count ? hashmap_hash(user) % count : 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const Peering__Endpoint *at = row->cluster->endpoints[(first + i) % count];
+        if (at->client_host[0])
+            return at;
+    }
+    return NULL;
+}
+
+Store__Command peer_info_command(Store__PeerChange *change)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_PEER_CHANGE;
+    command.peer_change = change;
+    return command;
+}

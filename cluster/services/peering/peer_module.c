@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_module.h"
+
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_setup.h"
+#include "cluster/services/peering/peer_status.h"
+#include "replication/read/read_peer.h"
+#include "replication/read/routing.h"
+#include "replication/replica.h"
+
+enum { PEER_DUPLICATES_PAGE = 200 };
+
+static const struct statedb_view *peer_view(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
+/* Fails the call if there is none. */
+static Store__PeerRow *peer_named(struct rpc_call *call, const char *name)
+{
+    if (!services_context_has_directory(call))
+        return NULL;
+    const struct read_peer_list all = read_peer_all(peer_view(call), &call->arena);
+    for (size_t i = 0; i < all.count; i++)
+        if (strcmp(all.rows[i]->name, name) == 0)
+            return all.rows[i];
+    rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl peer list",
+                  "there is no peer %.128s", name);
+    return NULL;
+}
+
+static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, uint64_t peer,
+                         const char *name,
+                         void (*done)(struct rpc_call *, const Store__Result *))
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    const Store__Command command = peer_info_command(&change);
+
+    change.step = step;
+    change.peer_id = peer;
+    change.name = (char *)(uintptr_t)name;
+    services_propose(call, &command, done);
+}
+
+static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    Presenced__Admin__V1__PeerList answer = PRESENCED__ADMIN__V1__PEER_LIST__INIT;
+    Presenced__Admin__V1__Peer *peers[READ_PEER_COUNT_MAX];
+    (void)request;
+
+    if (!services_context_has_directory(call))
+        return;
+    const struct read_peer_list all = read_peer_all(peer_view(call), &call->arena);
+    for (; answer.n_peers < all.count; answer.n_peers++)
+        peers[answer.n_peers] =
+            peer_status_of(peer_view(call), all.rows[answer.n_peers], &call->arena);
+    answer.peers = peers;
+    rpc_call_finish(call, &answer.base);
+}
+
+static void peer_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    const Store__PeerRow *row = peer_named(call, ask->name);
+
+    if (row)
+        rpc_call_finish(call, &peer_status_of(peer_view(call), row, &call->arena)->base);
+}
+
+static void peer_sync_begun(struct rpc_call *call, const Store__Result *result)
+{
+    (void)result;
+    peer_handle_get(call, call->request);
+}
+
+static void peer_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    const Store__PeerRow *row = peer_named(call, ask->name);
+
+    if (row)
+        peer_propose(call, STORE__PEER_CHANGE__STEP__SYNC, row->id, "", peer_sync_begun);
+}
+
+static void peer_removal_stepped(struct rpc_call *call, const Store__Result *result)
+{
+    Store__PeerRow *row = call->user;
+
+    row->is_removing = true;
+    if (result->has_more)
+        peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
+    else
+        rpc_call_finish(call, &peer_status_of(peer_view(call), row, &call->arena)->base);
+}
+
+static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    Store__PeerRow *row = peer_named(call, ask->name);
+
+    if (!row)
+        return;
+    call->user = row;
+    peer_propose(call, STORE__PEER_CHANGE__STEP__REMOVE, row->id, "", peer_removal_stepped);
+}
+
+static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListDuplicatesRequest *ask = (const void *)request;
+
+    if (services_context_has_directory(call))
+        rpc_call_finish(call,
+                        &peer_status_duplicates(peer_view(call), span_text(ask->page_token),
+                                                PEER_DUPLICATES_PAGE, &call->arena)
+                             ->base);
+}
+
+/* ---- Moving a user ---------------------------------------------------------------------- */
+
+static const char *peer_move_refusal(const char *reason)
+{
+    static const char *const texts[][2] = {
+        {"no-such-user", "this cluster is not the user's home"},
+        {"duplicate", "another cluster has a user with the same address"},
+        {"held", "the user's archive is on hold"},
+        {"moving", "the user is already being moved"},
+        {"wrong-domain", "the peer does not serve the user's domain"},
+    };
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        if (strcmp(reason, texts[i][0]) == 0)
+            return texts[i][1];
+    return "the peer refused it";
+}
+
+static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    static const char *const states[] = {"offered", "sent", "done", "declined", "incoming"};
+    const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
+    Presenced__Admin__V1__UserMove answer = PRESENCED__ADMIN__V1__USER_MOVE__INIT;
+    const char *user =
+        services_context_has_directory(call) ? directory_account_jid(call, ask->user) : NULL;
+
+    if (!user)
+        return;
+    const Store__PeerMoveRow *move =
+        read_peer_move(peer_view(call), span_text(user), &call->arena);
+    const Store__PeerRow *peer =
+        move ? read_peer(peer_view(call), move->peer_id, &call->arena) : NULL;
+    if (!peer) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
+        return;
+    }
+    answer.user = (char *)(uintptr_t)user;
+    answer.peer = peer->name;
+    answer.state = (char *)(uintptr_t)states[move->state];
+    if (move->state == STORE__PEER_MOVE_ROW__STATE__DECLINED)
+        answer.reason = (char *)(uintptr_t)peer_move_refusal(move->reason);
+    rpc_call_finish(call, &answer.base);
+}
+
+static void peer_move_offered(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        peer_handle_get_move(call, call->request);
+    else
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s cannot be moved: %s",
+                      (const char *)call->user, peer_move_refusal(result->reason));
+}
+
+static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
+    const Store__PeerRow *row = peer_named(call, ask->peer);
+    const char *user = row ? directory_account_jid(call, ask->user) : NULL;
+    bool is_served = false;
+
+    if (!user)
+        return;
+    for (size_t i = 0; i < row->cluster->n_domains; i++)
+        is_served |= span_is(routing_domain(span_text(user)), row->cluster->domains[i]);
+    call->user = (char *)(uintptr_t)user;
+    if (!row->is_up)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl peer list",
+                      "the link to peer %s is down", row->name);
+    else if (!is_served)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "run presencectl domain add there",
+                      "peer %s does not serve the domain of %s", row->name, user);
+    else
+        peer_propose(call, STORE__PEER_CHANGE__STEP__MOVE, row->id, user, peer_move_offered);
+}
+
+static const struct rpc_method peer_methods[] = {
+    SERVICES_METHOD("PeerService", "CreateToken", create_peer_token_request, peer_token, ADMIN,
+                    peer_setup_token),
+    SERVICES_METHOD("PeerService", "Add", add_peer_request, peer, ADMIN, peer_setup_add),
+    SERVICES_METHOD("PeerService", "List", list_peers_request, peer_list, VIEWER,
+                    peer_handle_list),
+    SERVICES_METHOD("PeerService", "Get", peer_request, peer, VIEWER, peer_handle_get),
+    SERVICES_METHOD("PeerService", "Sync", peer_request, peer, OPERATOR, peer_handle_sync),
+    SERVICES_METHOD("PeerService", "Remove", peer_request, peer, ADMIN, peer_handle_remove),
+    SERVICES_METHOD("PeerService", "ListDuplicates", list_duplicates_request, duplicate_list,
+                    VIEWER, peer_handle_duplicates),
+    SERVICES_METHOD("PeerService", "MoveUser", move_user_request, user_move, ADMIN,
+                    peer_handle_move),
+    SERVICES_METHOD("PeerService", "GetMove", move_user_request, user_move, VIEWER,
+                    peer_handle_get_move),
+};
+
+static const struct check_report_family peer_checks[] = {{"peers", peer_status_check, true}};
+
+const struct services_module peer_module = {SERVICES_METHODS(peer_methods),
+                                            SERVICES_CHECKS(peer_checks)};

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_setup.h"
+
+#include "base/sys/entropy.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/join/joincall.h"
+#include "cluster/pki/cluster_ca.h"
+#include "cluster/pki/jointoken.h"
+#include "cluster/services/config/host_port.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/peering/peer_info.h"
+#include "cluster/services/peering/peer_status.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum {
+    SETUP_VALID_S = 3600,
+    SETUP_VALID_MAX_S = 7 * 24 * 3600,
+    SETUP_ANSWER_MS = 15000,
+    SETUP_POLL_MS = 50,
+    SETUP_POLLS_MAX = 400,
+};
+
+/* In the call's arena, which is wiped. */
+struct peer_setup {
+    struct rpc_call *call;
+    struct jointoken token;
+    Peering__Endpoint *address;
+    uint64_t peer, expires_us;
+    struct wheel_timer poll;
+    unsigned polls;
+    void (*listening)(struct rpc_call *call);
+};
+
+static const struct statedb_view *setup_view(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
+static struct peer_setup *setup_begin(struct rpc_call *call, const char *name)
+{
+    const struct node_config *node = services_context_of(call)->node;
+
+    if (!services_context_has_directory(call))
+        return NULL;
+    if (node->kind != NODE_CONFIG_CENTRAL || !node->listeners.peering.is_enabled) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s",
+                      node->kind != NODE_CONFIG_CENTRAL
+                          ? "only central clusters can be peers"
+                          : "listeners.peering is disabled on this node");
+        return NULL;
+    }
+    if (name[0] && !peer_info_is_name(name)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a peer's name has up to 63 letters, digits, '.', '_' and '-'");
+        return NULL;
+    }
+    struct peer_setup *setup = arena_zeroed(&call->arena, sizeof(*setup));
+    setup->call = call;
+    call->user = setup;
+    return setup;
+}
+
+/* The port opens a moment after the cluster has got its CA. */
+static void setup_await_listener(struct wheel_timer *timer, void *arg)
+{
+    struct peer_setup *setup = arg;
+    struct rpc_call *call = setup->call;
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct services_context *services = services_context_of(call);
+    const Store__PeeringRow *identity = read_peer_identity(setup_view(call), &arena);
+    const Store__PeerEndpoint *own = NULL;
+    struct replica_status status;
+
+    replica_status(services->replica, &status);
+    for (size_t i = 0; identity && i < identity->n_endpoints; i++)
+        if (identity->endpoints[i]->node_id == status.node_id)
+            own = identity->endpoints[i];
+    if (own && !own->error[0])
+        setup->listening(call);
+    else if (own)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "free the port, or change listeners.peering in node.yaml", "%s",
+                      own->error);
+    else if (++setup->polls == SETUP_POLLS_MAX)
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
+                      "this node is not serving");
+    else
+        wheel_set(loop_wheel(services->loop), timer,
+                  loop_now_ms(services->loop) + SETUP_POLL_MS);
+}
+
+static void setup_identity_stored(struct rpc_call *call, const Store__Result *result)
+{
+    struct peer_setup *setup = call->user;
+    (void)result;
+    setup->poll = (struct wheel_timer){.expired = setup_await_listener, .arg = setup};
+    setup_await_listener(&setup->poll, setup);
+}
+
+/* The store keeps the CA that it already has. */
+static void setup_ensure_identity(struct rpc_call *call, void (*listening)(struct rpc_call *))
+{
+    CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeeringRow identity = STORE__PEERING_ROW__INIT;
+    const Store__Command command = peer_info_command(&change);
+    uint8_t id[CLUSTER_CA_CLUSTER_ID_SIZE];
+
+    entropy_fill(id, sizeof(id));
+    cluster_ca_make(span_of(id, sizeof(id)), (int64_t)(monoclock_wall_us() / 1000000),
+                    &certificate, &key);
+    identity.certificate = certificate.data;
+    identity.key = key.data;
+    change.step = STORE__PEER_CHANGE__STEP__IDENTITY;
+    change.identity = &identity;
+    ((struct peer_setup *)call->user)->listening = listening;
+    services_propose(call, &command, setup_identity_stored);
+}
+
+const char *peer_setup_refusal(const char *reason)
+{
+    static const char *const texts[][2] = {
+        {"token-unknown", "the token is unknown, has expired or was used by another cluster"},
+        {"name-taken", "another peer has that name"},
+        {"too-many-peers", "the cluster already has 64 peers"},
+        {"too-many-tokens", "100 tokens are still valid"},
+        {"removing", "the removal of that peer is not finished; repeat peer remove"},
+    };
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        if (strcmp(reason, texts[i][0]) == 0)
+            return texts[i][1];
+    return "the store refused it";
+}
+
+static bool setup_succeeded(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        return true;
+    rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s",
+                  peer_setup_refusal(result->reason));
+    return false;
+}
+
+/* ---- peer token ------------------------------------------------------------------------- */
+
+static void setup_token_stored(struct rpc_call *call, const Store__Result *result)
+{
+    CLEANUP(strbuf_wipe) struct strbuf text = {0};
+    const struct peer_setup *setup = call->user;
+    Presenced__Admin__V1__PeerToken answer = PRESENCED__ADMIN__V1__PEER_TOKEN__INIT;
+
+    if (!setup_succeeded(call, result))
+        return;
+    const Peering__Endpoint *own =
+        peer_info_endpoint(services_context_of(call)->node, &call->arena);
+    jointoken_format(&setup->token, &text);
+    answer.token = text.data;
+    answer.expires_us = setup->expires_us;
+    answer.address = host_port_format(own->host, own->port, &call->arena);
+    rpc_call_finish(call, &answer.base);
+}
+
+static void setup_make_token(struct rpc_call *call)
+{
+    const Presenced__Admin__V1__CreatePeerTokenRequest *ask = (const void *)call->request;
+    const Store__PeeringRow *identity = read_peer_identity(setup_view(call), &call->arena);
+    struct peer_setup *setup = call->user;
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    Store__PeerToken token = STORE__PEER_TOKEN__INIT;
+    const Store__Command command = peer_info_command(&change);
+    uint8_t hash[JOINTOKEN_HASH_SIZE];
+
+    if (!identity || cluster_ca_fingerprint(span_text(identity->certificate),
+                                            setup->token.fingerprint) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the peering CA cannot be read");
+        return;
+    }
+    entropy_fill(setup->token.secret, sizeof(setup->token.secret));
+    jointoken_hash(setup->token.secret, hash);
+    setup->expires_us = monoclock_wall_us() +
+                        (ask->valid_seconds ? ask->valid_seconds : SETUP_VALID_S) * 1000000;
+    token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
+    token.expires_us = setup->expires_us;
+    token.name = ask->name;
+    change.step = STORE__PEER_CHANGE__STEP__TOKEN;
+    change.token = &token;
+    services_propose(call, &command, setup_token_stored);
+}
+
+void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__CreatePeerTokenRequest *ask = (const void *)request;
+
+    if (ask->valid_seconds > SETUP_VALID_MAX_S)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a token is valid for 7 days at most");
+    else if (setup_begin(call, ask->name))
+        setup_ensure_identity(call, setup_make_token);
+}
+
+/* ---- peer add --------------------------------------------------------------------------- */
+
+static void setup_added(struct rpc_call *call, const Store__Result *result)
+{
+    const struct peer_setup *setup = call->user;
+
+    if (!setup_succeeded(call, result))
+        return;
+    const Store__PeerRow *row = read_peer(setup_view(call), setup->peer, &call->arena);
+    if (row)
+        rpc_call_finish(call, &peer_status_of(setup_view(call), row, &call->arena)->base);
+    else
+        rpc_call_fail(call, RPC_STATUS_ABORTED, NULL, "the peer was removed meanwhile");
+}
+
+static void setup_store_peer(struct peer_setup *setup, struct span packed)
+{
+    struct rpc_call *call = setup->call;
+    const Presenced__Admin__V1__AddPeerRequest *ask = (const void *)call->request;
+    uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    const Store__Command command = peer_info_command(&change);
+    ProtobufCMessage *message = NULL;
+
+    (void)rpc_message_unpack(&peering__cluster_info__descriptor, packed, &call->arena,
+                             &message);
+    change.cluster = (Peering__ClusterInfo *)message;
+    const char *fault = peer_info_fault(change.cluster);
+    if (!fault)
+        (void)cluster_ca_fingerprint(span_text(change.cluster->authority), fingerprint);
+    if (fault || memcmp(fingerprint, setup->token.fingerprint, sizeof(fingerprint)) != 0) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the peer's answer is invalid: %s",
+                      fault ? fault : "its CA is not that of the token");
+        return;
+    }
+    change.step = STORE__PEER_CHANGE__STEP__ADD;
+    change.peer_id = setup->peer = peer_info_id(change.cluster->authority);
+    change.name = ask->name[0] ? ask->name
+                               : peer_info_name(setup_view(call), change.cluster, &call->arena);
+    change.seed = setup->address;
+    services_propose(call, &command, setup_added);
+}
+
+static void setup_answered(const struct nodecall_answer *answer, void *arg)
+{
+    struct peer_setup *setup = arg;
+    struct rpc_call *call = setup->call;
+
+    if (answer->status == RPC_STATUS_OK)
+        setup_store_peer(setup, answer->body);
+    else
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "run presencectl peer token in the other cluster, and give the address "
+                      "that it prints",
+                      "cannot peer with %s port %u: %.*s", setup->address->host,
+                      (unsigned)setup->address->port, SPAN_ARG(answer->message));
+}
+
+static void setup_join(struct rpc_call *call)
+{
+    struct peer_setup *setup = call->user;
+    Peering__JoinRequest ask = PEERING__JOIN_REQUEST__INIT;
+    const char *host = setup->address->host;
+    struct joincall *pending = NULL;
+    struct joincall_config config = {.loop = services_context_of(call)->loop,
+                                     .addresses = &host,
+                                     .address_count = 1,
+                                     .port = (uint16_t)setup->address->port,
+                                     .path = PEER_INFO_SERVICE "Join",
+                                     .request = &ask.base,
+                                     .deadline_ms = SETUP_ANSWER_MS};
+
+    memcpy(config.fingerprint, setup->token.fingerprint, sizeof(config.fingerprint));
+    ask.version = PEER_INFO_VERSION;
+    ask.secret = (ProtobufCBinaryData){sizeof(setup->token.secret), setup->token.secret};
+    ask.cluster = peer_info_own(setup_view(call), &call->arena);
+    if (joincall_start(&config, setup_answered, setup, &pending) < 0)
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the connection cannot be opened");
+}
+
+static bool setup_is_name_taken(struct rpc_call *call, const char *name)
+{
+    const struct peer_setup *setup = call->user;
+    const struct read_peer_list all = read_peer_all(setup_view(call), &call->arena);
+    uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE];
+
+    for (size_t i = 0; i < all.count; i++)
+        if (strcmp(all.rows[i]->name, name) == 0 &&
+            cluster_ca_fingerprint(span_text(all.rows[i]->cluster->authority), fingerprint) ==
+                0)
+            return memcmp(fingerprint, setup->token.fingerprint, sizeof(fingerprint)) != 0;
+    return false;
+}
+
+void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const Presenced__Admin__V1__AddPeerRequest *ask = (const void *)request;
+    struct peer_setup *setup = setup_begin(call, ask->name);
+
+    if (!setup)
+        return;
+    setup->address = host_port_parse(ask->address, &call->arena);
+    if (!setup->address)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the address must be HOST, HOST:PORT or [IPV6]:PORT");
+    else if (jointoken_parse(span_text(ask->token), &setup->token, &why) < 0)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "run presencectl peer token in the other cluster", "%s", why.data);
+    else if (setup_is_name_taken(call, ask->name))
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL, "%s",
+                      peer_setup_refusal("name-taken"));
+    else
+        setup_ensure_identity(call, setup_join);
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/peering/peer_user.h"
+
+#include <ctype.h>
+
+#include "base/util/cleanup.h"
+#include "replication/read/read.h"
+#include "replication/read/read_peer.h"
+
+#define SHARED(field, is_key)                                                                  \
+    {                                                                                          \
+#field, offsetof(Presenced__Admin__V1__EndUser, field), is_key                         \
+    }
+
+static const struct {
+    const char *name;
+    size_t offset;
+    bool is_key;
+} shared_fields[] = {
+    SHARED(name, true),           SHARED(mail, true),          SHARED(directory_uri, true),
+    SHARED(uuid, false),          SHARED(first_name, false),   SHARED(middle_name, false),
+    SHARED(last_name, false),     SHARED(display_name, false), SHARED(title, false),
+    SHARED(department, false),    SHARED(manager, false),      SHARED(telephone_number, false),
+    SHARED(mobile_number, false), SHARED(home_number, false),  SHARED(pager_number, false),
+};
+enum { SHARED_COUNT = sizeof(shared_fields) / sizeof(shared_fields[0]) };
+
+static char **shared_field(Presenced__Admin__V1__EndUser *user, size_t n)
+{
+    return (char **)(void *)((char *)user + shared_fields[n].offset);
+}
+
+static char *shared_key(struct span text, struct arena *arena)
+{
+    char *key = arena_text(arena, text);
+    for (char *at = key; *at; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return key;
+}
+
+void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry *entry,
+                        struct arena *arena)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+
+    if (entry->is_removed || entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER ||
+        directory_user_by_address(view, span_text(entry->address), arena, &user) != 1)
+        return;
+    entry->attributes = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
+    entry->keys = arena_zeroed(arena, SHARED_COUNT * sizeof(void *));
+    for (size_t i = 0; i < SHARED_COUNT; i++) {
+        char *value = *shared_field(user, i);
+        if (!value[0])
+            continue;
+        Peering__Attribute *attribute = arena_zeroed(arena, sizeof(*attribute));
+        peering__attribute__init(attribute);
+        attribute->name = (char *)(uintptr_t)shared_fields[i].name;
+        attribute->value = value;
+        entry->attributes[entry->n_attributes++] = attribute;
+        if (shared_fields[i].is_key)
+            entry->keys[entry->n_keys++] = shared_key(span_text(value), arena);
+    }
+}
+
+Presenced__Admin__V1__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry,
+                                                  struct arena *arena)
+{
+    Presenced__Admin__V1__EndUser *user = arena_zeroed(arena, sizeof(*user));
+
+    presenced__admin__v1__end_user__init(user);
+    user->name = user->address = arena_text(arena, span_text(entry->address));
+    user->disabled = entry->is_hidden;
+    for (size_t i = 0; i < entry->n_attributes; i++)
+        for (size_t k = 0; k < SHARED_COUNT; k++)
+            if (strcmp(entry->attributes[i]->name, shared_fields[k].name) == 0)
+                *shared_field(user, k) =
+                    arena_text(arena, span_text(entry->attributes[i]->value));
+    return user;
+}
+
+struct peer_user_match {
+    struct arena *arena;
+    Presenced__Admin__V1__EndUser **user;
+    uint64_t peer;
+};
+
+static bool peer_user_matched(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
+{
+    struct peer_user_match *match = arg;
+    *match->user = peer_user_of_entry(entry, match->arena);
+    match->peer = peer;
+    return false;
+}
+
+uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
+                        Presenced__Admin__V1__EndUser **ret_user)
+{
+    struct peer_user_match match = {arena, ret_user, 0};
+    const struct span key = span_text(shared_key(name, arena));
+    const uint64_t home = read_peer_home(view, key);
+    const Peering__DirectoryEntry *entry =
+        home ? read_peer_entry(view, home, PEERING__DIRECTORY_ENTRY__KIND__USER, key, arena)
+             : NULL;
+
+    if (entry)
+        (void)peer_user_matched(home, entry, &match);
+    else
+        read_peer_search(view, READ_PEER_KEY, key, peer_user_matched, &match);
+    return match.peer;
+}
+
+struct peer_user_walk {
+    const struct statedb_view *view;
+    object_store_fn each;
+    void *arg;
+};
+
+static bool peer_user_listed(uint64_t peer, const Peering__DirectoryEntry *entry, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct peer_user_walk *walk = arg;
+    Store__UserRow *local = NULL;
+    (void)peer;
+
+    if (read_user(walk->view, span_text(entry->address), &local) != 1)
+        return walk->each(peer_user_of_entry(entry, &arena), walk->arg);
+    store__user_row__free_unpacked(local, NULL);
+    return true;
+}
+
+void peer_user_list(const struct statedb_view *view, object_store_fn each, void *arg)
+{
+    struct peer_user_walk walk = {view, each, arg};
+    read_peer_entries(view, PEERING__DIRECTORY_ENTRY__KIND__USER, SPAN(""), peer_user_listed,
+                      &walk);
+}

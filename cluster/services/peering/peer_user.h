@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The directory attributes of users, as they are sent to peer clusters and read back from the
+ * entries of peers. Only what a directory search shows is shared.
+ *
+ * Results live in the arena. Threads: any. */
+#pragma once
+
+#include "cluster/services/directory/directory_user.h"
+
+/* Adds the attributes and keys of a local user to an entry. */
+void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry *entry,
+                        struct arena *arena);
+
+Presenced__Admin__V1__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry,
+                                                  struct arena *arena);
+
+/* By IM address, user ID, mail address or directory URI. Returns the user's peer, or 0. */
+uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
+                        Presenced__Admin__V1__EndUser **ret_user);
+
+/* The users of all peers that have no account here. The callback gets a borrowed EndUser. */
+void peer_user_list(const struct statedb_view *view, object_store_fn each, void *arg);

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/push/push_device.h"
+
+#include <openssl/sha.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "base/util/strbuf.h"
+#include "cluster/services/object/object_store.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read_object.h"
+#include "replication/read/routing.h"
+
+_Static_assert((int)KINDS_PUSH_DEVICE == (int)READ_OBJECT_PUSH_DEVICE,
+               "the applier knows the kind");
+
+enum { REGISTRATION_HASH_SIZE = 12 };
+
+const Presenced__Admin__V1__PushSettings *push_device_settings(const struct statedb_view *view,
+                                                               struct arena *arena)
+{
+    static const Presenced__Admin__V1__PushSettings off =
+        PRESENCED__ADMIN__V1__PUSH_SETTINGS__INIT;
+    Presenced__Admin__V1__PushSettings *settings = NULL;
+
+    return object_store_read(view, &kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
+                             &settings) == 1
+               ? settings
+               : &off;
+}
+
+bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
+                         struct span service)
+{
+    for (size_t i = 0; i < settings->n_services; i++)
+        if (span_is(routing_domain(service), settings->services[i]))
+            return true;
+    return settings->n_services == 0;
+}
+
+static uint64_t registration_expiry_us(const Presenced__Admin__V1__PushDevice *device)
+{
+    return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * UINT64_C(86400000000);
+}
+
+struct registration_walk {
+    struct push_device_list list;
+    struct arena *arena;
+};
+
+static bool registration_keep(const void *object, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    struct registration_walk *walk = arg;
+    ProtobufCMessage *copy = NULL;
+
+    if (registration_expiry_us(object) < wallclock_us())
+        return true;
+    rpc_message_pack(object, &packed);
+    if (rpc_message_unpack(kinds_push_device.type, strbuf_span(&packed), walk->arena, &copy) ==
+        0)
+        walk->list.devices[walk->list.count++] = (Presenced__Admin__V1__PushDevice *)copy;
+    return walk->list.count < PUSH_DEVICE_COUNT_MAX;
+}
+
+struct push_device_list push_device_list(const struct statedb_view *view, struct span user,
+                                         struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf prefix = {0};
+    struct registration_walk walk = {.arena = arena};
+
+    strbuf_printf(&prefix, "%.*s/", SPAN_ARG(user));
+    (void)object_store_list(view, &kinds_push_device, strbuf_span(&prefix), SPAN(""),
+                            registration_keep, &walk);
+    return walk.list;
+}
+
+char *push_device_name(struct span user, const Presenced__Admin__V1__PushDevice *device,
+                       struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    char digits[2 * REGISTRATION_HASH_SIZE];
+
+    strbuf_printf(&text, "%s\n%s\n%s", device->service, device->app, device->token);
+    (void)SHA256((const unsigned char *)text.data, text.size, hash);
+    strbuf_clear(&text);
+    strbuf_printf(&text, "%.*s/", SPAN_ARG(user));
+    strbuf_add(&text, hex_write(span_of(hash, REGISTRATION_HASH_SIZE), digits));
+    return arena_text(arena, strbuf_span(&text));
+}
+
+void push_device_stage(struct object_batch *batch,
+                       const Presenced__Admin__V1__PushDevice *device,
+                       Store__ObjectOp__Mode mode)
+{
+    object_batch_put(batch, &kinds_push_device, device, mode)->row->expires_us =
+        registration_expiry_us(device);
+}
+
+void push_device_stage_removal(struct object_batch *batch,
+                               const Presenced__Admin__V1__PushDevice *device)
+{
+    object_batch_delete(batch, &kinds_push_device, span_text(device->name))->is_required =
+        false;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and stages push registrations. One is an object named "USER/HASH", so a user's lie side
+ * by side and are removed with the user. It expires unless its client registers again.
+ *
+ * Threads: any. */
+#pragma once
+
+#include "cluster/services/object/object_batch.h"
+#include "proto/rpc/object/kinds_push.h"
+
+struct statedb_view;
+
+enum { PUSH_DEVICE_COUNT_MAX = 10, PUSH_DEVICE_LIFETIME_DAYS = 180 };
+
+struct push_device_list {
+    Presenced__Admin__V1__PushDevice *devices[PUSH_DEVICE_COUNT_MAX];
+    size_t count;
+};
+
+/* Never NULL. */
+const Presenced__Admin__V1__PushSettings *push_device_settings(const struct statedb_view *view,
+                                                               struct arena *arena);
+
+/* Whether the settings permit an XEP-0357 service. */
+bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
+                         struct span service);
+
+/* The user's registrations that have not expired. */
+struct push_device_list push_device_list(const struct statedb_view *view, struct span user,
+                                         struct arena *arena);
+
+/* The name for this user and the device's service, app and token. */
+char *push_device_name(struct span user, const Presenced__Admin__V1__PushDevice *device,
+                       struct arena *arena);
+
+void push_device_stage(struct object_batch *batch,
+                       const Presenced__Admin__V1__PushDevice *device,
+                       Store__ObjectOp__Mode mode);
+void push_device_stage_removal(struct object_batch *batch,
+                               const Presenced__Admin__V1__PushDevice *device);

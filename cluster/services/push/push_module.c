@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/push/push_module.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/object/object_edit.h"
+#include "cluster/services/push/push_device.h"
+#include "cluster/services/push/push_provider.h"
+#include "replication/replica.h"
+
+/* ---- Apps ------------------------------------------------------------------------------- */
+
+static bool push_stage_app(struct object_edit *edit)
+{
+    Presenced__Admin__V1__PushApp *app = edit->object;
+    const Presenced__Admin__V1__PushApp *former = edit->former;
+    const char *fault = app ? push_provider_fault(app) : NULL;
+
+    if (fault)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", fault);
+    if (app && app->url[0] && app->url[strlen(app->url) - 1] == '/')
+        app->url = arena_text(edit->arena, span_of(app->url, strlen(app->url) - 1));
+    (void)object_edit_put(edit);
+    if (former)
+        object_batch_delete(edit->batch, &kinds_push_status, span_text(former->uuid))
+            ->is_required = false;
+    return true;
+}
+
+static void push_complete_app(struct services_context *services, void *object,
+                              struct arena *arena)
+{
+    Presenced__Admin__V1__PushApp *app = object;
+    Presenced__Admin__V1__PushAppStatus *status = NULL;
+
+    if (object_store_read(replica_view(services->replica), &kinds_push_status,
+                          span_text(app->uuid), arena, &status) == 1)
+        app->last_error = status->error;
+}
+
+/* ---- Registrations ---------------------------------------------------------------------- */
+
+/* NULL after the call has failed. */
+static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *call,
+                                                               const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__PushDevicesRequest *ask = (const void *)request;
+    const char *user = directory_account_existing(call, ask->user);
+
+    if (!user)
+        return NULL;
+    struct push_device_list *found = arena_zeroed(&call->arena, sizeof(*found));
+    Presenced__Admin__V1__PushDeviceList *list =
+        object_value_new(&presenced__admin__v1__push_device_list__descriptor, &call->arena);
+    *found = push_device_list(replica_view(services_context_of(call)->replica), span_text(user),
+                              &call->arena);
+    for (size_t i = 0; i < found->count; i++) {
+        object_value_clear(found->devices[i], "token");
+        object_value_clear(found->devices[i], "options");
+        object_value_clear(found->devices[i], "handle");
+    }
+    list->devices = found->devices;
+    list->n_devices = found->count;
+    return list;
+}
+
+static void push_list_devices(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__PushDeviceList *list = push_find_devices(call, request);
+    if (list)
+        rpc_call_finish(call, &list->base);
+}
+
+static void push_devices_removed(struct rpc_call *call, const Store__Result *result)
+{
+    (void)result;
+    rpc_call_finish(call, call->user);
+}
+
+static void push_remove_devices(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Presenced__Admin__V1__PushDeviceList *list = push_find_devices(call, request);
+
+    if (!list)
+        return;
+    call->user = list;
+    for (size_t i = 0; i < list->n_devices; i++)
+        push_device_stage_removal(&batch, list->devices[i]);
+    if (list->n_devices)
+        services_propose(call, object_batch_command(&batch), push_devices_removed);
+    else
+        push_devices_removed(call, NULL);
+}
+
+/* ---- Checks ----------------------------------------------------------------------------- */
+
+static void push_check(struct check_report *c)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    struct services_context *services = c->services;
+    const struct statedb_view *view = replica_view(services->replica);
+    const bool is_enabled = push_device_settings(view, &arena)->enabled;
+    Presenced__Admin__V1__PushApp **apps = NULL;
+    struct cluster_settings settings;
+    size_t count = 0;
+
+    (void)cluster_settings_load(&settings, view);
+    (void)object_store_all(view, &kinds_push_app, &arena, &apps, &count);
+    if (!is_enabled && count)
+        check_report_add(c, "push.enabled", CHECK_REPORT_WARN,
+                         "presencectl push update --enabled true",
+                         "there are push apps, but push notifications are off");
+    if (is_enabled && !count && !settings.federation.is_enabled)
+        check_report_add(
+            c, "push.route", CHECK_REPORT_WARN,
+            "presencectl push-app add, or set federation.enabled",
+            "without an app or federation, only a component can be a push service");
+    for (size_t i = 0; is_enabled && i < count; i++) {
+        push_complete_app(services, apps[i], &arena);
+        if (apps[i]->last_error[0])
+            check_report_add(c, "push.app", CHECK_REPORT_WARN,
+                             "check the app's key, and the nodes' access to the provider",
+                             "the last notification for %s failed: %s", apps[i]->name,
+                             apps[i]->last_error);
+        else
+            check_report_add(c, "push.app", CHECK_REPORT_PASS, NULL, "%s has no failure",
+                             apps[i]->name);
+    }
+}
+
+static const struct rpc_method push_methods[] = {
+    SERVICES_METHOD("PushDeviceService", "ListOfUser", push_devices_request, push_device_list,
+                    AUDITOR, push_list_devices),
+    SERVICES_METHOD("PushDeviceService", "Remove", push_devices_request, push_device_list,
+                    ADMIN, push_remove_devices),
+};
+
+static const struct object_hooks push_hooks[] = {
+    {.kind = &kinds_push_app, .stage = push_stage_app, .complete = push_complete_app},
+};
+
+static const struct check_report_family push_checks[] = {{.name = "push", .run = push_check}};
+
+const struct services_module push_module = {
+    SERVICES_METHODS(push_methods), SERVICES_HOOKS(push_hooks), SERVICES_CHECKS(push_checks)};

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The HTTP interfaces of APNs (token-based provider API) and FCM (HTTP v1): builds requests and
+ * interprets responses. Pure; results are in the arena. */
+#pragma once
+
+#include "base/util/arena.h"
+#include "cluster/services/http/webclient.h"
+#include "proto/rpc/object/kinds_push.h"
+
+/* Apple wants a new provider token every 20 to 60 minutes. */
+enum { PUSH_PROVIDER_APNS_TOKEN_S = 40 * 60 };
+
+struct push_provider_message {
+    const char *token; /* of the device */
+    uint64_t index;
+    const char *sender, *text; /* NULL: not included */
+    const char *alert_text;
+    uint64_t now_s;
+};
+
+enum push_provider_verdict {
+    PUSH_PROVIDER_SENT,
+    PUSH_PROVIDER_DEAD_TOKEN,
+    PUSH_PROVIDER_REFUSED,      /* repeating does not help */
+    PUSH_PROVIDER_RETRY_DEVICE, /* later, for this device */
+    PUSH_PROVIDER_RETRY_APP,    /* later, for all devices */
+    PUSH_PROVIDER_RENEW_BEARER,
+};
+
+struct push_provider_result {
+    enum push_provider_verdict verdict;
+    uint32_t wait_s;    /* the least time before a retry */
+    const char *error;  /* for the administrator */
+    const char *bearer; /* of a login */
+    uint32_t valid_s;
+};
+
+/* Why the app cannot be used (static), or NULL. */
+const char *push_provider_fault(const Presenced__Admin__V1__PushApp *app);
+bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct span token);
+
+/* Returns the bearer token for APNs. For FCM returns NULL and the request that obtains one; its
+ * url is NULL if the key is unusable. */
+const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint64_t now_s,
+                                 struct arena *arena, struct webclient_request *ret_request);
+struct push_provider_result push_provider_read_login(const struct webclient_response *response,
+                                                     struct arena *arena);
+
+struct webclient_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
+                                               const char *bearer,
+                                               const struct push_provider_message *message,
+                                               struct arena *arena);
+struct push_provider_result
+push_provider_read_response(bool is_apns, const struct webclient_response *response,
+                            struct arena *arena);
+
+static inline bool push_provider_is_apns(const Presenced__Admin__V1__PushApp *app)
+{
+    return strcmp(app->type, "apns") == 0;
+}

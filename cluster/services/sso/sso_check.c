@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/sso/sso_check.h"
+
+#include <inttypes.h>
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/http/webclient.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/sso/saml_verifier.h"
+#include "cluster/services/sso/sso_module.h"
+#include "proto/auth/sso/oidc_provider.h"
+#include "proto/auth/sso/saml_metadata.h"
+#include "replication/replica.h"
+
+enum { SSO_CHECK_WARN_DAYS = 30, SSO_CHECK_DAY_S = 86400, SSO_CHECK_WAIT_MS = 5000 };
+
+struct sso_checker {
+    struct webclient *client; /* NULL once closed */
+};
+
+struct sso_probe {
+    struct check_report *check;
+    struct arena arena;
+    const Presenced__Admin__V1__IdentityProvider *provider;
+};
+
+Presenced__Admin__V1__SsoTest *
+sso_check_read_test(const struct statedb_view *view,
+                    const Presenced__Admin__V1__IdentityProvider *provider, struct arena *arena)
+{
+    Presenced__Admin__V1__SsoTest *test = NULL;
+    if (object_store_read(view, &kinds_sso_test, span_text(provider->uuid), arena, &test) != 1)
+        return NULL;
+    if (strcmp(test->state, "waiting") == 0 &&
+        wallclock_us() > test->started_us + SSO_SITE_LOGIN_S * UINT64_C(1000000))
+        test->state = arena_text(arena, SPAN("expired"));
+    return test;
+}
+
+const char *sso_check_test_state(const struct statedb_view *view,
+                                 const Presenced__Admin__V1__IdentityProvider *provider,
+                                 struct arena *arena)
+{
+    const Presenced__Admin__V1__SsoTest *test = sso_check_read_test(view, provider, arena);
+    if (!test)
+        return "never";
+    return test->provider_version == provider->version ? test->state : "outdated";
+}
+
+/* NULL while single sign-on is off. */
+static const Presenced__Admin__V1__IdentityProvider *
+sso_check_provider(const struct statedb_view *view, struct arena *arena)
+{
+    const char *name = sso_site_settings(view, arena)->provider;
+    Presenced__Admin__V1__IdentityProvider *provider = NULL;
+    return name[0] && object_store_read(view, &kinds_sso_provider, span_text(name), arena,
+                                        &provider) == 1
+               ? provider
+               : NULL;
+}
+
+static void sso_check_saml(struct check_report *c,
+                           const Presenced__Admin__V1__IdentityProvider *provider,
+                           struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf path = {0};
+    struct saml_metadata metadata;
+    (void)saml_metadata_parse(span_text(provider->metadata), arena, &metadata);
+    const int64_t left_s = metadata.expires_s - (int64_t)(wallclock_us() / 1000000);
+    if (!saml_verifier_find(&path))
+        check_report_add(c, "sso.program", CHECK_REPORT_FAIL, "install the package again",
+                         "presenced-saml is missing on this node, so SAML logins fail");
+    check_report_add(
+        c, "sso.certificate",
+        left_s / SSO_CHECK_DAY_S < SSO_CHECK_WARN_DAYS ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+        "import the new metadata: presencectl idp update NAME --metadata-file FILE",
+        left_s < 0 ? "the signing certificate of %s expired %" PRId64 " days ago"
+                   : "the signing certificate of %s expires in %" PRId64 " days",
+        provider->name, (left_s < 0 ? -left_s : left_s) / SSO_CHECK_DAY_S);
+}
+
+struct sso_recovery_scan {
+    const struct statedb_view *view;
+    bool is_found;
+};
+
+static bool sso_check_recovery_user(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct sso_recovery_scan *scan = arg;
+    scan->is_found = sso_site_is_recovery_user(scan->view, span_text(user->address));
+    return !scan->is_found;
+}
+
+void sso_check_run(struct check_report *c)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(c->services->replica);
+    const Presenced__Admin__V1__SingleSignOn *settings = sso_site_settings(view, &arena);
+    const Presenced__Admin__V1__IdentityProvider *provider = sso_check_provider(view, &arena);
+    struct sso_recovery_scan scan = {.view = view};
+    if (!provider)
+        return;
+    const char *state = sso_check_test_state(view, provider, &arena);
+    check_report_add(
+        c, "sso.test", strcmp(state, "passed") == 0 ? CHECK_REPORT_PASS : CHECK_REPORT_WARN,
+        "presencectl idp test NAME", "the last test login at %s: %s", provider->name, state);
+    if (sso_site_is_saml(provider))
+        sso_check_saml(c, provider, &arena);
+    if (!settings->console && !oauth_keys_is_enabled(view))
+        check_report_add(c, "sso.oauth", CHECK_REPORT_WARN,
+                         "presencectl setting set oauth.enabled true",
+                         "OAuth is disabled, so no client uses single sign-on");
+    if (!settings->console || !settings->recovery_login)
+        return;
+    (void)directory_user_list(view, SPAN(""), sso_check_recovery_user, &scan);
+    if (!scan.is_found)
+        check_report_add(c, "sso.recovery", CHECK_REPORT_WARN,
+                         "presencectl user add USER; presencectl user role USER admin",
+                         "no admin has a local password for the recovery login");
+}
+
+/* ---- OpenID Connect discovery ----------------------------------------------------------- */
+
+static void sso_check_discovered(const struct webclient_response *response, void *arg)
+{
+    struct sso_probe *probe = arg;
+    struct sso_claims claims = {0};
+    struct oidc_provider endpoints;
+    if (response->outcome != WEBCLIENT_ANSWERED)
+        sso_claims_refuse(&claims, "%s", response->error);
+    else if (response->status != 200)
+        sso_claims_refuse(&claims, "discovery answers HTTP %d", response->status);
+    else
+        (void)oidc_provider_parse(response->body, probe->provider->issuer, &probe->arena,
+                                  &endpoints, &claims);
+    check_report_add(probe->check, "sso.discovery",
+                     claims.refusal[0] ? CHECK_REPORT_FAIL : CHECK_REPORT_PASS,
+                     "see the issuer and the CA certificate in presencectl idp show", "%s: %s",
+                     probe->provider->issuer,
+                     claims.refusal[0] ? claims.refusal : "discovery works");
+    check_report_release(probe->check);
+    arena_wipe(&probe->arena);
+    free(probe);
+}
+
+void sso_check_discovery(struct check_report *c)
+{
+    const struct services_context *services = c->services;
+    const struct sso_checker *checker = services_module_state(services, &sso_module);
+    struct sso_probe *probe = mem_zeroed(1, sizeof(*probe));
+    probe->check = c;
+    probe->provider = sso_check_provider(replica_view(services->replica), &probe->arena);
+    if (!checker->client || !probe->provider || sso_site_is_saml(probe->provider)) {
+        arena_wipe(&probe->arena);
+        free(probe);
+        return;
+    }
+    const struct webclient_request request = {
+        .url = oidc_provider_discovery_url(probe->provider->issuer, &probe->arena),
+        .ca = span_text(probe->provider->ca_certificate),
+        .timeout_ms = SSO_CHECK_WAIT_MS,
+        .response_max = OIDC_PROVIDER_DOCUMENT_MAX};
+    check_report_hold(c);
+    webclient_send(checker->client, &request, sso_check_discovered, probe);
+}
+
+void *sso_check_open(struct services_context *services)
+{
+    struct sso_checker *checker = mem_zeroed(1, sizeof(*checker));
+    checker->client = webclient_new(services->loop);
+    return checker;
+}
+
+void sso_check_close(void *state)
+{
+    struct sso_checker *checker = state;
+    webclient_free(STEAL(checker->client));
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* This cluster as a service provider: its configuration, its key and the URLs under which
+ * browsers reach it. Everything is read from the local replica into the arena.
+ *
+ * Threads: any, with a view of that thread. */
+#pragma once
+
+#include "cluster/services/object/object_store.h"
+#include "proto/rpc/object/kinds_sso.h"
+
+struct node_config;
+
+#define SSO_SITE_SAML_PATH    "/ssosp/saml/SSO"
+#define SSO_SITE_OIDC_PATH    "/ssosp/oidc/callback"
+#define SSO_SITE_TEST_PATH    "/ssosp/test"
+#define SSO_SITE_CONSOLE_PATH "/ssosp/console/login"
+
+enum { SSO_SITE_LOGIN_S = 600 }; /* for a user to log in at the provider */
+
+struct sso_site {
+    const Presenced__Admin__V1__SingleSignOn *settings;
+    const Presenced__Admin__V1__SamlKey *key; /* NULL: there is none yet */
+    const char *entity_id;
+    /* Without a final '/'. The first inside_count are for browsers inside, the rest lead
+     * through the edge proxy. */
+    char **urls;
+    size_t url_count, inside_count;
+    const char *own_url;      /* where to send an administrator's browser */
+    const char *own_edge_url; /* this node's through the edge proxy, or NULL */
+};
+
+/* The other nodes are taken to have this node's port. Returns 0 or a store error. */
+int sso_site_read(const struct statedb_view *view, const struct node_config *node,
+                  struct arena *arena, struct sso_site *ret_site);
+
+/* Never NULL. If the store cannot be read, single sign-on appears to be on with an unknown
+ * provider, so that no password is accepted in its place. */
+const Presenced__Admin__V1__SingleSignOn *sso_site_settings(const struct statedb_view *view,
+                                                            struct arena *arena);
+
+/* Each base URL with the path appended. */
+char **sso_site_endpoints(const struct sso_site *site, const char *path, struct arena *arena);
+
+/* The SAML metadata. The site must have a key. */
+const char *sso_site_metadata(const struct sso_site *site, struct arena *arena);
+
+/* The host of an https URL, with the brackets of an IPv6 address. Empty unless the URL is
+ * https://HOST[:PORT], optionally followed by a path. */
+struct span sso_site_host(const char *url);
+
+/* The base URL inside with this host, or NULL. */
+const char *sso_site_find_host(const struct sso_site *site, struct span host);
+
+/* Whether the user may log in to the console with a password while it uses single sign-on: an
+ * enabled admin whose password is not checked by a directory. */
+bool sso_site_is_recovery_user(const struct statedb_view *view, struct span address);
+
+static inline bool sso_site_is_saml(const Presenced__Admin__V1__IdentityProvider *provider)
+{
+    return provider->metadata[0] != '\0';
+}
+
+static inline const char *
+sso_site_attribute(const Presenced__Admin__V1__IdentityProvider *provider)
+{
+    if (provider->user_attribute[0])
+        return provider->user_attribute;
+    return sso_site_is_saml(provider) ? "uid" : "email";
+}

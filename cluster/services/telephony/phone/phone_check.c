@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/phone/phone_check.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/telephony/phone/phone_host.h"
+#include "cluster/services/telephony/phone/phone_line.h"
+#include "cluster/services/telephony/phone/phone_module.h"
+#include "cluster/services/telephony/phone/phone_resolver.h"
+#include "cluster/services/telephony/telephony_check.h"
+#include "replication/replica.h"
+
+enum { PHONE_FIX_SIZE = 600 };
+
+/* ---- Gateways --------------------------------------------------------------------------- */
+
+static bool phone_acl_covers(const struct statedb_view *view, const char *host,
+                             struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf admitted = {0}, own = {0};
+    Presenced__Admin__V1__IncomingAcl **acls = NULL;
+    size_t count = 0;
+
+    (void)object_store_all(view, &kinds_phone_acl, arena, &acls, &count);
+    for (size_t i = 0; i < count; i++)
+        phone_host_networks(view, acls[i]->address, &admitted);
+    phone_host_networks(view, host, &own);
+    const struct cidr *networks = (const void *)admitted.data, *wanted = (const void *)own.data;
+    for (size_t i = 0; i < own.size / sizeof(*wanted); i++) {
+        bool is_covered = false;
+        for (size_t k = 0; k < admitted.size / sizeof(*networks); k++)
+            is_covered |=
+                networks[k].bits <= wanted[i].bits && cidr_has(&networks[k], wanted[i].bytes);
+        if (!is_covered)
+            return false;
+    }
+    return true;
+}
+
+/* Reports the first thing that keeps the gateway from being admitted. */
+static bool phone_check_gateway_tls(struct check_report *c, const struct statedb_view *view,
+                                    const Presenced__Admin__V1__PresenceGateway *gateway,
+                                    struct arena *arena)
+{
+    const char *name = gateway->tls_context[0] ? gateway->tls_context : OBJECT_SINGLETON_NAME;
+    const Presenced__Admin__V1__TlsContext *context = NULL;
+    char fix[PHONE_FIX_SIZE];
+    void *subject = NULL;
+    bool is_selected = false;
+
+    if (object_edit_read(view, &kinds_phone_context, span_text(name), arena, &context) != 1)
+        return true;
+    for (size_t i = 0; i < context->n_peer_subjects; i++)
+        is_selected |= strcasecmp(context->peer_subjects[i], gateway->address) == 0;
+    const bool has_subject =
+        object_store_read(view, &kinds_phone_subject, span_text(gateway->address), arena,
+                          &subject) == 1;
+    /* Its certificate may have another name than its address. */
+    if (is_selected || (!has_subject && context->n_peer_subjects > 0))
+        return true;
+    if (has_subject)
+        (void)snprintf(fix, sizeof(fix), "presencectl tlscontext update %s --peer-subject %s",
+                       name, gateway->address);
+    else
+        (void)snprintf(fix, sizeof(fix), "presencectl tlspeer add %s --ca-certificate FILE",
+                       gateway->address);
+    check_report_add(c, "phone.tls", CHECK_REPORT_WARN, fix, "presence gateway %s: %s",
+                     gateway->name,
+                     has_subject ? "the TLS context does not select its peer subject"
+                                 : "it has no TLS peer subject");
+    return false;
+}
+
+static void phone_check_gateway(struct check_report *c, const struct statedb_view *view,
+                                const Presenced__Admin__V1__PresenceGateway *gateway,
+                                struct arena *arena)
+{
+    char fix[PHONE_FIX_SIZE];
+    bool is_good = strcmp(gateway->transport, "tls") != 0 ||
+                   phone_check_gateway_tls(c, view, gateway, arena);
+
+    for (size_t i = 0; i <= gateway->n_other_addresses; i++) {
+        const char *host = i == 0 ? gateway->address : gateway->other_addresses[i - 1];
+        if (phone_acl_covers(view, host, arena))
+            continue;
+        is_good = false;
+        (void)snprintf(fix, sizeof(fix), "presencectl acl add %s", host);
+        check_report_add(c, "phone.acl", CHECK_REPORT_WARN, fix,
+                         "presence gateway %s: no incoming ACL admits %s", gateway->name, host);
+    }
+    if (is_good)
+        check_report_add(c, "phone.gateway", CHECK_REPORT_PASS, NULL,
+                         "presence gateway %s is admitted over %s", gateway->name,
+                         gateway->transport);
+}
+
+/* ---- The trunk -------------------------------------------------------------------------- */
+
+struct publishing_census {
+    const struct statedb_view *view;
+    size_t count;
+    struct telephony_check_tally without_line;
+};
+
+static bool publishing_census_add(const void *object, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct publishing_census *census = arg;
+
+    if (!user->publish_phone_presence || user->disabled)
+        return true;
+    census->count++;
+    if (phone_line_by_user(census->view, span_text(user->address), &arena).count == 0)
+        telephony_check_count(&census->without_line, user->name);
+    return true;
+}
+
+static void phone_check_trunk(struct check_report *c, const struct statedb_view *view,
+                              struct arena *arena)
+{
+    struct publishing_census census = {.view = view};
+    Presenced__Admin__V1__SipTrunk *trunk = NULL;
+
+    (void)directory_user_list(view, SPAN(""), publishing_census_add, &census);
+    (void)telephony_check_report(c, "phone.lines", &census.without_line,
+                                 "this telephony cluster",
+                                 "with publish_phone_presence but without a line",
+                                 "presencectl line add NUMBER --user USER");
+    if (object_store_find(view, &kinds_phone_trunk, "is_publish_trunk", SPAN("true"), arena,
+                          &trunk) != 1) {
+        if (census.count > 0)
+            check_report_add(
+                c, "phone.trunk", CHECK_REPORT_WARN,
+                "presencectl trunk add NAME --destination NODE --publish",
+                "users have publish_phone_presence, but there is no publish trunk");
+        return;
+    }
+    phone_module_complete_trunk(c->services, trunk, arena);
+    const bool is_down = strcmp(trunk->status, "Down") == 0;
+    check_report_add(c, "phone.trunk", is_down ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                     is_down ? "run presencectl check on the central cluster" : NULL,
+                     "publish trunk %s is %s: %s", trunk->name, trunk->status, trunk->reason);
+}
+
+void phone_check_run(struct check_report *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct services_context *services = c->services;
+    const struct statedb_view *view = replica_view(services->replica);
+    const struct phone_resolver_names names = phone_resolver_names(view, &arena);
+    Presenced__Admin__V1__PresenceGateway **gateways = NULL;
+    size_t count = 0;
+
+    for (size_t i = 0; i < names.count; i++)
+        if (phone_host_addresses(view, names.at[i], &arena).count == 0)
+            check_report_add(c, "phone.dns", CHECK_REPORT_WARN,
+                             "add it to DNS, or use an IP address",
+                             "%s has no address, so it matches no SIP peer", names.at[i]);
+    (void)object_store_all(view, &kinds_phone_gateway, &arena, &gateways, &count);
+    for (size_t i = 0; i < count; i++)
+        phone_check_gateway(c, view, gateways[i], &arena);
+    if (services->node->kind == NODE_CONFIG_TELEPHONY)
+        phone_check_trunk(c, view, &arena);
+}

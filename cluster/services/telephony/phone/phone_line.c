@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/phone/phone_line.h"
+
+#include <ctype.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/telephony/phone/phone_state.h"
+
+enum { LINE_MAC_DIGITS = 12 };
+
+struct line_search {
+    const struct statedb_view *view;
+    struct arena *arena;
+    struct phone_line_list list;
+};
+
+static bool line_search_add(const void *object, void *arg)
+{
+    struct line_search *search = arg;
+    search->list.count +=
+        object_store_read(search->view, &kinds_phone_line,
+                          span_text(*object_value_name(object)), search->arena,
+                          &search->list.at[search->list.count]) == 1;
+    return search->list.count < PHONE_LINE_LIST_MAX;
+}
+
+static struct phone_line_list line_search_by(const struct statedb_view *view, const char *field,
+                                             struct span value, struct arena *arena)
+{
+    struct line_search search = {
+        view, arena, {.at = arena_zeroed(arena, PHONE_LINE_LIST_MAX * sizeof(void *))}};
+    (void)object_store_list_by(view, &kinds_phone_line, field, value, line_search_add, &search);
+    return search.list;
+}
+
+char *phone_line_device(struct span text, struct arena *arena)
+{
+    char name[3 + LINE_MAC_DIGITS + 1] = "SEP";
+    const bool has_prefix = text.size > 3 && strncasecmp(text.ptr, name, 3) == 0;
+    size_t digits = 0;
+
+    for (size_t i = has_prefix ? 3 : 0; i < text.size; i++) {
+        const unsigned char c = (unsigned char)text.ptr[i];
+        if (isxdigit(c) && digits < LINE_MAC_DIGITS)
+            name[3 + digits++] = (char)toupper(c);
+        else if (c != ':' && c != '-' && c != '.')
+            return arena_text(arena, text);
+    }
+    return arena_text(arena, digits == LINE_MAC_DIGITS ? span_text(name) : text);
+}
+
+struct phone_line_list phone_line_by_user(const struct statedb_view *view, struct span address,
+                                          struct arena *arena)
+{
+    return line_search_by(view, "users", address, arena);
+}
+
+struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
+                                                      struct span name, struct arena *arena)
+{
+    const struct phone_line_list list = line_search_by(view, "number", name, arena);
+    if (list.count > 0)
+        return list;
+    return line_search_by(view, "devices", span_text(phone_line_device(name, arena)), arena);
+}
+
+/* ---- Changes ---------------------------------------------------------------------------- */
+
+static bool line_check_number(struct object_edit *edit, const Presenced__Admin__V1__Line *line)
+{
+    const size_t size = strlen(line->number);
+
+    if (size > object_kind_field(edit->kind, SPAN("number"))->max ||
+        strspn(line->number, "0123456789+*#") != size)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, "give --number",
+                                 "a directory number has up to 50 of the characters 0-9 + * #, "
+                                 "unlike \"%.100s\"",
+                                 line->number);
+    const struct phone_line_list same =
+        line_search_by(edit->view, "number", span_text(line->number), edit->arena);
+    for (size_t i = 0; i < same.count; i++)
+        if (strcmp(same.at[i]->uuid, line->uuid) != 0 &&
+            strcasecmp(same.at[i]->name, line->name) != 0 &&
+            strcasecmp(same.at[i]->gateway, line->gateway) == 0)
+            return object_value_fail(&edit->error, RPC_STATUS_ALREADY_EXISTS,
+                                     "to share a line, give it several devices",
+                                     "line %.150s already has the number %s", same.at[i]->name,
+                                     line->number);
+    return true;
+}
+
+static bool line_resolve_users(struct object_edit *edit, Presenced__Admin__V1__Line *line)
+{
+    const bool is_telephony = edit->node && edit->node->kind == NODE_CONFIG_TELEPHONY;
+
+    if (edit->former && object_value_equal(edit->former, line, "users"))
+        return true;
+    for (size_t i = 0; i < line->n_users; i++) {
+        Presenced__Admin__V1__EndUser *user = NULL;
+        if (directory_user_find(edit->view, span_text(line->users[i]), edit->arena, &user) != 1)
+            return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION,
+                                     "presencectl enduser list", "there is no user %.200s",
+                                     line->users[i]);
+        line->users[i] = user->address;
+        if (is_telephony && !user->publish_phone_presence) {
+            CLEANUP(strbuf_done) struct strbuf notice = {0};
+            strbuf_printf(&notice,
+                          "its state is not published until you run: presencectl enduser "
+                          "update %s --publish-phone-presence true",
+                          user->name);
+            edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+        }
+    }
+    return true;
+}
+
+bool phone_line_stage(struct object_edit *edit)
+{
+    Presenced__Admin__V1__Line *line = edit->object;
+
+    if (!line) {
+        const struct phone_state_sources sources =
+            phone_state_sources(edit->view, edit->former, edit->arena);
+        (void)object_edit_put(edit);
+        for (size_t i = 0; i < sources.count; i++)
+            phone_state_delete(edit->batch, sources.at[i]);
+        return true;
+    }
+    if (!line->number[0])
+        line->number = line->name;
+    for (size_t i = 0; i < line->n_devices; i++)
+        line->devices[i] = phone_line_device(span_text(line->devices[i]), edit->arena);
+    return line_check_number(edit, line) && line_resolve_users(edit, line) &&
+           object_edit_put(edit);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lines: directory numbers with their devices and users. A line with several devices is a
+ * shared line. Results live in the arena; a read error gives an empty list. Threads: any. */
+#pragma once
+
+#include "cluster/services/object/object_edit.h"
+#include "proto/rpc/object/kinds_phone.h"
+
+enum { PHONE_LINE_LIST_MAX = 64 }; /* further matches are ignored */
+
+struct phone_line_list {
+    const Presenced__Admin__V1__Line **at;
+    size_t count;
+};
+
+/* By the prepared bare IM address of a user. */
+struct phone_line_list phone_line_by_user(const struct statedb_view *view, struct span address,
+                                          struct arena *arena);
+
+/* By directory number, or else by the name or MAC address of a device. */
+struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
+                                                      struct span name, struct arena *arena);
+
+/* A MAC address in any usual notation as Cisco's device name, SEP and 12 digits; any other
+ * text as it is. */
+char *phone_line_device(struct span text, struct arena *arena);
+
+/* The stage hook of the kind. */
+bool phone_line_stage(struct object_edit *edit);

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/phone/phone_remote_trunk.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/telephony/phone/phone_resolver.h"
+#include "cluster/services/telephony/telephony_remote.h"
+#include "cluster/services/telephony/telephony_sync.h"
+#include "proto/xml/xml_builder.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+#define SETUP_TRUNK_NAME "IM-and-Presence"
+
+enum { SETUP_AXL_TIMEOUT_MS = 5000 };
+
+struct trunk_setup {
+    struct rpc_call *call;
+    const Presenced__Admin__V1__TelephonyCluster *cluster;
+    const char *tags; /* of the trunk */
+    bool is_update;
+    phone_remote_trunk_done_fn done;
+    void *arg;
+};
+
+struct trunk_destinations {
+    struct xml_builder *out;
+    uint32_t port, count;
+};
+
+static bool setup_add_destination(const Store__NodeRow *row, void *arg)
+{
+    struct trunk_destinations *list = arg;
+
+    if (row->is_removed || row->role != STORE__NODE_ROLE__NODE_FULL || row->n_addresses == 0)
+        return true;
+    const char *host = row->client_address[0] ? row->client_address : row->addresses[0];
+    xml_builder_open(list->out, "destination");
+    xml_builder_leaf(list->out, strchr(host, ':') ? "addressIpv6" : "addressIpv4", host);
+    xml_builder_leaf_number(list->out, "port", list->port);
+    xml_builder_leaf_number(list->out, "sortOrder", ++list->count);
+    xml_builder_close(list->out);
+    return list->count < OBJECT_LIST_MAX;
+}
+
+static void setup_trunk_answered(const struct telephony_remote_reply *reply, void *arg);
+
+static void setup_ask_trunk(struct trunk_setup *setup)
+{
+    CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
+    struct webclient *client = telephony_sync_client(services_context_of(setup->call));
+
+    if (!setup->is_update) { /* both clusters usually have one CA; an update keeps a later
+                                choice */
+        xml_builder_open(&arguments, "sipTrunk");
+        xml_builder_leaf(&arguments, "caCertificate", setup->cluster->ca_certificate);
+    }
+    xml_builder_raw(&arguments, span_text(setup->tags));
+    if (client)
+        telephony_remote_ask(client, setup->cluster,
+                             setup->is_update ? "updateSipTrunk" : "addSipTrunk",
+                             xml_builder_finish(&arguments).ptr, SETUP_AXL_TIMEOUT_MS,
+                             setup_trunk_answered, setup);
+    else
+        setup->done("its publish trunk was not set up: this node is stopping", setup->arg);
+}
+
+static void setup_trunk_answered(const struct telephony_remote_reply *reply, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    struct trunk_setup *setup = arg;
+
+    if (reply->status == TELEPHONY_REMOTE_UNSUPPORTED && setup->is_update) {
+        setup->is_update = false; /* there is none yet */
+        setup_ask_trunk(setup);
+        return;
+    }
+    if (reply->status == TELEPHONY_REMOTE_OK)
+        strbuf_add_text(&notice, "phone presence is set up on both clusters");
+    else
+        strbuf_printf(
+            &notice,
+            "phone presence is set up here, but not the publish trunk there (%s); add "
+            "it there with presencectl trunk add, or in Unified CM",
+            reply->reason);
+    setup->done(notice.data, setup->arg);
+}
+
+static void setup_hosts_resolved(const char *unresolved, void *arg)
+{
+    (void)unresolved; /* the AXL request reports it */
+    setup_ask_trunk(arg);
+}
+
+void phone_remote_trunk_set_up(struct rpc_call *call,
+                               const Presenced__Admin__V1__TelephonyCluster *cluster,
+                               phone_remote_trunk_done_fn done, void *arg)
+{
+    CLEANUP(xml_builder_done) struct xml_builder tags = {0};
+    struct services_context *services = services_context_of(call);
+    struct trunk_setup *setup = arena_zeroed(&call->arena, sizeof(*setup));
+    struct trunk_destinations list = {.out = &tags,
+                                      .port = services->node->listeners.sips.port};
+
+    if (!services->node->listeners.sips.is_enabled) {
+        done("its publish trunk was not set up: listeners.sips is off on this node", arg);
+        return;
+    }
+    xml_builder_leaf(&tags, "name", SETUP_TRUNK_NAME);
+    xml_builder_leaf(&tags, "transport", "tls");
+    xml_builder_leaf_bool(&tags, "isPublishTrunk", true);
+    xml_builder_open(&tags, "destinations");
+    (void)read_node_table(replica_view(services->replica), setup_add_destination, &list);
+    *setup = (struct trunk_setup){.call = call,
+                                  .cluster = cluster,
+                                  .tags = arena_text(&call->arena, xml_builder_finish(&tags)),
+                                  .is_update = true,
+                                  .done = done,
+                                  .arg = arg};
+    phone_resolver_run(services, setup_hosts_resolved, setup);
+}

@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/phone/phone_setup.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_rpc.h"
+#include "cluster/services/telephony/phone/phone_resolver.h"
+#include "cluster/services/telephony/telephony_sync.h"
+#include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/replica.h"
+
+enum { SETUP_STEPS_MAX = 4 };
+
+/* The cluster's gateway: one that refers to it or has its address. */
+static Presenced__Admin__V1__PresenceGateway *
+setup_gateway_of(const struct object_edit *edit,
+                 const Presenced__Admin__V1__TelephonyCluster *cluster)
+{
+    Presenced__Admin__V1__PresenceGateway **all = NULL, *found = NULL;
+    size_t count = 0;
+
+    (void)object_store_all(edit->view, &kinds_phone_gateway, edit->arena, &all, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (strcasecmp(all[i]->address, cluster->address) == 0)
+            return all[i];
+        if (strcasecmp(all[i]->telephony_cluster, cluster->name) == 0)
+            found = all[i];
+    }
+    return found;
+}
+
+bool phone_setup_check_order(struct object_edit *edit)
+{
+    const Presenced__Admin__V1__TelephonyCluster *former = edit->former,
+                                                 *cluster = edit->object;
+    char hint[sizeof(edit->error.hint)];
+
+    if (!former || (cluster && strcasecmp(cluster->address, former->address) == 0))
+        return true;
+    const Presenced__Admin__V1__PresenceGateway *gateway = setup_gateway_of(edit, former);
+    if (!gateway)
+        return true;
+    if (cluster)
+        (void)snprintf(hint, sizeof(hint),
+                       "change both at once: presencectl telephony readdress %.60s %.80s",
+                       former->name, cluster->address);
+    else
+        (void)snprintf(hint, sizeof(hint),
+                       "remove that first: presencectl gateway remove %.128s", gateway->name);
+    return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, hint,
+                             "telephony cluster %.128s is in use by presence gateway %.128s",
+                             former->name, gateway->name);
+}
+
+/* ---- Setup in one step ------------------------------------------------------------------ */
+
+/* Stages another object. References are left to the store, since they may lead to objects of
+ * the same batch. */
+static bool setup_put(struct object_edit *edit, const struct object_kind *kind,
+                      const void *former, void *object)
+{
+    struct object_edit other = {.arena = edit->arena,
+                                .batch = edit->batch,
+                                .kind = kind,
+                                .former = former,
+                                .object = object};
+    void *namesake = NULL;
+
+    if (object && !object_rules_check(kind, object, edit->arena, &edit->error))
+        return false;
+    if (object && (!former || !object_value_equal(former, object, "name")) &&
+        object_store_read(edit->view, kind, span_text(*object_value_name(object)), edit->arena,
+                          &namesake) == 1)
+        return object_value_fail(&edit->error, RPC_STATUS_ALREADY_EXISTS, "rename or remove it",
+                                 "%s %.200s already exists, with another address", kind->title,
+                                 *object_value_name(object));
+    if (kind != &kinds_phone_context)
+        return object_edit_put(&other);
+    (void)object_batch_put(edit->batch, kind, object, OBJECT_BATCH_PUT);
+    return true;
+}
+
+static void *setup_new(struct object_edit *edit, const struct object_kind *kind, char *name)
+{
+    void *object = object_rules_new(kind, edit->arena);
+    *object_value_name(object) = name;
+    return object;
+}
+
+static void *setup_find(const struct object_edit *edit, const struct object_kind *kind,
+                        const char *address)
+{
+    void *object = NULL;
+    if (kind == &kinds_phone_subject)
+        (void)object_store_read(edit->view, kind, span_text(address), edit->arena, &object);
+    else
+        (void)object_store_find(edit->view, kind, "address", span_text(address), edit->arena,
+                                &object);
+    return object;
+}
+
+/* Makes the gateway's TLS context select `subject`, in place of `former` if that is not NULL.
+ */
+static bool setup_select_subject(struct object_edit *edit, const char *context_name,
+                                 const char *former, char *subject)
+{
+    const Presenced__Admin__V1__TlsContext *stored = NULL;
+
+    if (object_edit_read(edit->view, &kinds_phone_context,
+                         span_text(context_name[0] ? context_name : OBJECT_SINGLETON_NAME),
+                         edit->arena, &stored) != 1)
+        return object_value_fail(&edit->error, RPC_STATUS_UNAVAILABLE, NULL,
+                                 "the TLS context cannot be read");
+    Presenced__Admin__V1__TlsContext *context = object_value_clone(stored, edit->arena);
+    context->peer_subjects =
+        arena_zeroed(edit->arena, (stored->n_peer_subjects + 1) * sizeof(char *));
+    context->n_peer_subjects = 0;
+    for (size_t i = 0; i < stored->n_peer_subjects; i++)
+        if (strcasecmp(stored->peer_subjects[i], subject) != 0 &&
+            (!former || strcasecmp(stored->peer_subjects[i], former) != 0))
+            context->peer_subjects[context->n_peer_subjects++] = stored->peer_subjects[i];
+    context->peer_subjects[context->n_peer_subjects++] = subject;
+    return setup_put(edit, &kinds_phone_context, stored, context);
+}
+
+bool phone_setup_stage(struct object_edit *edit)
+{
+    const Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
+    Presenced__Admin__V1__PresenceGateway *gateway = setup_gateway_of(edit, cluster);
+    bool is_good = true;
+
+    if (!gateway) {
+        gateway = setup_new(edit, &kinds_phone_gateway, cluster->name);
+        gateway->address = cluster->address;
+        gateway->telephony_cluster = cluster->name;
+        gateway->transport = arena_text(edit->arena, SPAN("tls"));
+        is_good = setup_put(edit, &kinds_phone_gateway, NULL, gateway);
+    }
+    if (is_good && !setup_find(edit, &kinds_phone_acl, cluster->address)) {
+        Presenced__Admin__V1__IncomingAcl *acl =
+            setup_new(edit, &kinds_phone_acl, cluster->name);
+        acl->address = cluster->address;
+        is_good = setup_put(edit, &kinds_phone_acl, NULL, acl);
+    }
+    if (is_good && !setup_find(edit, &kinds_phone_subject, cluster->address)) {
+        Presenced__Admin__V1__TlsPeerSubject *subject =
+            setup_new(edit, &kinds_phone_subject, cluster->address);
+        subject->ca_certificate = cluster->ca_certificate;
+        is_good = setup_put(edit, &kinds_phone_subject, NULL, subject);
+    }
+    return is_good && setup_select_subject(edit, gateway->tls_context, NULL, cluster->address);
+}
+
+/* ---- The change of address -------------------------------------------------------------- */
+
+/* In the call's arena. */
+struct readdress {
+    struct rpc_call *call;
+    struct object_edit edit;
+    struct object_batch batch;
+    const char *former;
+    char *address, *steps[SETUP_STEPS_MAX];
+    size_t step_count;
+};
+
+static void readdress_note(struct readdress *r, const struct object_kind *kind,
+                           const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf step = {0};
+    strbuf_printf(&step, "%s %s: %s is now %s", kind->title, name, r->former, r->address);
+    r->steps[r->step_count++] = arena_text(&r->call->arena, strbuf_span(&step));
+}
+
+/* Moves the object of a kind that has the former address, if there is one. */
+static bool readdress_move(struct readdress *r, const struct object_kind *kind)
+{
+    const void *stored = setup_find(&r->edit, kind, r->former);
+    const void *taken = setup_find(&r->edit, kind, r->address);
+
+    if (taken && kind != &kinds_phone_acl)
+        return object_value_fail(&r->edit.error, RPC_STATUS_ALREADY_EXISTS, NULL,
+                                 "%s %.200s already has this address", kind->title,
+                                 *object_value_name(taken));
+    if (!stored)
+        return true;
+    void *object = object_value_clone(stored, r->edit.arena);
+    *(char **)object_value_at(object, "address") = r->address;
+    readdress_note(r, kind, *object_value_name(stored));
+    return setup_put(&r->edit, kind, stored, taken ? NULL : object);
+}
+
+/* A subject is named by its address, and every context that selects it refers to that name. */
+static bool readdress_move_subject(struct readdress *r)
+{
+    struct object_edit *edit = &r->edit;
+    const Presenced__Admin__V1__TlsPeerSubject *stored =
+        setup_find(edit, &kinds_phone_subject, r->former);
+    Presenced__Admin__V1__TlsContext **contexts = NULL;
+    size_t count = 0;
+
+    if (!stored)
+        return true;
+    Presenced__Admin__V1__TlsPeerSubject *subject =
+        setup_new(edit, &kinds_phone_subject, r->address);
+    subject->ca_certificate = stored->ca_certificate;
+    subject->description = stored->description;
+    bool is_good = setup_find(edit, &kinds_phone_subject, r->address) ||
+                   setup_put(edit, &kinds_phone_subject, NULL, subject);
+    (void)object_store_all(edit->view, &kinds_phone_context, edit->arena, &contexts, &count);
+    for (size_t i = 0; i < count; i++)
+        for (size_t k = 0; is_good && k < contexts[i]->n_peer_subjects; k++)
+            if (strcasecmp(contexts[i]->peer_subjects[k], r->former) == 0) {
+                is_good = setup_select_subject(edit, contexts[i]->name, r->former, r->address);
+                break;
+            }
+    readdress_note(r, &kinds_phone_subject, stored->name);
+    return is_good && setup_put(edit, &kinds_phone_subject, stored, NULL);
+}
+
+static void readdress_synced(const struct object_error *error, void *arg)
+{
+    struct readdress *r = arg;
+    Presenced__Admin__V1__ReaddressResponse answer =
+        PRESENCED__ADMIN__V1__READDRESS_RESPONSE__INIT;
+
+    (void)error; /* `telephony list` shows the status */
+    answer.steps = r->steps;
+    answer.n_steps = r->step_count;
+    rpc_call_finish(r->call, &answer.base);
+}
+
+static void readdress_resolved(const char *unresolved, void *arg)
+{
+    struct readdress *r = arg;
+    (void)unresolved;
+    telephony_sync_run(services_context_of(r->call), *object_value_uuid(r->edit.former),
+                       readdress_synced, r);
+}
+
+static void readdress_applied(int rc, const Store__Result *result, void *arg)
+{
+    struct readdress *r = arg;
+    bool is_done = true;
+
+    for (size_t i = 0; rc == 0 && is_done && i < r->batch.count; i++)
+        is_done = object_batch_outcome(&r->batch, result, i, &r->edit.error);
+    object_batch_done(&r->batch);
+    if (!services_propose_succeeded(r->call, rc, result))
+        return;
+    if (is_done)
+        phone_resolver_run(services_context_of(r->call), readdress_resolved, r);
+    else
+        object_rpc_fail(r->call, &r->edit.error);
+}
+
+void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ReaddressRequest *ask = (const void *)request;
+    const Presenced__Admin__V1__TelephonyCluster *cluster =
+        object_rpc_read(call, &kinds_telephony_cluster, ask->name);
+    struct readdress *r = arena_zeroed(&call->arena, sizeof(*r));
+
+    if (!cluster)
+        return;
+    *r = (struct readdress){.call = call,
+                            .edit = {.view = replica_view(services_context_of(call)->replica),
+                                     .arena = &call->arena,
+                                     .batch = &r->batch,
+                                     .former = cluster},
+                            .former = cluster->address,
+                            .address = ask->address};
+    if (readdress_move(r, &kinds_telephony_cluster) &&
+        readdress_move(r, &kinds_phone_gateway) && readdress_move(r, &kinds_phone_acl) &&
+        readdress_move_subject(r)) {
+        services_propose_for(services_context_of(call), object_batch_command(&r->batch),
+                             readdress_applied, r);
+        return;
+    }
+    object_batch_done(&r->batch);
+    object_rpc_fail(call, &r->edit.error);
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/service_profile.h"
+
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/directory/topology.h"
+
+int service_profile_default(const struct statedb_view *view, struct arena *arena,
+                            Presenced__Admin__V1__ServiceProfile **ret_profile)
+{
+    Presenced__Admin__V1__ServiceProfile **all = NULL;
+    size_t count = 0;
+    const int rc = object_store_all(view, &kinds_telephony_profile, arena, &all, &count);
+    *ret_profile = NULL;
+    /* Two concurrent changes can leave two defaults; the later one counts. */
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        if (all[i]->is_default && (!*ret_profile || all[i]->version > (*ret_profile)->version))
+            *ret_profile = all[i];
+    return rc < 0 ? rc : *ret_profile != NULL;
+}
+
+int service_profile_of(const struct statedb_view *view,
+                       const Presenced__Admin__V1__EndUser *user, struct arena *arena,
+                       Presenced__Admin__V1__ServiceProfile **ret_profile)
+{
+    int rc = 0;
+    *ret_profile = NULL;
+    if (user->service_profile[0])
+        rc = object_store_read(view, &kinds_telephony_profile, span_text(user->service_profile),
+                               arena, ret_profile);
+    return rc != 0 ? rc : service_profile_default(view, arena, ret_profile);
+}
+
+int service_profile_section(const struct statedb_view *view,
+                            const Presenced__Admin__V1__ServiceProfile *profile,
+                            const struct kinds_telephony_section *section, struct arena *arena,
+                            struct service_profile_servers *ret_servers)
+{
+    const char *names[KINDS_TELEPHONY_RANKS];
+    const size_t count =
+        profile ? kinds_telephony_section_services(profile, section, names) : 0;
+    *ret_servers = (struct service_profile_servers){0};
+    for (size_t i = 0; i < count; i++) {
+        Presenced__Admin__V1__UcService *service = NULL;
+        const int rc = object_store_read(view, &kinds_telephony_service, span_text(names[i]),
+                                         arena, &service);
+        if (rc < 0)
+            return rc;
+        if (rc == 0)
+            continue;
+        ret_servers->at[ret_servers->count].host = service->host;
+        ret_servers->at[ret_servers->count].port = service->port;
+        ret_servers->at[ret_servers->count++].protocol = service->protocol;
+    }
+    return 0;
+}
+
+/* Of several central clusters the first by name counts. */
+static int profile_central_servers(const struct statedb_view *view, struct arena *arena,
+                                   struct service_profile_servers *servers)
+{
+    Presenced__Admin__V1__CentralProfile **all = NULL;
+    size_t count = 0;
+    const int rc =
+        object_store_all(view, &kinds_telephony_central_profile, arena, &all, &count);
+    for (size_t i = 0; count > 0 && i < all[0]->n_servers && i < KINDS_TELEPHONY_RANKS; i++) {
+        servers->at[i].host = all[0]->servers[i];
+        servers->at[servers->count++].protocol = "";
+    }
+    return rc;
+}
+
+int service_profile_im_servers(const struct statedb_view *view,
+                               const Presenced__Admin__V1__ServiceProfile *profile,
+                               bool is_central, struct arena *arena,
+                               struct service_profile_servers *ret_servers)
+{
+    Presenced__Admin__V1__ServiceProfile *fallback = NULL;
+    struct topology topology = {0};
+    int rc = 0;
+    if (!profile || !profile->im_primary[0]) {
+        rc = service_profile_default(view, arena, &fallback);
+        profile = fallback;
+    }
+    if (rc >= 0)
+        rc = service_profile_section(view, profile, kinds_telephony_sections, arena,
+                                     ret_servers);
+    if (rc < 0 || ret_servers->count > 0)
+        return rc;
+    if (!is_central)
+        return profile_central_servers(view, arena, ret_servers);
+    rc = topology_read(view, arena, &topology);
+    for (size_t i = 0; i < topology.count && i < KINDS_TELEPHONY_RANKS; i++) {
+        ret_servers->at[i].host = topology.nodes[i].address;
+        ret_servers->at[ret_servers->count++].protocol = "";
+    }
+    return rc;
+}
+
+/* ---- Rules ------------------------------------------------------------------------------ */
+
+static bool profile_check_section(struct object_edit *edit,
+                                  const struct kinds_telephony_section *section)
+{
+    const char *names[KINDS_TELEPHONY_RANKS];
+    const size_t count = kinds_telephony_section_services(edit->object, section, names);
+    for (size_t i = 0; i < count; i++) {
+        Presenced__Admin__V1__UcService *service = NULL;
+        if (!names[i][0])
+            return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                                     "the profile needs a %s %s service before a later one",
+                                     i == 0 ? "primary" : "secondary", section->type);
+        for (size_t k = 0; k < i; k++)
+            if (strcmp(names[k], names[i]) == 0)
+                return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                         "the UC service %s is named twice", names[i]);
+        if (object_store_read(edit->view, &kinds_telephony_service, span_text(names[i]),
+                              edit->arena, &service) == 1 &&
+            strcmp(service->service_type, section->type) != 0)
+            return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
+                                     "presencectl ucservice list",
+                                     "the UC service %s has the type %s, not %s", names[i],
+                                     service->service_type, section->type);
+    }
+    return true;
+}
+
+static bool profile_clear_default(const void *object, void *arg)
+{
+    struct object_edit *edit = arg;
+    const Presenced__Admin__V1__ServiceProfile *other = object, *former = edit->former;
+    CLEANUP(strbuf_done) struct strbuf notice = {0};
+    if (!other->is_default || (former && strcmp(other->uuid, former->uuid) == 0))
+        return true;
+    Presenced__Admin__V1__ServiceProfile changed = *other;
+    changed.is_default = false;
+    object_batch_put(edit->batch, edit->kind, &changed, OBJECT_BATCH_REPLACE)->is_required =
+        false;
+    strbuf_printf(&notice, "%s is no longer the default profile", other->name);
+    edit->notice = arena_text(edit->arena, strbuf_span(&notice));
+    return true;
+}
+
+bool service_profile_stage(struct object_edit *edit)
+{
+    const Presenced__Admin__V1__ServiceProfile *profile = edit->object;
+    for (const struct kinds_telephony_section *s = kinds_telephony_sections; profile && s->type;
+         s++)
+        if (!profile_check_section(edit, s))
+            return false;
+    (void)object_edit_put(edit);
+    if (profile && profile->is_default)
+        (void)object_store_list(edit->view, edit->kind, SPAN(""), SPAN(""),
+                                profile_clear_default, edit);
+    return true;
+}
+
+bool service_profile_stage_service(struct object_edit *edit)
+{
+    Presenced__Admin__V1__UcService *service = edit->object;
+    const struct kinds_telephony_section *section = kinds_telephony_sections;
+    if (!service)
+        return object_edit_put(edit);
+    while (section->type && strcmp(section->type, service->service_type) != 0)
+        section++;
+    if (!section->type)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "service_type is required");
+    const bool is_im = section == kinds_telephony_sections;
+    /* The second spelling is the label in Cisco's user interface. */
+    if (!service->product_type[0] || strcasecmp(service->product_type, section->product) == 0 ||
+        (is_im && strcasecmp(service->product_type, "IM and Presence Service") == 0))
+        service->product_type = arena_text(edit->arena, span_text(section->product));
+    else if (is_im && strcmp(service->product_type, "WebEx (IM and Presence)") != 0)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "product_type must be \"%s\" or \"WebEx (IM and Presence)\"",
+                                 section->product);
+    return object_edit_put(edit);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The findings of `presencectl check` that need no other cluster. */
+#pragma once
+
+#include "cluster/services/core/check_report.h"
+
+enum { TELEPHONY_CHECK_NAMES_SIZE = 160 };
+
+/* Users who share a problem: their number and the first few names. Ready when zeroed. */
+struct telephony_check_tally {
+    size_t count, named_count;
+    char names[TELEPHONY_CHECK_NAMES_SIZE];
+};
+
+void telephony_check_count(struct telephony_check_tally *tally, const char *name);
+
+/* Adds a warning "PLACE: N users PROBLEM: names", unless the tally is empty. Returns its count.
+ */
+size_t telephony_check_report(struct check_report *c, const char *id,
+                              const struct telephony_check_tally *tally, const char *place,
+                              const char *problem, const char *fix);
+
+/* Default listeners that were left out at the start. Admin loop. */
+void telephony_check_listeners(struct check_report *c);
+
+/* On a telephony cluster: users enabled for IM, and users without an IM server. Any thread. */
+void telephony_check_users(struct check_report *c);

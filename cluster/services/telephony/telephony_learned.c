@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/telephony_learned.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/ils/ils_directory.h"
+#include "cluster/services/ils/ils_message.h"
+#include "cluster/services/ils/ils_status.h"
+#include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/object/object_store.h"
+#include "cluster/services/telephony/telephony_remote.h"
+#include "proto/rpc/object/object_rules.h"
+
+enum { LEARNED_OPS_FULL = 400 }; /* a further cluster may bring 500 revocations */
+
+void telephony_learned_export(const struct statedb_view *view,
+                              Presenced__Admin__V1__TokenKeyExport *answer, struct arena *arena)
+{
+    const struct ils_network network = ils_store_read(view, arena);
+
+    answer->ils_role = network.config->role;
+    if (!network.own || !ils_store_is_hub(network.own->member))
+        return;
+    answer->ils_clusters = arena_zeroed(arena, network.count * sizeof(void *));
+    for (size_t i = 0; i < network.count; i++) {
+        const Peering__IlsMember *member = network.rows[i]->member;
+        const Peering__Endpoint *server = ils_directory_server(member);
+        if (network.rows[i] == network.own || !server)
+            continue;
+        Presenced__Admin__V1__IlsKeyExport *one =
+            object_value_new(&presenced__admin__v1__ils_key_export__descriptor, arena);
+        one->cluster_id = member->cluster_id;
+        one->role = member->role;
+        one->address = server->client_host;
+        one->port = server->services_port;
+        one->version = member->software;
+        one->keys = member->keys;
+        one->reason = ils_status_describe(&network, network.rows[i], arena)->reason;
+        answer->ils_clusters[answer->n_ils_clusters++] = one;
+    }
+}
+
+/* ---- On the central cluster ------------------------------------------------------------- */
+
+struct learned_sync {
+    const struct statedb_view *view;
+    const Presenced__Admin__V1__TelephonyCluster *hub;
+    const char *former_id; /* the hub's cluster ID before this sync */
+    Presenced__Admin__V1__TelephonyCluster **all;
+    size_t count;
+    struct object_batch *batch;
+};
+
+static bool learned_is_ours(const struct learned_sync *s,
+                            const Presenced__Admin__V1__TelephonyCluster *entry)
+{
+    return entry->learned_from[0] &&
+           (ils_store_is_same(entry->learned_from, s->hub->cluster_id) ||
+            ils_store_is_same(entry->learned_from, s->former_id));
+}
+
+/* The administrator's entry of a cluster, or the learned one. */
+static Presenced__Admin__V1__TelephonyCluster *learned_find(const struct learned_sync *s,
+                                                            const char *id, bool is_learned)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (ils_store_is_same(s->all[i]->cluster_id, id) &&
+            (s->all[i]->learned_from[0] != '\0') == is_learned)
+            return s->all[i];
+    return NULL;
+}
+
+Presenced__Admin__V1__TelephonyCluster *
+telephony_learned_hub(const struct statedb_view *view,
+                      const Presenced__Admin__V1__TelephonyCluster *cluster,
+                      struct arena *arena)
+{
+    struct learned_sync s = {0};
+
+    if (!cluster->learned_from[0])
+        return object_value_clone(cluster, arena);
+    if (object_store_all(view, &kinds_telephony_cluster, arena, &s.all, &s.count) < 0)
+        return NULL;
+    return learned_find(&s, cluster->learned_from, false);
+}
+
+/* Whether another hub that works passes the entry on. */
+static bool learned_has_other_hub(const struct learned_sync *s,
+                                  const Presenced__Admin__V1__TelephonyCluster *entry)
+{
+    const Presenced__Admin__V1__TelephonyCluster *hub =
+        learned_find(s, entry->learned_from, false);
+    return !learned_is_ours(s, entry) && hub && !hub->reason[0];
+}
+
+/* NULL if it is malformed, or if its name or address belongs to another entry. */
+static Presenced__Admin__V1__TelephonyCluster *
+learned_entry(const struct learned_sync *s,
+              const Presenced__Admin__V1__TelephonyCluster *stored,
+              const struct xml_node *element)
+{
+    struct arena *arena = &s->batch->arena;
+    Presenced__Admin__V1__TelephonyCluster *entry =
+        stored ? object_value_clone(stored, arena)
+               : object_rules_new(&kinds_telephony_cluster, arena);
+    struct object_error error;
+
+    entry->name = entry->cluster_id =
+        arena_text(arena, span_text(telephony_remote_text(element, "clusterId")));
+    entry->address = arena_text(arena, span_text(telephony_remote_text(element, "address")));
+    entry->ils_role = utf8_printable(telephony_remote_text(element, "role"), arena);
+    entry->remote_version = utf8_printable(telephony_remote_text(element, "version"), arena);
+    entry->learned_from = s->hub->cluster_id;
+    entry->axl_user = entry->axl_password = entry->name; /* only for the field rules */
+    if (!object_value_parse(entry, "port", span_text(telephony_remote_text(element, "port")),
+                            arena, &error) ||
+        !object_rules_check(&kinds_telephony_cluster, entry, arena, &error))
+        return NULL;
+    entry->axl_user = entry->axl_password = arena_text(arena, SPAN(""));
+    for (size_t i = 0; i < s->count; i++)
+        if (s->all[i] != stored && (ils_store_is_same(s->all[i]->name, entry->name) ||
+                                    ils_store_is_same(s->all[i]->address, entry->address)))
+            return NULL;
+    return entry;
+}
+
+/* A hub that has not received the keys yet leaves the stored ones alone. */
+static void learned_stage_keys(const struct learned_sync *s,
+                               Presenced__Admin__V1__TelephonyCluster *entry,
+                               const struct xml_node *element, struct object_batch *batch)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const struct span keys = span_text(telephony_remote_text(element, "keys"));
+    const char *outage = telephony_remote_text(element, "reason");
+    const int count =
+        keys.size ? oauth_keys_stage_replace(s->view, span_text(entry->uuid), keys, batch, &why)
+                  : -1;
+    enum telephony_remote_status status = TELEPHONY_REMOTE_UNSUPPORTED;
+
+    if (count >= 0)
+        entry->key_count = (uint32_t)count;
+    if (outage[0]) {
+        status = TELEPHONY_REMOTE_UNREACHABLE;
+        strbuf_clear(&why);
+        strbuf_printf(&why, "from the hub %s: %s", s->hub->cluster_id, outage);
+    } else if (count > 0) {
+        status = TELEPHONY_REMOTE_OK;
+    } else if (why.size == 0) {
+        strbuf_add_text(&why, count == 0 ? "it has no token keys: oauth.enabled is false there"
+                                         : "the hub has not received its keys yet");
+    }
+    entry->status =
+        arena_text(&s->batch->arena, span_text(telephony_remote_status_name(status)));
+    entry->reason = utf8_printable(strbuf_span(&why).ptr, &s->batch->arena);
+}
+
+static void learned_stage_cluster(const struct learned_sync *s, const struct xml_node *element)
+{
+    const char *id = telephony_remote_text(element, "clusterId");
+    const Presenced__Admin__V1__TelephonyCluster *stored = learned_find(s, id, true);
+    struct object_batch *batch = s->batch;
+
+    if (!ils_message_is_cluster_id(id) || learned_find(s, id, false) ||
+        (stored && learned_has_other_hub(s, stored)))
+        return;
+    Presenced__Admin__V1__TelephonyCluster *entry = learned_entry(s, stored, element);
+    if (!entry)
+        return;
+    /* The entry precedes its keys, which need its uuid, and gets its status after them. */
+    const size_t at = batch->count;
+    const Store__ObjectOp__Mode mode = stored ? OBJECT_BATCH_REPLACE : OBJECT_BATCH_CREATE;
+    entry->uuid = object_batch_put(batch, &kinds_telephony_cluster, entry, mode)->row->uuid;
+    learned_stage_keys(s, entry, element, batch);
+    if (!stored || batch->count > at + 1 || !ils_store_is_equal(entry, stored)) {
+        entry->synchronized_us = entry->reason[0] ? entry->synchronized_us : wallclock_us();
+        Store__ObjectOp *op = object_batch_put(batch, &kinds_telephony_cluster, entry, mode);
+        batch->ops[at] = op;
+    }
+    batch->count--;
+}
+
+static const struct xml_node *learned_next(const struct xml_node *element)
+{
+    return xml_node_next(element, "ilsCluster", NULL);
+}
+
+static bool learned_is_listed(const struct xml_node *first, const char *id)
+{
+    for (const struct xml_node *e = first; e; e = learned_next(e))
+        if (ils_store_is_same(telephony_remote_text(e, "clusterId"), id))
+            return true;
+    return false;
+}
+
+/* An entry that a presence gateway refers to stays, without keys. */
+static void learned_stage_drop(const struct learned_sync *s,
+                               const Presenced__Admin__V1__TelephonyCluster *stored)
+{
+    Presenced__Admin__V1__TelephonyCluster entry = *stored;
+    struct arena *arena = &s->batch->arena;
+
+    entry.key_count = 0;
+    entry.status = arena_text(
+        arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
+    entry.reason = arena_text(arena, SPAN("its hub no longer passes it on"));
+    (void)object_batch_put(s->batch, &kinds_telephony_cluster, &entry, OBJECT_BATCH_REPLACE);
+    (void)oauth_keys_stage_drop(s->view, span_text(entry.uuid), s->batch);
+    object_batch_delete(s->batch, &kinds_telephony_cluster, span_text(entry.name))
+        ->is_required = false;
+}
+
+bool telephony_learned_stage(const struct statedb_view *view,
+                             const Presenced__Admin__V1__TelephonyCluster *hub,
+                             const struct xml_node *answer, struct object_batch *batch)
+{
+    struct learned_sync s = {.view = view, .hub = hub, .former_id = "", .batch = batch};
+    const struct xml_node *first = answer ? xml_node_child(answer, "ilsCluster", NULL) : NULL;
+    size_t listed = 0;
+
+    if (object_store_all(view, &kinds_telephony_cluster, &batch->arena, &s.all, &s.count) < 0)
+        return false;
+    for (size_t i = 0; i < s.count; i++)
+        if (strcmp(s.all[i]->uuid, hub->uuid) == 0)
+            s.former_id = s.all[i]->cluster_id;
+    for (size_t i = 0; i < s.count; i++)
+        if (learned_is_ours(&s, s.all[i]) && (!learned_is_listed(first, s.all[i]->cluster_id) ||
+                                              learned_find(&s, s.all[i]->cluster_id, false)))
+            learned_stage_drop(&s, s.all[i]);
+    for (const struct xml_node *e = first; e && listed++ < ILS_STORE_CLUSTERS_MAX;
+         e = learned_next(e)) {
+        if (batch->count >= LEARNED_OPS_FULL)
+            return false;
+        learned_stage_cluster(&s, e);
+    }
+    return true;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The telephony clusters that a central cluster learns from an ILS hub.
+ *
+ * They are telephony cluster objects without AXL credentials, whose `learned_from` is the hub's
+ * cluster ID. The hub's key sync adds, changes and removes them with their keys. An entry that
+ * an administrator has made takes precedence. */
+#pragma once
+
+#include "cluster/services/object/object_batch.h"
+#include "proto/rpc/object/kinds_telephony.h"
+
+struct statedb_view;
+struct xml_node;
+
+/* Stages the differences to a hub's answer to getTokenKeys; NULL removes all that was learned
+ * from it. Returns false if more remains than fits the batch. Threads: any. */
+bool telephony_learned_stage(const struct statedb_view *view,
+                             const Presenced__Admin__V1__TelephonyCluster *hub,
+                             const struct xml_node *answer, struct object_batch *batch);
+
+/* The entry whose sync brings a cluster's keys: its hub's, or its own if it is not learned.
+ * NULL: the hub's entry is gone. Threads: any. */
+Presenced__Admin__V1__TelephonyCluster *
+telephony_learned_hub(const struct statedb_view *view,
+                      const Presenced__Admin__V1__TelephonyCluster *cluster,
+                      struct arena *arena);
+
+/* On a telephony cluster: adds its ILS role and, on a hub, the other clusters. Threads: any. */
+void telephony_learned_export(const struct statedb_view *view,
+                              Presenced__Admin__V1__TokenKeyExport *answer,
+                              struct arena *arena);

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One AXL request to a telephony cluster, with its failures sorted into the statuses that an
+ * administrator sees. Threads: the web client's loop. */
+#pragma once
+
+#include "cluster/services/http/webclient.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "proto/xml/xml_node.h"
+
+enum telephony_remote_status {
+    TELEPHONY_REMOTE_OK,
+    TELEPHONY_REMOTE_UNREACHABLE, /* no trusted connection, no answer in time, or busy */
+    TELEPHONY_REMOTE_REFUSED,     /* wrong credentials, or no AXL role */
+    TELEPHONY_REMOTE_UNSUPPORTED, /* it answers, but not with what was asked for */
+};
+
+/* Borrowed for the callback. */
+struct telephony_remote_reply {
+    enum telephony_remote_status status;
+    const char *reason;            /* unless OK; printable, at most 240 bytes */
+    const struct xml_node *result; /* if OK: the `return` element */
+};
+
+typedef void (*telephony_remote_fn)(const struct telephony_remote_reply *reply, void *arg);
+
+/* operation is static; arguments is the XML inside its element. done is called exactly once,
+ * never from inside this call. */
+void telephony_remote_ask(struct webclient *client,
+                          const Presenced__Admin__V1__TelephonyCluster *cluster,
+                          const char *operation, const char *arguments, uint32_t timeout_ms,
+                          telephony_remote_fn done, void *arg);
+
+/* Sorts an HTTP response. Texts live in the arena. */
+struct telephony_remote_reply telephony_remote_read(const struct webclient_response *response,
+                                                    const char *operation, struct arena *arena);
+
+/* The text of a child element; "" if there is none. */
+const char *telephony_remote_text(const struct xml_node *parent, const char *name);
+
+/* "Synchronized", "Unreachable", "Refused" or "Not synchronized". */
+const char *telephony_remote_status_name(enum telephony_remote_status status);

@@ -1,7 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* The OAuth endpoints on port 8443. */
-#pragma once
-
-#include "node/soap/web_context.h"
-
-extern const struct web_service oauth_routes_service;

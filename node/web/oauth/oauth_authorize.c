@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/web/oauth/oauth_authorize.h"
+
+#include "base/util/cleanup.h"
+#include "node/auth/single_use.h"
+#include "node/web/oauth/oauth_call.h"
+#include "node/web/oauth/oauth_page.h"
+#include "node/web/sso/sso_login.h"
+#include "proto/http/http_params.h"
+
+enum { AUTHORIZE_VALUE_MAX = 2048, AUTHORIZE_SCOPE_MAX = 256, AUTHORIZE_CHALLENGE_SIZE = 43 };
+
+enum authorize_field {
+    FIELD_CLIENT_ID,
+    FIELD_REDIRECT_URI,
+    FIELD_RESPONSE_TYPE,
+    FIELD_STATE,
+    FIELD_SCOPE,
+    FIELD_CHALLENGE,
+    FIELD_CHALLENGE_METHOD,
+    FIELD_COUNT,
+};
+
+static const char *const authorize_names[FIELD_COUNT] = {
+    "client_id", "redirect_uri",   "response_type",         "state",
+    "scope",     "code_challenge", "code_challenge_method",
+};
+
+struct authorize {
+    struct oauth_page_field fields[FIELD_COUNT];
+    const char *redirect_uri; /* verified */
+    const char *username;
+    bool is_basic;
+};
+
+/* ---- The redirect URI ------------------------------------------------------------------- */
+
+/* For a loopback URI, returns the part after host and port, and sets the size of the part
+ * before the port. Otherwise NULL. */
+static const char *authorize_skip_port(const char *uri, size_t *ret_host_size)
+{
+    static const char *const origins[] = {"http://127.0.0.1", "http://[::1]",
+                                          "http://localhost"};
+    for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++) {
+        *ret_host_size = strlen(origins[i]);
+        if (strncmp(uri, origins[i], *ret_host_size) != 0)
+            continue;
+        const char *rest = uri + *ret_host_size;
+        if (*rest == ':')
+            rest += 1 + strspn(rest + 1, "0123456789");
+        return *rest == '\0' || *rest == '/' || *rest == '?' ? rest : NULL;
+    }
+    return NULL;
+}
+
+/* Exact, except for the port of a loopback URI (RFC 8252, 7.3). */
+static bool authorize_uri_matches(const char *registered, const char *uri)
+{
+    size_t registered_size = 0, size = 0;
+    const char *registered_rest = authorize_skip_port(registered, &registered_size);
+    const char *rest = authorize_skip_port(uri, &size);
+    if (!registered_rest || !rest)
+        return strcmp(registered, uri) == 0;
+    return span_equal(span_of(registered, registered_size), span_of(uri, size)) &&
+           strcmp(registered_rest, rest) == 0;
+}
+
+static const char *authorize_choose_uri(const Presenced__Admin__V1__OauthClient *client,
+                                        const char *uri)
+{
+    if (!uri[0])
+        return client->n_redirect_uris == 1 ? client->redirect_uris[0] : NULL;
+    for (size_t i = 0; i < client->n_redirect_uris; i++)
+        if (authorize_uri_matches(client->redirect_uris[i], uri))
+            return uri;
+    return NULL;
+}
+
+static void authorize_redirect(struct oauth_call *call, const char *name, const char *value,
+                               const char *description)
+{
+    const struct authorize *a = call->state;
+    const struct oauth_page_field results[] = {
+        {name, value}, {"error_description", description}, a->fields[FIELD_STATE]};
+    CLEANUP(strbuf_wipe) struct strbuf location = {0};
+    strbuf_add_text(&location, a->redirect_uri);
+    for (size_t i = 0; i < sizeof(results) / sizeof(results[0]); i++) {
+        if (!results[i].value[0])
+            continue;
+        strbuf_printf(&location, "%c%s=", strchr(location.data, '?') ? '&' : '?',
+                      results[i].name);
+        http_params_encode(&location, span_text(results[i].value));
+    }
+    httpd_add_header(call->http, "location", strbuf_span(&location));
+    httpd_reply(call->http, 302, NULL, SPAN(""));
+}
+
+/* ---- The request ------------------------------------------------------------------------ */
+
+/* Returns NULL, or an error code of RFC 6749, 4.1.2.1 and its description. */
+static const char *authorize_find_error(const struct oauth_call *call, const char **ret_why)
+{
+    const struct oauth_page_field *fields = ((const struct authorize *)call->state)->fields;
+    const char *challenge = fields[FIELD_CHALLENGE].value;
+    *ret_why = "A parameter is repeated, too long or badly encoded";
+    if (call->bad_parameter)
+        return "invalid_request";
+    *ret_why = "The response_type must be code";
+    if (strcmp(fields[FIELD_RESPONSE_TYPE].value, "code") != 0)
+        return fields[FIELD_RESPONSE_TYPE].value[0] ? "unsupported_response_type"
+                                                    : "invalid_request";
+    *ret_why = "The scope is too long";
+    if (strlen(fields[FIELD_SCOPE].value) > AUTHORIZE_SCOPE_MAX)
+        return "invalid_scope";
+    *ret_why = "A code_challenge with code_challenge_method S256 is required";
+    if ((challenge[0] || !call->client->confidential) &&
+        (strlen(challenge) != AUTHORIZE_CHALLENGE_SIZE ||
+         strcmp(fields[FIELD_CHALLENGE_METHOD].value, "S256") != 0))
+        return "invalid_request";
+    return NULL;
+}
+
+/* Replies and returns false if the request is bad. Errors go to the redirect URI only when that
+ * is known to be the client's. */
+static bool authorize_read(struct oauth_call *call, struct authorize *a)
+{
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        const char *value = oauth_call_parameter(call, authorize_names[i]);
+        const bool is_too_long = strlen(value) > AUTHORIZE_VALUE_MAX;
+        if (is_too_long && !call->bad_parameter)
+            call->bad_parameter = authorize_names[i];
+        a->fields[i] = (struct oauth_page_field){authorize_names[i], is_too_long ? "" : value};
+    }
+    if (!oauth_call_find_client(call, a->fields[FIELD_CLIENT_ID].value)) {
+        oauth_call_fail(
+            call, 400, "invalid_request",
+            "The client_id is missing or not registered: presencectl oauthclient add");
+        return false;
+    }
+    a->redirect_uri = authorize_choose_uri(call->client, a->fields[FIELD_REDIRECT_URI].value);
+    if (!a->redirect_uri || call->bad_parameter == authorize_names[FIELD_REDIRECT_URI]) {
+        oauth_call_fail(call, 400, "invalid_request",
+                        "The redirect_uri is missing or not registered for this client");
+        return false;
+    }
+    const char *why = NULL;
+    const char *error = authorize_find_error(call, &why);
+    if (error)
+        authorize_redirect(call, "error", error, why);
+    return !error;
+}
+
+/* ---- The login -------------------------------------------------------------------------- */
+
+static void authorize_show_form(struct oauth_call *call, int status, const char *error)
+{
+    const struct authorize *a = call->state;
+    const Presenced__Admin__V1__OauthClient *client = call->client;
+    const struct oauth_page page = {client->description[0] ? client->description : client->name,
+                                    a->username, error, a->fields, FIELD_COUNT};
+    oauth_page_reply(call->http, status, &page);
+}
+
+static void authorize_issue_code(struct oauth_call *call, const struct auth_account *account)
+{
+    const struct authorize *a = call->state;
+    struct jwt_claims claims = auth_token_new_claims(account, call->arena);
+    claims.client_id = call->client->name;
+    claims.scope = a->fields[FIELD_SCOPE].value;
+    claims.redirect_uri = a->fields[FIELD_REDIRECT_URI].value;
+    claims.code_challenge = a->fields[FIELD_CHALLENGE].value;
+    const char *code = auth_token_issue(auth_service_keyring(call->web->auth), JWT_TOKEN_CODE,
+                                        &claims, SINGLE_USE_LIFETIME_S, call->arena);
+    if (code)
+        authorize_redirect(call, "code", code, "");
+    else
+        authorize_redirect(call, "error", "temporarily_unavailable",
+                           "The cluster has no token keys yet");
+}
+
+static void authorize_checked(const struct auth_result *result, void *arg)
+{
+    struct oauth_call *call = arg;
+    const struct authorize *a = call->state;
+    const int status = (int)auth_service_http_status(result->verdict);
+    if (result->verdict != AUTH_ACCEPTED) {
+        if (a->is_basic)
+            oauth_call_refuse(call, result, "access_denied");
+        else /* 401 would need a challenge, and the browser would show its own dialog */
+            authorize_show_form(call, status == 401 ? 403 : status, result->reason);
+        return;
+    }
+    authorize_issue_code(call, result->account);
+}
+
+static void authorize_at_provider(struct oauth_call *call, const struct authorize *a)
+{
+    CLEANUP(strbuf_done) struct strbuf query = {0};
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        strbuf_printf(&query, "%s%s=", i ? "&" : "", a->fields[i].name);
+        http_params_encode(&query, span_text(a->fields[i].value));
+    }
+    struct sso_login *login = sso_login_new(call);
+    if (login)
+        sso_login_begin(login, login->site.settings->provider, SSO_FOR_OAUTH,
+                        strbuf_span(&query));
+}
+
+void oauth_authorize_finish(struct oauth_call *call, const struct auth_account *account)
+{
+    call->state = arena_zeroed(call->arena, sizeof(struct authorize));
+    if (oauth_call_is_enabled(call) && authorize_read(call, call->state))
+        authorize_issue_code(call, account);
+}
+
+void oauth_authorize_handle(struct httpd_request *request)
+{
+    struct oauth_call *call = oauth_call_new(request);
+    struct authorize *a = arena_zeroed(call->arena, sizeof(*a));
+    const struct http_params_authorization header = http_params_authorization_parse(
+        httpmsg_find(&request->message, "authorization"), call->arena);
+    struct auth_request login = {AUTH_PASSWORD, header.user, header.secret,
+                                 .peer = &request->peer, .is_oauth_login = true};
+    const bool is_post = span_is(request->message.method, "POST");
+    call->state = a;
+    if (!oauth_call_is_enabled(call) || !authorize_read(call, a))
+        return;
+    if (sso_site_settings(call->view, call->arena)->provider[0]) {
+        authorize_at_provider(call, a);
+        return;
+    }
+    a->username = is_post ? oauth_call_parameter(call, "username") : "";
+    a->is_basic = header.scheme == HTTP_PARAMS_BASIC && !a->username[0];
+    if (!a->is_basic) {
+        login.name = span_text(a->username);
+        login.secret = span_text(oauth_call_parameter(call, "password"));
+    }
+    if (!a->is_basic && !a->username[0])
+        authorize_show_form(call, 200, "");
+    else if (is_post && oauth_call_is_cross_site(call))
+        oauth_call_fail(call, 403, "access_denied", "The form was submitted from another site");
+    else
+        (void)auth_service_check(call->web->auth, &login, authorize_checked, call);
+}

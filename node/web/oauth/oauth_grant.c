@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/web/oauth/oauth_grant.h"
+
+#include <strings.h>
+
+#include "base/sys/log.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/oauth/oauth_revocation.h"
+#include "node/auth/single_use.h"
+#include "node/web/oauth/oauth_call.h"
+
+static void grant_refuse(struct oauth_call *call, const char *why)
+{
+    oauth_call_fail(call, 400, "invalid_grant", why);
+}
+
+/* Issues tokens for the verified call->token. */
+static void grant_issue(struct oauth_call *call, bool has_refresh_token)
+{
+    struct auth_keyring *keyring = auth_service_keyring(call->web->auth);
+    struct jwt_claims claims = auth_token_new_claims(&call->token.account, call->arena);
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, call->view);
+    const uint64_t lifetime_s = settings.oauth_access_token_ms / 1000;
+    claims.id = call->token.claims.id;
+    claims.login_ms = call->token.claims.login_ms;
+    claims.client_id = call->client->name;
+    claims.scope = call->token.claims.scope[0] ? call->token.claims.scope : OAUTH_CALL_SCOPE;
+    const char *access =
+        auth_token_issue(keyring, JWT_TOKEN_ACCESS, &claims, lifetime_s, call->arena);
+    const char *refresh = NULL;
+    claims.user_id = claims.directory_uri = NULL; /* a refresh token is not encrypted */
+    if (has_refresh_token)
+        refresh = auth_token_issue(keyring, JWT_TOKEN_REFRESH, &claims,
+                                   settings.oauth_refresh_token_ms / 1000, call->arena);
+    if (!access || (has_refresh_token && !refresh)) {
+        oauth_call_fail(call, 503, "temporarily_unavailable",
+                        "The cluster has no token keys yet");
+        return;
+    }
+    log_info("oauth: token issued", LOG_STR("user", claims.subject),
+             LOG_STR("client", claims.client_id));
+    oauth_call_reply(call, 200,
+                     json_pack("{s:s,s:s,s:I,s:s*,s:s}", "access_token", access, "token_type",
+                               "Bearer", "expires_in", (json_int_t)lifetime_s, "refresh_token",
+                               refresh, "scope", claims.scope));
+}
+
+/* Verifies the parameter into call->token, or replies with an error and returns false. */
+static bool grant_verify(struct oauth_call *call, const char *name, enum jwt_token_type type)
+{
+    const char *text = oauth_call_parameter(call, name);
+    if (!text[0] || call->bad_parameter) {
+        oauth_call_fail(call, 400, "invalid_request",
+                        "A parameter is missing, repeated or badly encoded");
+        return false;
+    }
+    const enum auth_verdict verdict =
+        auth_token_verify(auth_service_keyring(call->web->auth), type, span_text(text),
+                          call->arena, &call->token);
+    if (verdict == AUTH_UNAVAILABLE)
+        oauth_call_fail(call, 503, "temporarily_unavailable", call->token.reason);
+    else if (verdict != AUTH_ACCEPTED)
+        grant_refuse(call, call->token.reason);
+    else if (strcasecmp(call->token.claims.client_id, call->client->name) != 0)
+        grant_refuse(call, "It was issued to another client");
+    else
+        return true;
+    return false;
+}
+
+static void grant_refuse_reuse(struct oauth_call *call)
+{
+    grant_refuse(call, "The code was already used");
+}
+
+static void grant_code_spent(bool is_first, void *arg)
+{
+    struct oauth_call *call = arg;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    if (is_first) {
+        grant_issue(call, !edge_policy_has(&call->http->peer, EDGE_NO_REFRESH));
+        return;
+    }
+    /* RFC 6749, 4.1.2: the code has leaked, so the tokens from its first use are revoked. */
+    oauth_revocation_stage_id(&batch, call->token.claims.id, 0);
+    oauth_call_commit(call, &batch, grant_refuse_reuse);
+}
+
+static void grant_by_code(struct oauth_call *call)
+{
+    const struct jwt_claims *claims = &call->token.claims;
+    const char *redirect_uri = oauth_call_parameter(call, "redirect_uri");
+    const struct span verifier = span_text(oauth_call_parameter(call, "code_verifier"));
+    if (!grant_verify(call, "code", JWT_TOKEN_CODE))
+        return;
+    if (claims->redirect_uri[0] && strcmp(claims->redirect_uri, redirect_uri) != 0)
+        grant_refuse(call, "The redirect_uri differs from that of the authorization request");
+    else if ((claims->code_challenge[0] || verifier.size) &&
+             !jwt_token_matches_challenge(verifier, span_text(claims->code_challenge)))
+        grant_refuse(call, "The code_verifier does not match the code_challenge");
+    else
+        single_use_spend(auth_service_single_use(call->web->auth), claims->id, grant_code_spent,
+                         call);
+}
+
+static void grant_by_refresh_token(struct oauth_call *call)
+{
+    struct cluster_settings settings;
+    if (edge_policy_has(&call->http->peer, EDGE_NO_REFRESH)) {
+        grant_refuse(call, "Refresh tokens are not accepted from outside");
+        return;
+    }
+    if (!grant_verify(call, "refresh_token", JWT_TOKEN_REFRESH))
+        return;
+    /* A shorter lifetime also applies to the tokens that were issued before the change. */
+    (void)cluster_settings_load(&settings, call->view);
+    if (call->token.claims.issued_s + settings.oauth_refresh_token_ms / 1000 <=
+        monoclock_wall_us() / 1000000)
+        grant_refuse(call, "The token has expired");
+    else
+        grant_issue(call, false);
+}
+
+static void grant_dispatch(struct oauth_call *call)
+{
+    const char *type = oauth_call_parameter(call, "grant_type");
+    if (strcmp(type, "authorization_code") == 0)
+        grant_by_code(call);
+    else if (strcmp(type, "refresh_token") == 0)
+        grant_by_refresh_token(call);
+    else
+        oauth_call_fail(call, 400, type[0] ? "unsupported_grant_type" : "invalid_request",
+                        "The grant_type must be authorization_code or refresh_token");
+}
+
+void oauth_grant_handle(struct httpd_request *request)
+{
+    struct oauth_call *call = oauth_call_new(request);
+    if (oauth_call_is_enabled(call))
+        oauth_call_authenticate(call, grant_dispatch);
+}

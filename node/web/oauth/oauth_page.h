@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The login form of the authorization endpoint. It has no scripts and cannot be framed. */
+#pragma once
+
+#include "cluster/services/http/httpd.h"
+
+struct oauth_page_field {
+    const char *name, *value;
+};
+
+struct oauth_page {
+    const char *client;   /* shown as the requesting application */
+    const char *username; /* to fill in again */
+    const char *error;    /* "": none */
+    const struct oauth_page_field *hidden;
+    size_t hidden_count;
+};
+
+void oauth_page_reply(struct httpd_request *request, int status, const struct oauth_page *page);
+
+/* A page with a message instead of the form. details may be "". */
+void oauth_page_notice(struct httpd_request *request, int status, const char *title,
+                       const char *text, const char *details);

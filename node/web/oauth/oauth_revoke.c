@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/web/oauth/oauth_revoke.h"
+
+#include <strings.h>
+
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/oauth/oauth_revocation.h"
+#include "node/web/oauth/oauth_call.h"
+
+/* ---- One token -------------------------------------------------------------------------- */
+
+static void revoke_token_done(struct oauth_call *call)
+{
+    oauth_call_reply(call, 200, json_object());
+}
+
+static void revoke_token_of_client(struct oauth_call *call)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct auth_keyring *keyring = auth_service_keyring(call->web->auth);
+    const struct span text = span_text(oauth_call_parameter(call, "token"));
+    enum auth_verdict verdict =
+        auth_token_verify(keyring, JWT_TOKEN_REFRESH, text, call->arena, &call->token);
+    if (verdict == AUTH_REFUSED)
+        verdict = auth_token_verify(keyring, JWT_TOKEN_ACCESS, text, call->arena, &call->token);
+    if (text.size == 0) {
+        oauth_call_fail(call, 400, "invalid_request", "The parameter token is required");
+    } else if (verdict == AUTH_UNAVAILABLE) {
+        oauth_call_fail(call, 503, "temporarily_unavailable", call->token.reason);
+    } else if (verdict == AUTH_REFUSED) {
+        revoke_token_done(call); /* RFC 7009, 2.2: an invalid token is not an error */
+    } else if (strcasecmp(call->token.claims.client_id, call->client->name) != 0) {
+        oauth_call_fail(call, 400, "invalid_grant", "It was issued to another client");
+    } else { /* an expired access token too: its refresh token may still be valid */
+        oauth_revocation_stage_id(&batch, call->token.claims.id, 0);
+        oauth_call_commit(call, &batch, revoke_token_done);
+    }
+}
+
+void oauth_revoke_token(struct httpd_request *request)
+{
+    struct oauth_call *call = oauth_call_new(request);
+    if (oauth_call_is_enabled(call))
+        oauth_call_authenticate(call, revoke_token_of_client);
+}
+
+/* ---- All tokens of a user --------------------------------------------------------------- */
+
+static void revoke_user_done(struct oauth_call *call)
+{
+    const char *client_id = oauth_call_parameter(call, "client_id");
+    json_t *clients =
+        client_id[0] ? json_pack("[{s:s}]", "client_id", client_id) : json_array();
+    oauth_call_reply(call, 200,
+                     json_pack("{s:{s:s,s:s,s:o}}", "revoked_tokens", "status", "success",
+                               "user_id", call->token.account.directory.user_id,
+                               "clientID_tokens", clients));
+}
+
+static void revoke_user_checked(const struct auth_result *result, void *arg)
+{
+    struct oauth_call *call = arg;
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct auth_account *user = &call->token.account;
+    const struct span user_id = span_text(oauth_call_parameter(call, "user_id"));
+    const char *client_id = oauth_call_parameter(call, "client_id");
+    if (result->verdict != AUTH_ACCEPTED) {
+        oauth_call_refuse(call, result, "access_denied");
+    } else if (!result->account->has_axl_role) {
+        oauth_call_fail(call, 403, "access_denied", "The application user needs the role axl");
+    } else if (user_id.size == 0 || call->bad_parameter ||
+               strlen(client_id) > OBJECT_TEXT_MAX) {
+        oauth_call_fail(call, 400, "invalid_request",
+                        "Give user_id, and optionally client_id, once each");
+    } else if (auth_account_find(call->view, AUTH_ACCOUNT_LOGIN, user_id, call->arena, user) !=
+               1) {
+        oauth_call_fail(call, 404, "invalid_request", "There is no such user");
+    } else {
+        log_info("oauth: revoking tokens", LOG_STR("user", user->name),
+                 LOG_STR("client", client_id), LOG_STR("by", result->user));
+        oauth_revocation_stage_user(&batch, user->name, client_id);
+        oauth_call_commit(call, &batch, revoke_user_done);
+    }
+}
+
+void oauth_revoke_user(struct httpd_request *request)
+{
+    struct oauth_call *call = oauth_call_new(request);
+    const struct auth_request login = {.method = AUTH_APPLICATION, .peer = &request->peer};
+    if (oauth_call_is_cross_site(call)) { /* CSRF: a browser would add cached credentials */
+        oauth_call_fail(call, 403, "access_denied", "The request came from another site");
+        return;
+    }
+    if (call->form.size == 0)
+        call->form = request->message.query;
+    (void)auth_service_check_header(call->web->auth, &login,
+                                    httpmsg_find(&request->message, "authorization"),
+                                    revoke_user_checked, call);
+}

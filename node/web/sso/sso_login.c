@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/web/sso/sso_login.h"
+
+#include <strings.h>
+#include <uv.h>
+
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/oauth/oauth_revocation.h"
+#include "cluster/services/sso/sso_check.h"
+#include "node/auth/single_use.h"
+#include "node/web/oauth/oauth_authorize.h"
+#include "node/web/oauth/oauth_page.h"
+#include "node/web/sso/sso_console.h"
+#include "node/web/sso/sso_oidc.h"
+#include "node/web/sso/sso_saml.h"
+#include "node/web/sso/sso_service.h"
+#include "proto/http/http_params.h"
+
+#define SSO_COOKIE "__Host-sso"
+
+enum {
+    SSO_ID_SIZE = 16,       /* random bytes */
+    SSO_VERIFIER_SIZE = 32, /* likewise */
+    SSO_COOKIE_MAX = 3900,  /* browsers keep 4,096 bytes with the name */
+    SSO_COOKIES_KEPT = 2,   /* cookies of the same browser's other logins */
+    SSO_COOKIES_DROPPED_MAX = 4,
+};
+
+static const char *const sso_purpose_names[SSO_PURPOSES] = {"oauth", "console", "test"};
+
+_Static_assert((int)SSO_SITE_LOGIN_S <= (int)SINGLE_USE_LIFETIME_MAX_S, "a use is remembered");
+
+struct sso_login *sso_login_new(struct oauth_call *call)
+{
+    struct sso_login *login = arena_zeroed(call->arena, sizeof(*login));
+    login->call = call;
+    call->state = login;
+    if (sso_site_read(call->view, call->web->node, call->arena, &login->site) == 0)
+        return login;
+    sso_claims_refuse(&login->claims, "the store cannot be read");
+    sso_login_refuse(login, 503, NULL);
+    return NULL;
+}
+
+/* ---- The outcome ------------------------------------------------------------------------ */
+
+Presenced__Admin__V1__SsoTest *sso_login_find_test(struct sso_login *login)
+{
+    struct oauth_call *call = login->call;
+    struct span nonce = SPAN_NONE;
+    if (login->purpose != SSO_FOR_TEST || !login->provider)
+        return NULL;
+    Presenced__Admin__V1__SsoTest *test =
+        sso_check_read_test(call->view, login->provider, call->arena);
+    (void)http_params_find(span_text(login->query), "nonce", call->arena, &nonce);
+    return test && strcmp(test->state, "waiting") == 0 && span_is(nonce, test->nonce) ? test
+                                                                                      : NULL;
+}
+
+static void sso_show_test(struct oauth_call *call)
+{
+    const struct sso_login *login = call->state;
+    const char *refusal = login->claims.refusal;
+    oauth_page_notice(call->http, refusal[0] ? 403 : 200,
+                      refusal[0] ? "The test login failed" : "The test login passed",
+                      refusal[0] ? refusal : login->account.name, login->claims.attributes);
+}
+
+/* Records the result of a test login. Returns false if this is not a test, or the test has
+ * ended. */
+static bool sso_record_test(struct sso_login *login)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    Presenced__Admin__V1__SsoTest *test = sso_login_find_test(login);
+    struct arena *arena = login->call->arena;
+    const bool has_passed = !login->claims.refusal[0];
+    if (!test)
+        return false;
+    test->state = arena_text(arena, has_passed ? SPAN("passed") : SPAN("failed"));
+    test->user = arena_text(arena, span_text(has_passed ? login->account.name : ""));
+    test->reason = login->claims.refusal;
+    test->attributes = login->claims.attributes;
+    (void)object_batch_put(&batch, &kinds_sso_test, test, OBJECT_BATCH_PUT);
+    oauth_call_commit(login->call, &batch, sso_show_test);
+    return true;
+}
+
+void sso_login_refuse(struct sso_login *login, int status, const char *shown)
+{
+    CLEANUP(strbuf_done) struct strbuf reference = {0};
+    char address[HTTPD_ADDRESS_SIZE] = "";
+    (void)uv_ip_name((const struct sockaddr *)&login->call->http->peer, address,
+                     sizeof(address));
+    log_warn("sso: login refused",
+             LOG_STR("provider", login->provider ? login->provider->name : ""),
+             LOG_STR("request", login->id ? login->id : ""), LOG_STR("address", address),
+             LOG_STR("reason", login->claims.refusal));
+    metric_add(login->call->web->sso->refused, 1);
+    if (sso_record_test(login))
+        return;
+    if (login->id)
+        strbuf_printf(&reference, "Request %s", login->id);
+    if (!shown)
+        shown = status == 503 ? "Single sign-on is unavailable. Try again later."
+                              : "The identity provider's response was refused. An "
+                                "administrator finds the reason in the server's log.";
+    oauth_page_notice(login->call->http, status, "Sign-in failed", shown,
+                      strbuf_span(&reference).ptr);
+}
+
+/* Refuses the login with a reason that the user may see. Returns false. */
+static bool sso_refuse_openly(struct sso_login *login, int status, const char *reason)
+{
+    sso_claims_refuse(&login->claims, "%s", reason);
+    sso_login_refuse(login, status, reason);
+    return false;
+}
+
+/* SameSite=None, because the provider's site posts the response. */
+static void sso_set_cookie(struct sso_login *login, struct span id, const char *value)
+{
+    CLEANUP(strbuf_wipe) struct strbuf cookie = {0};
+    strbuf_printf(&cookie,
+                  SSO_COOKIE "%.*s=%s; Path=/; Secure; HttpOnly; SameSite=None; Max-Age=%d",
+                  SPAN_ARG(id), value, value[0] ? SSO_SITE_LOGIN_S : 0);
+    httpd_add_header(login->call->http, "set-cookie", strbuf_span(&cookie));
+}
+
+static void sso_spent(bool is_first, void *arg)
+{
+    struct sso_login *login = arg;
+    if (!is_first) {
+        sso_refuse_openly(login, 403, "The response is replayed: it was already used");
+        return;
+    }
+    log_info("sso: logged in", LOG_STR("provider", login->provider->name),
+             LOG_STR("user", login->account.name),
+             LOG_STR("purpose", sso_purpose_names[login->purpose]));
+    metric_add(login->call->web->sso->accepted, 1);
+    sso_set_cookie(login, span_text(login->id), "");
+    login->call->form = span_text(login->query);
+    login->call->bad_parameter = NULL;
+    if (login->purpose == SSO_FOR_OAUTH)
+        oauth_authorize_finish(login->call, &login->account);
+    else if (login->purpose == SSO_FOR_CONSOLE)
+        sso_console_finish(login);
+    else if (!sso_record_test(login))
+        sso_refuse_openly(login, 403, "This test has ended");
+}
+
+static int sso_find_account(struct sso_login *login)
+{
+    const struct statedb_view *view = login->call->view;
+    const struct span name = span_text(login->claims.user);
+    const char *field = login->provider->user_field;
+    struct arena *arena = login->call->arena;
+    Presenced__Admin__V1__EndUser *user = NULL;
+    int rc = 0;
+    if (strcmp(field, "any") == 0)
+        rc = directory_user_find(view, name, arena, &user);
+    else if (strcmp(field, "user-id") == 0)
+        rc = directory_user_by_id(view, name, arena, &user);
+    else
+        rc = directory_user_by_field(view, strcmp(field, "mail") == 0 ? field : "directory_uri",
+                                     name, arena, &user);
+    return rc == 1 ? auth_account_find(view, AUTH_ACCOUNT_ADDRESS, span_text(user->address),
+                                       arena, &login->account)
+                   : rc;
+}
+
+void sso_login_accept(struct sso_login *login)
+{
+    struct sso_claims *claims = &login->claims;
+    const int rc = sso_find_account(login);
+    if (rc < 0)
+        sso_claims_refuse(claims, "The store cannot be read");
+    else if (rc == 0)
+        sso_claims_refuse(claims, "No user of this cluster matches \"%.300s\" (user_field %s)",
+                          claims->user, login->provider->user_field);
+    else if (login->account.is_disabled)
+        sso_claims_refuse(claims, "The account %.300s is disabled", login->account.name);
+    if (claims->refusal[0])
+        sso_login_refuse(login, rc < 0 ? 503 : 403, claims->refusal);
+    else
+        single_use_spend(auth_service_single_use(login->call->web->auth), login->id, sso_spent,
+                         login);
+}
+
+/* ---- To the provider -------------------------------------------------------------------- */
+
+static const char *sso_random_text(struct arena *arena, const char *prefix, size_t size)
+{
+    char random[SSO_VERIFIER_SIZE];
+    char *text = arena_zeroed(arena, strlen(prefix) + 2 * size + 1);
+    entropy_fill(random, size);
+    (void)hex_write(span_of(random, size), stpcpy(text, prefix));
+    return text;
+}
+
+/* Chooses the base URL. The response must return to the host that gets the cookie, under a URL
+ * that the provider knows. NULL if there is none. */
+static const char *sso_choose_base(const struct sso_login *login, const char *asked)
+{
+    const char *edge = login->site.own_edge_url;
+    for (size_t i = 0; i < login->site.inside_count; i++)
+        if (strcasecmp(login->site.urls[i], asked) == 0)
+            return login->site.urls[i];
+    const struct span host = sso_site_host(asked);
+    return edge && host.size == sso_site_host(edge).size &&
+                   strncasecmp(host.ptr, sso_site_host(edge).ptr, host.size) == 0
+               ? edge
+               : NULL;
+}
+
+void sso_login_begin(struct sso_login *login, const char *provider, enum sso_purpose purpose,
+                     struct span query)
+{
+    CLEANUP(strbuf_done) struct strbuf callback = {0};
+    struct oauth_call *call = login->call;
+    const char *asked = oauth_call_url(call->http, ""), *base = sso_choose_base(login, asked);
+    login->purpose = purpose;
+    login->query = arena_text(call->arena, query.size ? query : SPAN(""));
+    if (object_store_read(call->view, &kinds_sso_provider, span_text(provider), call->arena,
+                          &login->provider) != 1 ||
+        (purpose == SSO_FOR_TEST && !sso_login_find_test(login))) {
+        sso_refuse_openly(login, 404,
+                          purpose == SSO_FOR_TEST
+                              ? "This test has ended. Start another: presencectl idp test NAME"
+                              : "The identity provider cannot be read");
+        return;
+    }
+    if (!base) {
+        sso_claims_refuse(&login->claims,
+                          "%.300s is not a URL of this cluster. An administrator can add it: "
+                          "presencectl sso update --base-url URL",
+                          asked);
+        sso_login_refuse(login, 400, login->claims.refusal);
+        return;
+    }
+    const bool is_saml = sso_site_is_saml(login->provider);
+    strbuf_printf(&callback, "%s%s", base, is_saml ? SSO_SITE_SAML_PATH : SSO_SITE_OIDC_PATH);
+    login->callback = arena_text(call->arena, strbuf_span(&callback));
+    login->id = sso_random_text(call->arena, "_", SSO_ID_SIZE); /* a valid XML ID */
+    login->verifier = is_saml ? "" : sso_random_text(call->arena, "", SSO_VERIFIER_SIZE);
+    (is_saml ? sso_saml_begin : sso_oidc_begin)(login);
+}
+
+/* Abandoned logins would otherwise fill the Cookie header. Browsers list the oldest first. */
+static void sso_drop_old_cookies(struct sso_login *login)
+{
+    const char *header =
+        arena_text(login->call->arena, httpmsg_find(&login->call->http->message, "cookie"));
+    size_t count = 0;
+    for (const char *at = header; at && (at = strstr(at, SSO_COOKIE "_")) != NULL; at++)
+        count++;
+    for (size_t i = 0; i + SSO_COOKIES_KEPT < count && i < SSO_COOKIES_DROPPED_MAX; i++) {
+        header = strstr(header, SSO_COOKIE "_") + sizeof(SSO_COOKIE) - 1;
+        sso_set_cookie(login, span_of(header, strspn(header, "_0123456789abcdef")), "");
+    }
+}
+
+void sso_login_redirect(struct sso_login *login, struct span url)
+{
+    struct oauth_call *call = login->call;
+    struct jwt_claims claims = {.id = login->id,
+                                .subject = login->provider->uuid,
+                                .scope = sso_purpose_names[login->purpose],
+                                .redirect_uri = login->callback,
+                                .code_challenge = login->verifier,
+                                .query = login->query};
+    const char *sealed =
+        strlen(login->query) > SSO_COOKIE_MAX
+            ? login->query
+            : auth_token_issue(auth_service_keyring(call->web->auth), JWT_TOKEN_SSO_REQUEST,
+                               &claims, SSO_SITE_LOGIN_S, call->arena);
+    if (!sealed) {
+        sso_refuse_openly(login, 503, "The cluster has no token keys yet");
+    } else if (strlen(sealed) > SSO_COOKIE_MAX) {
+        sso_refuse_openly(login, 400, "The state and redirect_uri are too long for a cookie");
+    } else {
+        sso_drop_old_cookies(login);
+        sso_set_cookie(login, span_text(login->id), sealed);
+        httpd_add_header(call->http, "location", url);
+        httpd_reply(call->http, 302, NULL, SPAN(""));
+    }
+}
+
+/* ---- Back from the provider ------------------------------------------------------------- */
+
+static bool sso_read_cookie(struct sso_login *login, const char *id, struct jwt_claims *ret)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    struct oauth_call *call = login->call;
+    if (!id[0])
+        return sso_refuse_openly(login, 400,
+                                 "The response is unsolicited: begin at the application");
+    strbuf_printf(&name, SSO_COOKIE "%s", id);
+    const struct span sealed =
+        http_params_cookie(httpmsg_find(&call->http->message, "cookie"), name.data);
+    const enum auth_verdict verdict = auth_token_unseal(
+        auth_service_keyring(call->web->auth), JWT_TOKEN_SSO_REQUEST, sealed, call->arena, ret);
+    if (verdict != AUTH_ACCEPTED || strcmp(ret->id, id) != 0)
+        return sso_refuse_openly(
+            login, 403,
+            "This browser has no such login in progress: the response is replayed or more than "
+            "10 minutes late, or cookies are blocked");
+    return true;
+}
+
+bool sso_login_restore(struct sso_login *login, const char *id, bool is_saml)
+{
+    struct oauth_call *call = login->call;
+    struct jwt_claims claims = {0};
+    if (!sso_read_cookie(login, id, &claims))
+        return false;
+    login->id = claims.id;
+    login->callback = claims.redirect_uri;
+    login->verifier = claims.code_challenge;
+    login->query = claims.query;
+    for (size_t i = 0; i < SSO_PURPOSES; i++)
+        if (strcmp(claims.scope, sso_purpose_names[i]) == 0)
+            login->purpose = (enum sso_purpose)i;
+    if (object_store_find(call->view, &kinds_sso_provider, "uuid", span_text(claims.subject),
+                          call->arena, &login->provider) != 1 ||
+        sso_site_is_saml(login->provider) != is_saml ||
+        (login->purpose != SSO_FOR_TEST &&
+         strcasecmp(login->provider->name, login->site.settings->provider) != 0))
+        return sso_refuse_openly(login, 403, "The identity provider has changed; log in again");
+    if (oauth_revocation_is_used(call->view, login->id) == 1)
+        return sso_refuse_openly(login, 403, "The response is replayed: it was already used");
+    return true;
+}
