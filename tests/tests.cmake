@@ -140,6 +140,11 @@ foreach(check ${checks})
     set_tests_properties(tidy.${check} PROPERTIES LABELS tidy)
 endforeach()
 add_test(NAME tidy.faults COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_faults.py)
+add_test(NAME tidy.cycles COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_cycles.py
+         ${PROJECT_SOURCE_DIR}/tests/tidy/cycles.txt ${layer_objects} COMMAND_EXPAND_LISTS)
+add_test(NAME tidy.cycles_faults
+         COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_cycles_faults.py)
+set_tests_properties(tidy.cycles tidy.cycles_faults PROPERTIES LABELS tidy)
 add_test(NAME tidy.systemd COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_systemd.sh
          ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.python COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_python.py)

@@ -495,7 +495,8 @@ def names_of(part):
     if part == "tidy":
         listed = subprocess.run([sys.executable, "-B", ROOT / "tests/tidy/check_source.py",
                                  "--list"], capture_output=True, text=True, check=True)
-        return ["layers", "names", "faults", "systemd", "python", *listed.stdout.split(), "lint"]
+        return ["layers", "names", "cycles", "cycles_faults", "faults", "systemd", "python",
+                *listed.stdout.split(), "lint"]
     if part == "fuzz":
         return fuzzers()
     if part == "interop":
