@@ -351,7 +351,7 @@ static void resumption_look(struct session_request *r)
         return;
     } else {
         r->outcome = SESSION_RESUME_BAD_COUNT;
-        r->failed_h = session_sent(s);
+        r->failed_h = s->outbound.written_seq;
     }
     claim_answer_later(r);
 }
